@@ -1,7 +1,7 @@
 /** The modules of this program. Commands and worker threads load this file, so it imports no HTTP code. */
 
-import { languagesModule } from '#features/languages/node/module.ts'
 import { customersModule } from '#features/customers/node/module.ts'
+import { languagesModule } from '#features/languages/node/module.ts'
 import { redirectsModule } from '#features/redirects/node/module.ts'
 import { remoteImagesModule } from '#features/remote-images/node/module.ts'
 import { staffOrdersModule } from '#features/staff-orders/node/module.ts'

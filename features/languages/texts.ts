@@ -67,7 +67,7 @@ function listCheckoutTexts({ node }: AppContext): ShopText[] {
     ),
     ...toNames(
       'taxes',
-      taxRates.flatMap(({ parts = [] }) => parts.map(({ name }) => name)),
+      taxRates.flatMap(({ parts = [], exemption }) => [...parts.map(({ name }) => name), exemption?.note ?? '']),
     ),
     ...[
       ...payments.flatMap(([method, { instructions }]) => toTexts(`payments/${method}`, { instructions })),

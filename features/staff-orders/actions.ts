@@ -1,5 +1,5 @@
-import { requireLanguage, toStoredLocale } from '#http/core/languages.ts'
 import type { AppContext } from '#http/core/context.ts'
+import { requireLanguage, toStoredLocale } from '#http/core/languages.ts'
 import { checkFields, requireFields } from '#http/shop/carts/fields.ts'
 import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'

@@ -222,7 +222,13 @@ export const staffOrderRoutes = [
       if (read !== undefined && read.errors.length > 0) throw invalidAddress(read.errors)
       return create(
         request,
-        { ...body, lines: toLines(shop, body.lines), contact: read?.address, exemption, locale: readLocale(shop, body.locale) },
+        {
+          ...body,
+          lines: toLines(shop, body.lines),
+          contact: read?.address,
+          exemption,
+          locale: readLocale(shop, body.locale),
+        },
         query.dryRun,
       )
     },

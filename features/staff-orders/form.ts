@@ -249,7 +249,11 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
     const values = parseInputs(createFieldInputs(shop), typed)
     if (values instanceof Invalid) Object.assign(errors, values.errors)
     const metadata = values instanceof Invalid ? undefined : mergeMetadata(undefined, values)
-    const fields = omitUndefined({ metadata, personalKeys: listDeclaredKeys(shop, metadata), locale: readLocale(shop, typed['locale']) })
+    const fields = omitUndefined({
+      metadata,
+      personalKeys: listDeclaredKeys(shop, metadata),
+      locale: readLocale(shop, typed['locale']),
+    })
     return { draft: { ...draft, contact, exemption, note, ...fields }, rows, errors, ...others }
   }
   const base = { order: order.id, revision: readRevision(shop, typed) }

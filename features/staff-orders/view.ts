@@ -1,9 +1,9 @@
 /** Renders the form with which staff create, edit or exchange an order. */
 
-import { listLanguages } from '#http/core/languages.ts'
 import { html } from 'hono/html'
 import type { Customer } from '#features/customers/node/customer.ts'
 import type { AppContext } from '#http/core/context.ts'
+import { listLanguages } from '#http/core/languages.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { alert, factList, hidden, itemList } from '#http/core/ui/components.ts'

@@ -281,7 +281,10 @@ class PayPalGateway implements PaymentGateway {
     // colon in a refund's `custom_id`.
     const owner = `souk.${session.shop}.${session.order}`
     const shipping = session.recipient && { shipping: toShipping(session.recipient) }
+    const { language, region } = new Intl.Locale(session.locale).maximize()
     const context = {
+      // PayPal wants a language with a region, such as `fr-FR`. Without one, it uses its customer's own choice.
+      locale: session.isLocaleChosen && region && `${language}-${region}`,
       // Don't let the shopper choose a shipping address at PayPal, because the shop's order already has one.
       shipping_preference: session.recipient === null ? 'NO_SHIPPING' : 'SET_PROVIDED_ADDRESS',
       user_action: 'PAY_NOW',

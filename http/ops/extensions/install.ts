@@ -1,9 +1,9 @@
 /** Runs an extension's `setup`, checks what it declares, and returns that as a feature. */
 
-import { inLanguage } from '#http/core/languages.ts'
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import type { Feature } from '#http/core/feature.ts'
+import { inLanguage } from '#http/core/languages.ts'
 import type { Page } from '#http/core/routes/page.ts'
 import type { Fill } from '#http/core/slots.ts'
 import type { AssetSource } from '#http/core/ui/assets/sources.ts'
@@ -253,7 +253,11 @@ export async function installExtension(
       for (const { type, handle } of handlers) {
         if (!matchesTypeFilter([type], event.type) || signal.aborted) continue
         await runInScope(scope, () =>
-          handle(createWritableShop(inLanguage(shop, event.order?.locale), scope), JSON.parse(json), timeout.signal),
+          handle(
+            createWritableShop(inLanguage(shop, event.order?.locale), scope),
+            JSON.parse(json),
+            timeout.signal,
+          ),
         )
       }
     },

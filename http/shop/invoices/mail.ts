@@ -31,5 +31,10 @@ const describeDocument: MailRule['draft'] = async (shop, { invoice }) => {
 
 /** The e-mail with an invoice or credit note. */
 export const invoiceMails: readonly MailRule[] = [
-  { on: 'invoice.issued', to: 'customer', draft: describeDocument, findLocale: (_shop, { invoice }) => invoice?.orderLocale },
+  {
+    on: 'invoice.issued',
+    to: 'customer',
+    draft: describeDocument,
+    findLocale: (_shop, { invoice }) => invoice?.orderLocale,
+  },
 ]

@@ -3,13 +3,13 @@
  * order.
  */
 
-import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { seeOther, visitors, type PageResult, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { buttonLink, notice, textLink } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { shopperOrderDocuments } from '#http/shop/orders/slots.ts'
 import {
@@ -110,7 +110,9 @@ function documentPage(
       throw new SoukError('not-found', 'there is no such order')
     }
     const invoice = await requireOwnInvoice(shop, id, context.req.param('number'))
-    return await renderInOrderLanguage(visit, access.found.order, (localized) => respond(localized, invoice, access))
+    return await renderInOrderLanguage(visit, access.found.order, (localized) =>
+      respond(localized, invoice, access),
+    )
   })
 }
 

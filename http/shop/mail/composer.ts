@@ -7,6 +7,7 @@ import { renderText } from '#http/core/ui/mail/text.ts'
 import { computePalette, isDark } from '#http/core/ui/theme/colors.ts'
 import { createFrame } from '#http/shop/content/mail.ts'
 import { flattenLogo } from '#http/shop/images/resize.ts'
+import type { ShopEvent } from '#node/api.ts'
 import { mailSetting, type Attachment, type ComposeMail } from '#node/shop/mail/mail.ts'
 import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
 import { isSoukError } from '#util/errors.ts'
@@ -42,7 +43,7 @@ const logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
  */
 export function createMailComposer(own: AppContext, rules: readonly MailRule[]): ComposeMail {
   return async (event, audience) => {
-    const orderLocale = audience === 'customer' ? event.order?.locale : undefined
+    const orderLocale = audience === 'customer' ? (event as ShopEvent).order?.locale : undefined
     const rule = rules.find(({ on, to }) => on === event.type && to === audience)
     const shop = inLanguage(own, (await rule?.findLocale?.(own, event)) ?? orderLocale)
     const { brand } = shop.branding

@@ -33,5 +33,8 @@ export async function renderInOrderLanguage(
 ): Promise<Response> {
   const localized = { ...visit, shop: inLanguage(visit.shop, locale) }
   const result = await respond(localized)
-  return await renderStorefront(localized, result instanceof Response ? result : { ...result, href: '/orders' })
+  return await renderStorefront(
+    localized,
+    result instanceof Response ? result : { ...result, href: '/orders' },
+  )
 }

@@ -57,6 +57,7 @@ export async function startPayment(
     title: i18n.t('order.titleNumber', { number: number ?? '' }),
     email: contact?.email || null,
     locale: i18n.locale,
+    ...(order.locale !== undefined && { isLocaleChosen: true as const }),
   }
   return (await node.gateways.startCheckout(id, page, gateway)) ?? urls.paidUrl
 }

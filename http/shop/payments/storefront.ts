@@ -1,6 +1,5 @@
 /** Forwards the shopper to the payment provider. */
 
-import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { html } from 'hono/html'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { seeOther, visitors } from '#http/core/routes/page.ts'
@@ -10,6 +9,7 @@ import { toQueryString } from '#http/core/ui/format.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '#http/core/ui/layouts/parts.ts'
 import { withProblemStatus } from '#http/core/ui/problem-view.ts'
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { brandMarks } from '#http/shop/orders/payment/brands.ts'
 import { paymentNotice, payButtons } from '#http/shop/orders/payment/notices.ts'
 import { listWaysToPay } from '#http/shop/orders/payment/provider.ts'

@@ -107,7 +107,9 @@ export class InvoiceTable {
       .find((module) => 'readDocumentLanguage' in module)
       ?.readDocumentLanguage?.(this.#connection, locale)
     const isTranslated = invoice === null ? language?.isUsedForInvoices : invoice.locale === locale
-    return language && isTranslated ? translateDraft(draft, locale, language, this.letterhead().footer) : draft
+    return language && isTranslated
+      ? translateDraft(draft, locale, language, this.letterhead().footer)
+      : draft
   }
 
   get(number: string): Invoice | null {

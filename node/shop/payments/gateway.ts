@@ -95,6 +95,8 @@ export type NewSession = {
   readonly recipient: Recipient | null
   /** A BCP 47 tag, such as `de` or `en-US`. */
   readonly locale: string
+  /** Set if the shopper chose `locale` instead of the shop's own language. */
+  readonly isLocaleChosen?: true
   readonly paidUrl: string
   readonly unpaidUrl: string
   /** The order's payment deadline in Unix time, or null if it has none. */

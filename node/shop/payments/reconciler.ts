@@ -43,7 +43,7 @@ import { isCapturing, type SessionKey } from './sessions.ts'
  */
 export type CheckoutPage = Pick<
   NewSession,
-  'title' | 'email' | 'recipient' | 'locale' | 'paidUrl' | 'unpaidUrl'
+  'title' | 'email' | 'recipient' | 'locale' | 'isLocaleChosen' | 'paidUrl' | 'unpaidUrl'
 > & {
   /** The `addressChangeIndex` of the order from which `recipient` was taken. */
   readonly addressChangeIndex?: number | undefined

@@ -33,7 +33,9 @@ import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
  */
 export function orderLink(shop: AppContext, order: OrderRecord, kind: 'button' | 'link'): Block[] {
   if (!isLinkable(order)) return []
-  return [{ kind, label: shop.i18n.t('mail.viewOrder'), url: getOrderLinks(shop).url(order, undefined, shop.i18n) }]
+  return [
+    { kind, label: shop.i18n.t('mail.viewOrder'), url: getOrderLinks(shop).url(order, undefined, shop.i18n) },
+  ]
 }
 
 function labelLine(shop: AppContext, line: TitledLine): string {

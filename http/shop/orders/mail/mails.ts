@@ -3,7 +3,6 @@
  * entry in the order's history is the change that the email reports.
  */
 
-import { translateOrder } from '#http/shop/orders/language.ts'
 import { orderDetailFields } from '#crdt/order-details.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
@@ -23,6 +22,7 @@ import { listFields, omitFreeText } from '#http/shop/carts/fields.ts'
 import { listMetadata } from '#http/shop/carts/metadata.ts'
 import { listLegalTexts } from '#http/shop/content/mail.ts'
 import { trackingUrl } from '#http/shop/orders/carriers.ts'
+import { translateOrder } from '#http/shop/orders/language.ts'
 import { listOrderFields } from '#http/shop/orders/metadata.ts'
 import { isLinkable } from '#http/shop/orders/order-links.ts'
 import {

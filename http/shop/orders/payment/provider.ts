@@ -1,5 +1,5 @@
-import { inLanguage } from '#http/core/languages.ts'
 import type { AppContext } from '#http/core/context.ts'
+import { inLanguage } from '#http/core/languages.ts'
 import { getOrderLinks, type LinkedOrder } from '#http/shop/orders/order-links.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { WayToPay } from '#node/shop/orders/payment-methods.ts'

@@ -1,6 +1,5 @@
 /** Storefront components that display an order. */
 
-import { translateOrder } from '#http/shop/orders/language.ts'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import {
@@ -21,6 +20,7 @@ import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { itemTitle } from '#http/shop/carts/storefront/components.ts'
 import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
 import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
+import { translateOrder } from '#http/shop/orders/language.ts'
 import { nameMethod } from '#http/shop/orders/payment/brands.ts'
 import { discountRefusalText } from '#http/shop/quotes/codes.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
@@ -124,7 +124,9 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
 export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
   const method = order.quote?.shippingMethod ?? null
   if (method === null) return ''
-  return [i18n.translate(method.name), isBackordered(order) ? '' : deliveryText(i18n, method)].filter(Boolean).join(' · ')
+  return [i18n.translate(method.name), isBackordered(order) ? '' : deliveryText(i18n, method)]
+    .filter(Boolean)
+    .join(' · ')
 }
 
 /**

@@ -1,6 +1,5 @@
 /** Guest order lookup by order number and email, without a session. */
 
-import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { visitors } from '#http/core/routes/page.ts'
@@ -12,6 +11,7 @@ import { unchecked, shopperForm } from '#http/core/ui/forms/shopper-form.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { ownEmail } from '#http/shop/accounts/storefront/components.ts'
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { isLinkable } from '#http/shop/orders/order-links.ts'
 import { paymentNotice } from '#http/shop/orders/payment/notices.ts'
 import { toPublicOrder } from '#http/shop/orders/public-order.ts'

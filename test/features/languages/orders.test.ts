@@ -1,0 +1,281 @@
+/** An order keeps the language in which it was placed. */
+
+import { randomUUID } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { describe, expect, test, vi } from 'vitest'
+import { languagesSetting } from '#features/languages/settings.ts'
+import { PdfThread } from '#http/shop/invoices/pdf/thread.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
+import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
+import { configure, taxRate } from '#test/fixtures/checkout.ts'
+import { exportingSettings } from '#test/fixtures/invoices.ts'
+import { setLanguages, translate } from '#test/fixtures/languages.ts'
+import { withGateway } from '#test/fixtures/paypal/connection.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  guest,
+  shirt,
+  stockedShop,
+  type ShopOptions,
+  type TestNode,
+} from '#test/fixtures/shop.ts'
+import { ada, Shopper } from '#test/fixtures/shopper.ts'
+import { download, readAttachedXml } from '#test/http/shop/invoices/documents.ts'
+import { contact, readMails } from '#test/http/shop/mail/mailbox.ts'
+import type { OrderId } from '#util/ids.ts'
+
+const shopUrl = 'https://shop.example'
+const asGermanStaff = { ...asAdmin, 'accept-language': 'de' }
+/** The merchant's texts in the shop's own language, none of which a French customer may read. */
+const originals = /Linen Shirt|Brass Lamp|Standard|State tax|Pay to Loom|Thank you|Order |Invoice/
+
+/** Starts an English shop that issues invoices, with a published and fully translated French. */
+async function startShop(options: ShopOptions = {}) {
+  const shop = await stockedShop({ ...options, http: { publicUrl: shopUrl } })
+  const { app } = shop
+  const { settings } = app.node
+  await configure(app.node, {
+    seller: { ...exportingSettings.seller!, note: 'Thank you' },
+    taxRates: [taxRate('US', '10', { region: 'NY', parts: [{ name: 'State tax', rate: '10' }] })],
+  })
+  const addresses = { senderAddress: 'shop@shop.example', merchantAddress: 'owner@shop.example' }
+  await settings.write(mailSetting, addresses, 0)
+  const bankTransfer = { enabled: true, instructions: 'Pay to Loom Bank' }
+  await settings.write(paymentSetting, { bankTransfer, onDelivery: { enabled: false, instructions: '' } }, 0)
+  await setLanguages(app, { fr: true, de: true })
+  await translate(app, 'fr', {
+    'Linen Shirt': 'Chemise en lin',
+    'Brass Lamp': 'Lampe en laiton',
+    S: 'Petite',
+    Standard: 'Colissimo',
+    'State tax': 'Taxe locale',
+  })
+  await translate(app, 'fr', { 'Pay to Loom Bank': 'Payez à Loom Bank', 'Thank you': 'Merci' }, 'payment')
+  return shop
+}
+
+/** Orders two shirts through the API. `place` repeats the request with the same idempotency key. */
+async function buy(app: TestNode, query = '?language=fr', more = {}) {
+  const { token } = await guest(app)
+  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'SHIRT-S', quantity: 2 } })
+  const json = { hash: '*', contact, paymentMethod: 'bank-transfer', ...more }
+  const place = (given: string) =>
+    fetchFrom(app, `/api/orders${given}`, { token, json, headers: { 'idempotency-key': 'key' } })
+  const placed = await place(query)
+  return { id: placed.json['id'] as OrderId, placed, place, token }
+}
+
+async function pay({ node }: TestNode, id: OrderId): Promise<void> {
+  await node.orders.change(id, { to: 'paid', reference: randomUUID() })
+}
+
+async function refundShirt({ node }: TestNode, id: OrderId): Promise<void> {
+  await node.orders.change(id, { to: 'refunded', reference: 'refund', lines: [{ line: 0, quantity: 1 }] })
+}
+
+async function listDocuments({ node }: TestNode) {
+  return (await node.invoices.list({ limit: 10, oldest: true })).items
+}
+
+async function keepInvoicesInShopLanguage({ node }: TestNode): Promise<void> {
+  await node.settings.update(languagesSetting, (old) => ({ ...old, invoiceLanguage: 'shop' as const }))
+}
+
+test('a French order that is placed while the primary is killed, and edited and refunded by German staff, has only French e-mails and PDFs', async () => {
+  const { cluster, apps } = await startShop({ nodes: 3 })
+  await cluster.waitForVoters()
+  const primary = cluster.primary!
+  const app = apps.find(({ host }) => host !== primary)!
+  const shopper = new Shopper(app)
+  await shopper.open('/fr/products/shirt')
+  await shopper.send('/fr/cart/items')
+  await shopper.open('/fr/checkout')
+  primary.kill()
+  await shopper.send('/fr/checkout', { ...ada, paymentMethod: 'bank-transfer' })
+  // The first submission may only show the total for the address.
+  if (shopper.path === '/fr/checkout') await shopper.send('/fr/checkout')
+  const id = /^\/fr\/orders\/(\w+)/.exec(shopper.path)![1] as OrderId
+  await expect.poll(async () => (await app.node.orders.get(id)).order.status).toBe('placed')
+
+  await pay(app, id)
+  const { headers } = await fetchFrom(app, `/api/orders/${id}`, { headers: asGermanStaff })
+  const edited = await fetchFrom(app, `/api/admin/orders/${id}/lines`, {
+    method: 'PUT',
+    headers: { ...asGermanStaff, 'if-match': headers.get('etag')! },
+    json: { lines: ['SHIRT-S', 'LAMP'].map((sku) => ({ sku, quantity: 1 })) },
+  })
+  expect(edited.status).toBe(200)
+  await pay(app, id)
+  const refunded = await fetchFrom(app, `/api/admin/orders/${id}/refunds`, {
+    headers: { ...asGermanStaff, 'idempotency-key': 'refund' },
+    json: { reference: 'refund', lines: [{ line: 0, quantity: 1 }] },
+  })
+  expect(refunded.status, refunded.text).toBe(200)
+
+  const mails = await readMails(app)
+  expect(mails).toHaveLength(5)
+  for (const { subject, text, html } of mails) {
+    expect(html).toContain('<html lang="fr"')
+    expect(subject + text).not.toMatch(originals)
+    expect(text).not.toMatch(/shop\.example\/(?!fr\/)/)
+  }
+  expect(mails[0]!.text).toMatch(/Payez à Loom Bank[^]*Chemise en lin – Petite[^]*Colissimo/)
+  writeFileSync('/tmp/ord_mail.txt', mails.map((one) => `${one.subject}\n${one.text}`).join('\n=======\n')) // TEMP
+  const render = vi.spyOn(PdfThread.prototype, 'render')
+  for (const document of mails.flatMap(({ documents = [] }) => documents)) await document.render()
+  writeFileSync('/tmp/ord_inv.pdf', await render.mock.results[0]!.value) // TEMP
+  const requests = render.mock.calls.map(([request]) => request)
+  render.mockRestore()
+  expect(requests).toHaveLength(4)
+  for (const { locale, sheet } of requests) {
+    expect(locale).toBe('fr')
+    expect(JSON.stringify(sheet)).toMatch(/Chemise en lin – Petite[^]*Taxe locale[^]*Merci/)
+    expect(JSON.stringify(sheet)).not.toMatch(originals)
+  }
+})
+
+describe('the language of a new order', () => {
+  test('is that of the API request, and a retry in another language returns the same order', async () => {
+    const { app } = await startShop()
+    const { id, placed, place } = await buy(app)
+    expect(placed.json).toMatchObject({
+      locale: 'fr',
+      lines: [{ title: 'Chemise en lin – Petite' }],
+      paymentInstructions: { text: 'Payez à Loom Bank' },
+    })
+    for (const query of ['', '?language=de'])
+      expect((await place(query)).json).toMatchObject({ id, locale: 'fr' })
+  })
+
+  test('is not stored if it is the shop’s own', async () => {
+    const { app } = await startShop()
+    const { id } = await buy(app, '?language=en')
+    expect((await app.node.orders.get(id)).order).not.toHaveProperty('locale')
+  })
+
+  test('can be chosen by staff among the published languages, and an exchange inherits it', async () => {
+    const { app } = await startShop()
+    const post = (path: string, json: object) =>
+      fetchFrom(app, `/api/admin/orders${path}`, {
+        headers: { ...asAdmin, 'idempotency-key': `key${path.length}` },
+        json: { lines: [{ sku: 'SHIRT-S', quantity: 1 }], ...json },
+      })
+    expect((await post('', { contact, locale: 'it' })).status).toBe(400)
+    const { json } = await post('', { contact, locale: 'fr' })
+    const id = json['id'] as OrderId
+    expect(json['locale']).toBe('fr')
+    expect((await post('', { contact, locale: 'de' })).json).toMatchObject({ id, locale: 'fr' })
+    await pay(app, id)
+    await app.node.orders.change(id, { to: 'shipped' })
+    const exchange = await post(`/${id}/exchanges`, { returns: [{ line: 0, quantity: 1 }] })
+    expect(exchange.json['locale']).toBe('fr')
+  })
+})
+
+describe('an order’s pages', () => {
+  test('are in its language at every URL, and their switcher leads to the list of orders', async () => {
+    const { app } = await startShop()
+    const { id, token } = await buy(app)
+    const pages = [
+      await fetchFrom(app, `/orders/${id}`, { token }),
+      await fetchFrom(app, `/de/orders/${id}`, { token }),
+      await new Shopper(app).post('/find-order', { number: 'S-000001', email: contact.email }),
+    ]
+    for (const { text } of pages) {
+      expect(text).toMatch(/<html lang="fr"[^]*Payez à Loom Bank[^]*Chemise en lin – Petite/)
+      expect(text).toMatch(/hreflang="de"\s+href="\/de\/orders"/)
+      expect(text).not.toMatch(originals)
+    }
+  })
+
+  test('keep the translated titles after the product was renamed', async () => {
+    const { app } = await startShop()
+    const { id, token } = await buy(app)
+    const json = { ...shirt, title: 'Summer Shirt' }
+    await fetchFrom(app, '/api/admin/products/shirt', { method: 'PUT', headers: asAdmin, json })
+    expect((await fetchFrom(app, `/orders/${id}`, { token })).text).toContain('Chemise en lin – Petite')
+  })
+
+  test('open from the link in a sent e-mail after the language was removed', async () => {
+    const { app } = await startShop()
+    await buy(app)
+    const [path] = /\/fr\/orders\/\S+/.exec((await readMails(app))[0]!.text)!
+    await setLanguages(app, {})
+    const { text } = await new Shopper(app).open(path)
+    expect(text).toContain('Chemise en lin – Petite')
+    expect(text).not.toContain('href="/fr')
+  })
+
+  test('lead to a payment provider that gets the order’s language and returns to it', async () => {
+    const { app } = await startShop(withGateway())
+    const { placed } = await buy(app, '?language=fr', { paymentMethod: 'online' })
+    const paymentUrl = String(placed.json['paymentUrl'])
+    expect(paymentUrl).toContain(`${shopUrl}/fr/orders/`)
+    const start = vi.spyOn(app.node.gateways, 'startCheckout')
+    const { text } = await new Shopper(app).open(paymentUrl.replace(`${shopUrl}/fr`, ''))
+    expect(text).toMatch(/<html lang="fr"[^]*paypal\.test/)
+    const page = start.mock.calls[0]![1]
+    expect(page).toMatchObject({ locale: 'fr', isLocaleChosen: true, title: 'Commande S-000001' })
+    await setLanguages(app, {})
+    const back = await new Shopper(app).open(/\/fr\/orders\/.*/.exec(page.paidUrl)![0])
+    expect(back.text).toContain('Chemise en lin – Petite')
+  })
+})
+
+test('the merchant’s e-mail, the admin and the packing slip have the titles in the shop’s language', async () => {
+  const { app } = await startShop()
+  const { id } = await buy(app)
+  const open = async (path: string) => (await fetchFrom(app, path, { headers: asGermanStaff })).text
+  const adminPage = await open(`/admin/orders/${id}`)
+  expect(adminPage).toContain('Sprache: Französisch')
+  const [mail] = await readMails(app, 'merchant')
+  for (const text of [mail!.text, adminPage, await open(`/admin/orders/${id}/slip`)]) {
+    expect(text).toContain('Linen Shirt – S')
+    expect(text).not.toContain('Chemise')
+  }
+  expect(await open('/admin/orders/new')).toMatch(/name="locale"[^]*Französisch/)
+})
+
+describe('an order’s documents', () => {
+  test('never change when the translations, the setting or the languages do', async () => {
+    const { app } = await startShop()
+    await translate(app, 'fr', { '': 'Note' }, 'sheet.invoice')
+    await pay(app, (await buy(app)).id)
+    const readPdf = () => download(app, '/api/admin/invoices/INV-000001/pdf')
+    const before = await readPdf()
+    expect((await listDocuments(app))[0]!.texts).toEqual({ 'sheet.invoice': 'Note' })
+    await translate(app, 'fr', { 'Linen Shirt': 'Liquette', 'State tax': 'Impôt' })
+    await translate(app, 'fr', { '': 'Addition' }, 'sheet.invoice')
+    await keepInvoicesInShopLanguage(app)
+    await setLanguages(app, {})
+    expect((await readPdf()).equals(before)).toBe(true)
+  })
+
+  test('have the translated titles in the e-invoice too', async () => {
+    const { app } = await startShop()
+    const company = { ...contact, company: 'Lovelace SARL', vatId: 'FR40303265045' }
+    await pay(app, (await buy(app, '?language=fr', { contact: company })).id)
+    const xml = readAttachedXml(await download(app, '/api/admin/invoices/INV-000001/pdf'))
+    expect(xml).toContain('Chemise en lin – Petite')
+    expect(xml).not.toContain('Linen Shirt')
+  })
+
+  test('stay in the shop’s language if the merchant wants that, while their e-mail is French', async () => {
+    const { app } = await startShop()
+    await keepInvoicesInShopLanguage(app)
+    await pay(app, (await buy(app)).id)
+    expect(await listDocuments(app)).toMatchObject([{ locale: 'en', lines: [{ title: 'Linen Shirt – S' }] }])
+    expect((await readMails(app)).at(-1)!.html).toContain('<html lang="fr"')
+  })
+
+  test('include a credit note in the language of its invoice, although the setting has changed', async () => {
+    const { app } = await startShop()
+    const { id } = await buy(app)
+    await pay(app, id)
+    await keepInvoicesInShopLanguage(app)
+    await refundShirt(app, id)
+    const french = { locale: 'fr', lines: [{ title: 'Chemise en lin – Petite' }] }
+    expect(await listDocuments(app)).toMatchObject([french, { kind: 'credit-note', ...french }])
+  })
+})

@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest'
+import { translateLineTitle } from '#node/shop/catalog/line-title.ts'
+
+const dictionary = new Map([
+  ['Shirt', 'Chemise'],
+  ['Shirt – Limited', 'Chemise en série limitée'],
+  ['Red', 'Rouge'],
+  ['Black', 'Noir'],
+  ['Black / White', 'Bicolore'],
+])
+
+test.each([
+  ['Shirt', 'Chemise'],
+  ['Shirt – M / Red', 'Chemise – M / Rouge'],
+  ['Shirt – Limited – Red', 'Chemise en série limitée – Rouge'],
+  ['Shirt – Black / White / Red', 'Chemise – Bicolore / Rouge'],
+  ['Scarf – Red', 'Scarf – Rouge'],
+  ['Red / Blue Scarf', 'Red / Blue Scarf'],
+  ['', ''],
+])('the line title "%s" is translated as "%s"', (title, translated) => {
+  expect(translateLineTitle((text) => dictionary.get(text) ?? text, title)).toBe(translated)
+})

@@ -67,7 +67,10 @@ function listCheckoutTexts({ node }: AppContext): ShopText[] {
     ),
     ...toNames(
       'taxes',
-      taxRates.flatMap(({ parts = [], exemption }) => [...parts.map(({ name }) => name), exemption?.note ?? '']),
+      taxRates.flatMap(({ parts = [], exemption }) => [
+        ...parts.map(({ name }) => name),
+        exemption?.note ?? '',
+      ]),
     ),
     ...[
       ...payments.flatMap(([method, { instructions }]) => toTexts(`payments/${method}`, { instructions })),

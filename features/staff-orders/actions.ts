@@ -1,5 +1,5 @@
 import type { AppContext } from '#http/core/context.ts'
-import { requireLanguage, toStoredLocale } from '#http/core/languages.ts'
+import { requireLanguage, getLocaleToStore } from '#http/core/languages.ts'
 import { checkFields, requireFields } from '#http/shop/carts/fields.ts'
 import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -60,5 +60,5 @@ export async function changePaymentMethod(
  * @throws `invalid-request` for a language that shoppers can't choose
  */
 export function readLocale(shop: AppContext, chosen: string | undefined): string | undefined {
-  return chosen ? toStoredLocale(requireLanguage(shop, chosen, 'locale')) : undefined
+  return chosen ? getLocaleToStore(requireLanguage(shop, chosen, 'locale')) : undefined
 }

@@ -76,7 +76,12 @@ export const withdrawalMails: readonly MailRule<ShopEvent<typeof withdrawalsModu
     on: 'withdrawal.received',
     to: 'customer',
     draft: withStatement(describeReceipt),
-    findLocale: (_shop, { withdrawal }) => withdrawal?.statement?.locale,
+    // A statement matches an order only with the order's e-mail address. So the receipt's language tells nobody
+    // but the order's customer that it has matched.
+    findLocale: async ({ node }, { withdrawal }) =>
+      withdrawal?.order
+        ? (await node.orders.get(withdrawal.order.id)).order.locale
+        : withdrawal?.statement?.locale,
   },
   { on: 'withdrawal.received', to: 'merchant', draft: withStatement(describeWithdrawal) },
 ]

@@ -47,14 +47,6 @@ export function listLanguages(shop: AppContext): AppContext[] {
 }
 
 /**
- * Returns the locale to store with something that is made in the context `shop`, such as an order. Returns
- * undefined for the shop's own language.
- */
-export function toStoredLocale(shop: AppContext): string | undefined {
-  return shop.inOwnLanguage && shop.i18n.locale
-}
-
-/**
  * Returns the context of the language that the request's `field` names, in any letter case.
  * @throws `invalid-request` unless `wanted` is a language that shoppers can choose
  */

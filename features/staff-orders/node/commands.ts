@@ -147,7 +147,7 @@ function toNewOrder(
     ],
     ...omitUndefined({
       contact,
-      locale: tables.supports({ level: 2 }) ? (base ?? draft).locale : undefined,
+      locale: (base ?? draft).locale,
       note: draft.note,
       ...splitMetadata({}, draft.metadata, draft.personalKeys),
       paymentMethod: items.total > 0 ? draft.paymentMethod : undefined,

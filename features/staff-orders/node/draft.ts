@@ -9,12 +9,12 @@ import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
-import { itemsSchema, orderLocaleSchema, type OrderRecord } from '#node/shop/orders/order.ts'
+import { itemsSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { orderExemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shippingMethodLengthMax, shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
-import { messageSchema, orderIdSchema, text, variantIdSchema } from '#util/id-schemas.ts'
+import { messageSchema, orderIdSchema, requestLocaleSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { priceAmountSchema } from '#util/money.ts'
 
@@ -66,7 +66,7 @@ export const draftSchema = z.object({
   exemption: orderExemptionSchema.optional(),
   ...orderDetailsSchema.shape,
   /** The customer's language for a new order, unless it is the shop's own. An exchange has its order's. */
-  locale: orderLocaleSchema,
+  locale: requestLocaleSchema,
   /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),
   /** Edits an order although it is being packed. */

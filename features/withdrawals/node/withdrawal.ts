@@ -22,7 +22,7 @@ export const statementSchema = z.object({
   order: text().min(1).max(statementLengthsMax.order),
   /** The items that the consumer withdraws from. Absent if the withdrawal covers the whole order. */
   items: text().min(1).max(statementLengthsMax.items).optional(),
-  /** The language of the form, and so of the receipt. The order's language would reveal that an order matched. */
+  /** The language of the form. The receipt has it, unless the statement matches an order. */
   locale: requestLocaleSchema,
 })
 /** What the consumer declared. It is personal data. */

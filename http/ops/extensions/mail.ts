@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
-import { getLocaleToStore } from '#http/core/languages.ts'
+import { getLocaleToStore, inLanguage } from '#http/core/languages.ts'
 import { check } from '#http/core/routes/input.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { queuedMailSchema } from '#node/shop/mail/queued.ts'
@@ -43,8 +43,7 @@ export async function findOrder({ node }: AppContext, given: unknown): Promise<O
   return found?.order ?? null
 }
 
-async function isBuyer(shop: AppContext, to: string, id: string | undefined): Promise<boolean> {
-  const order = await findOrder(shop, id)
+function isBuyer(to: string, order: OrderRecord | null): boolean {
   if (order === null || !isPaidOrShipped(order)) return false
   return toComparableEmail(order.contact?.email ?? '') === toComparableEmail(to)
 }
@@ -54,15 +53,17 @@ async function isBuyer(shop: AppContext, to: string, id: string | undefined): Pr
  * public route causes the e-mail, `client` is that visitor's id, for the sending limit.
  */
 export async function queueMail(shop: AppContext, name: string, given: unknown, client?: string) {
-  const { key, order, ...mail } = check(mailSchema, given, 'mail')
+  const { key, order: id, ...mail } = check(mailSchema, given, 'mail')
   // Return false for an invalid address instead of throwing. An order's address may be any text, and an event
   // handler that throws is retried for days.
   const to = emailField.safeParse(mail.to).data
   if (to === undefined || shop.node.isCopy() || !shop.node.mail.isOn()) return false
-  const cause = client !== undefined ? 'visitor' : (await isBuyer(shop, to, order)) ? 'purchase' : 'shop'
+  const order = client === undefined ? await findOrder(shop, id) : null
+  const localized = order === null ? shop : inLanguage(shop, order.locale)
+  const cause = client !== undefined ? 'visitor' : isBuyer(to, order) ? 'purchase' : 'shop'
   const absolute = mail.links.map(({ label, href }) => ({
     label,
-    url: href.startsWith('/') ? shop.shopUrl + shop.i18n.toPath(href) : href,
+    url: href.startsWith('/') ? shop.shopUrl + localized.i18n.toPath(href) : href,
   }))
   await shop.node.mail.queue(`${name} ${key}`, {
     ...mail,
@@ -70,7 +71,7 @@ export async function queueMail(shop: AppContext, name: string, given: unknown, 
     links: absolute,
     cause,
     client,
-    locale: getLocaleToStore(shop),
+    locale: getLocaleToStore(localized),
   })
   return true
 }

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppRequest } from '#http/core/context.ts'
-import { toStoredLocale } from '#http/core/languages.ts'
+import { getLocaleToStore } from '#http/core/languages.ts'
 import { serializeMoney, encode } from '#http/core/routes/money.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import { serializeCart, serializePriceChanges } from '#http/shop/carts/serializers.ts'
@@ -91,7 +91,7 @@ export async function placeOrder(
   const cart = known ?? (isExtended ? await shop.node.carts.view(user) : undefined)
   const extended = isExtended && (await consultExtensions(attempt, body, cart!))
   const defaultPaymentMethod = await requireOfferedMethod(attempt, body, cart)
-  const defaults = omitUndefined({ defaultPaymentMethod, locale: toStoredLocale(shop) })
+  const defaults = omitUndefined({ defaultPaymentMethod, locale: getLocaleToStore(shop) })
   if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
     await requireRecipient(attempt, body.contact)
   const request = { key, ...body, ...defaults, ...extended, client: computeClientId(shop.signer, address) }

@@ -6,8 +6,8 @@ import { rpc } from '#node/core/network/messages.ts'
 import { cartViewSchema, shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import { keySchema } from '#node/shop/carts/messages.ts'
 import { offerSchema } from '#node/shop/quotes/offer.ts'
-import { clientIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
-import { orderLocaleSchema, orderRecordSchema, orderUpdateSchema } from './order.ts'
+import { clientIdSchema, requestLocaleSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { orderRecordSchema, orderUpdateSchema } from './order.ts'
 import { choiceFields } from './placing/intent.ts'
 
 const index = z.int().min(0)
@@ -19,7 +19,7 @@ const orderRequestSchema = z.object({
   ...choiceFields,
   defaultPaymentMethod: choiceFields.paymentMethod,
   client: clientIdSchema.optional(),
-  locale: orderLocaleSchema,
+  locale: requestLocaleSchema,
   offer: offerSchema.optional(),
   checkedLines: text().max(64).optional(),
   /**

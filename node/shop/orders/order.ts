@@ -14,7 +14,7 @@ import { creditSchema } from '#node/shop/quotes/credits.ts'
 import type { Offer } from '#node/shop/quotes/offer.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
-import { orderIdSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { orderIdSchema, requestLocaleSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
 import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
@@ -290,9 +290,6 @@ const historyEntrySchema = z.object({
 /** One change of an order. A cancellation by `system` is the expiry of an unpaid order. */
 export type HistoryEntry = z.infer<typeof historyEntrySchema>
 
-/** The language of an order, if it is not the shop's own. */
-export const orderLocaleSchema = text().max(35).optional()
-
 /** A stored order. Amounts are in minor units of `currency`. */
 export const orderRecordSchema = z.object({
   id: orderIdSchema,
@@ -307,7 +304,7 @@ export const orderRecordSchema = z.object({
    * The language of the order's pages, e-mails and documents, such as `fr`. It never changes. It is absent for
    * the shop's own language, so such an order follows the shop if the merchant changes the shop's locale.
    */
-  locale: orderLocaleSchema,
+  locale: requestLocaleSchema,
   /** Absent if the order is free, or the shop offered no method. */
   paymentMethod: paymentMethodSchema.optional(),
   /** The order expires if no payment has arrived by then. */
@@ -471,7 +468,7 @@ export type OrderRequest = OrderDetails & {
   client?: string | undefined
   /**
    * The language of the checkout, unless it is the shop's own. It is not part of the request's hash, so a
-   * retry in another language returns the first order.
+   * retry in another language returns the first order. Set it only from feature level 2 on.
    */
   locale?: string | undefined
   /**

@@ -184,11 +184,8 @@ export class OrderService {
    * @throws `out-of-stock` with `shortages` if a variant was already sold out; `key-reused`, `too-large`,
    * `no-home`, `no-primary`, `overloaded`, `outcome-unknown`
    */
-  async place(user: UserId, { locale, ...given }: OrderRequest): Promise<PlaceOrderResult> {
-    const { nodeConfig, shop, log } = this.#context
-    // Leave out the language until the upgrade from 1.0.0-rc.3 is finalized, because that release rejects a
-    // cart whose order has one.
-    const request = locale !== undefined && log.supports({ level: 2 }) ? { ...given, locale } : given
+  async place(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
+    const { nodeConfig, shop } = this.#context
     const call = async (routed: RoutedOrderRequest): Promise<PlaceOrderResult> => {
       const result = await this.#callPlace(
         { user, request: routed },

@@ -279,3 +279,11 @@ describe('an order’s documents', () => {
     expect(await listDocuments(app)).toMatchObject([french, { kind: 'credit-note', ...french }])
   })
 })
+
+test('the receipt of a withdrawal has the language of the order that it matches', async () => {
+  const { app } = await startShop()
+  await buy(app)
+  const json = { name: 'Ada', email: contact.email, order: 'S-000001' }
+  await fetchFrom(app, '/api/withdrawals', { json })
+  expect(await readMails(app)).toMatchObject([{}, { html: expect.stringContaining('<html lang="fr"') }])
+})

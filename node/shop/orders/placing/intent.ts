@@ -6,11 +6,17 @@ import type { OrderIntent } from '#crdt/types.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
-import { orderLocaleSchema } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema, type PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { offerSchema, type Offer } from '#node/shop/quotes/offer.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
-import { clientIdSchema, orderIdSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import {
+  clientIdSchema,
+  orderIdSchema,
+  requestLocaleSchema,
+  tagSchema,
+  text,
+  userIdSchema,
+} from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 import { sumBy } from '#util/lists.ts'
 import { currencySchema, priceAmountMax } from '#util/money.ts'
@@ -58,7 +64,7 @@ export const orderIntentSchema = z.object({
     total: z.int().min(0).optional(),
     ...choiceFields,
     client: clientIdSchema.optional(),
-    locale: orderLocaleSchema,
+    locale: requestLocaleSchema,
     availabilityIndex: z.int().min(0),
     offer: text()
       .max(offerLengthMax)

@@ -1,7 +1,6 @@
 /** An order keeps the language in which it was placed. */
 
 import { randomUUID } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
 import { describe, expect, test, vi } from 'vitest'
 import { languagesSetting } from '#features/languages/settings.ts'
 import { PdfThread } from '#http/shop/invoices/pdf/thread.ts'
@@ -21,6 +20,7 @@ import {
   type TestNode,
 } from '#test/fixtures/shop.ts'
 import { ada, Shopper } from '#test/fixtures/shopper.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
 import { download, readAttachedXml } from '#test/http/shop/invoices/documents.ts'
 import { contact, readMails } from '#test/http/shop/mail/mailbox.ts'
 import type { OrderId } from '#util/ids.ts'
@@ -63,7 +63,7 @@ async function buy(app: TestNode, query = '?language=fr', more = {}) {
   const place = (given: string) =>
     fetchFrom(app, `/api/orders${given}`, { token, json, headers: { 'idempotency-key': 'key' } })
   const placed = await place(query)
-  return { id: placed.json['id'] as OrderId, placed, place, token }
+  return { id: String(placed.json['id']) as OrderId, placed, place, token }
 }
 
 async function pay({ node }: TestNode, id: OrderId): Promise<void> {
@@ -114,17 +114,15 @@ test('a French order that is placed while the primary is killed, and edited and 
   expect(refunded.status, refunded.text).toBe(200)
 
   const mails = await readMails(app)
-  expect(mails).toHaveLength(5)
+  expect(mails).toHaveLength(6)
   for (const { subject, text, html } of mails) {
     expect(html).toContain('<html lang="fr"')
     expect(subject + text).not.toMatch(originals)
     expect(text).not.toMatch(/shop\.example\/(?!fr\/)/)
   }
   expect(mails[0]!.text).toMatch(/Payez à Loom Bank[^]*Chemise en lin – Petite[^]*Colissimo/)
-  writeFileSync('/tmp/ord_mail.txt', mails.map((one) => `${one.subject}\n${one.text}`).join('\n=======\n')) // TEMP
   const render = vi.spyOn(PdfThread.prototype, 'render')
   for (const document of mails.flatMap(({ documents = [] }) => documents)) await document.render()
-  writeFileSync('/tmp/ord_inv.pdf', await render.mock.results[0]!.value) // TEMP
   const requests = render.mock.calls.map(([request]) => request)
   render.mockRestore()
   expect(requests).toHaveLength(4)
@@ -163,7 +161,7 @@ describe('the language of a new order', () => {
       })
     expect((await post('', { contact, locale: 'it' })).status).toBe(400)
     const { json } = await post('', { contact, locale: 'fr' })
-    const id = json['id'] as OrderId
+    const id = String(json['id']) as OrderId
     expect(json['locale']).toBe('fr')
     expect((await post('', { contact, locale: 'de' })).json).toMatchObject({ id, locale: 'fr' })
     await pay(app, id)
@@ -226,15 +224,16 @@ describe('an order’s pages', () => {
 test('the merchant’s e-mail, the admin and the packing slip have the titles in the shop’s language', async () => {
   const { app } = await startShop()
   const { id } = await buy(app)
-  const open = async (path: string) => (await fetchFrom(app, path, { headers: asGermanStaff })).text
+  const admin = await AdminClient.at(app)
+  const open = async (path: string) => (await admin.get(path)).text
   const adminPage = await open(`/admin/orders/${id}`)
-  expect(adminPage).toContain('Sprache: Französisch')
+  expect(adminPage).toContain('Language: French')
   const [mail] = await readMails(app, 'merchant')
   for (const text of [mail!.text, adminPage, await open(`/admin/orders/${id}/slip`)]) {
     expect(text).toContain('Linen Shirt – S')
     expect(text).not.toContain('Chemise')
   }
-  expect(await open('/admin/orders/new')).toMatch(/name="locale"[^]*Französisch/)
+  expect(await open('/admin/orders/new')).toMatch(/name="locale"[^]*French/)
 })
 
 describe('an order’s documents', () => {

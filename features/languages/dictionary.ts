@@ -12,6 +12,8 @@ import { text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
 import { toEntryId, toKindName } from './node/entry-ids.ts'
 
+export { toEntryId }
+
 /** The size of the cache of each dictionary, in characters. */
 const cacheLengthMax = 4_000_000
 

@@ -2,8 +2,8 @@
 
 import type { AppContext } from '#http/core/context.ts'
 import { fieldChange, limitChanges } from '#util/audit.ts'
+import { toEntryId } from './dictionary.ts'
 import { getDictionary } from './language.ts'
-import { toEntryId } from './node/entry-ids.ts'
 
 /** The limits of one log entry. They keep each write short, so that checkouts don't wait behind an import. */
 const batchLimits = { entries: 500, length: 300_000 }

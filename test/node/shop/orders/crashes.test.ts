@@ -200,3 +200,24 @@ describe('the outbox', () => {
     await expectOneOrder(customer)
   })
 })
+
+test('a pending order keeps its language across a crash, although a retry names another', async () => {
+  const customer = await newCustomer()
+  await customer.add()
+  customer.loseVoters()
+  expect((await customer.place('key-1', { locale: 'fr' })).order).toMatchObject({
+    status: 'pending',
+    locale: 'fr',
+  })
+  expect(customer.home.parts.carts.peek(customer.user)?.pendingIntents()).toMatchObject([
+    { terms: { locale: 'fr' } },
+  ])
+  customer.home.kill()
+  customer.regainVoters()
+  customer.home.start()
+  await expectOneOrder(customer)
+  expect((await customer.place('key-1', { locale: 'de' })).order).toMatchObject({
+    status: 'placed',
+    locale: 'fr',
+  })
+})

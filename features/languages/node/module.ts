@@ -3,6 +3,9 @@ import { settingsKind } from '#node/shop/records/commands.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
 import { toEntryId, toKindName } from './entry-ids.ts'
 
+/** Reads a field of a setting, or one of the `detailFields` of a record. */
+const fieldSql = "SELECT iif(details = '', json, details) ->> ? FROM records WHERE kind = ? AND id = ?"
+
 /**
  * Lets commands issue invoices and credit notes in an order's language. It reads the records of the dictionary
  * and of the setting `languages` from the database, because a command's result may depend on nothing else.
@@ -19,11 +22,11 @@ export const languagesModule = defineModule({
       kind,
     )
     const read = (field: string, ...key: [kind: string, id: string]) =>
-      connection.oneValue<string>(`SELECT ${field} FROM records WHERE kind = ? AND id = ?`, ...key)
+      connection.oneValue<string>(fieldSql, field, ...key)
     return {
-      isUsedForInvoices: read("json ->> 'invoiceLanguage'", settingsKind, 'languages') !== 'shop',
+      isUsedForInvoices: read('invoiceLanguage', settingsKind, 'languages') !== 'shop',
       texts: Object.fromEntries(messages.map(({ id, translation }) => [id, translation])),
-      translate: (text, context) => read("details ->> 'translation'", kind, toEntryId(text, context)) ?? text,
+      translate: (text, context) => read('translation', kind, toEntryId(text, context)) ?? text,
     }
   },
   create: () => ({}),

@@ -14,7 +14,7 @@ import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { orderExemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shippingMethodLengthMax, shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
-import { messageSchema, orderIdSchema, text, variantIdSchema } from '#util/id-schemas.ts'
+import { messageSchema, orderIdSchema, requestLocaleSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { priceAmountSchema } from '#util/money.ts'
 
@@ -65,6 +65,8 @@ export const draftSchema = z.object({
   /** Exempts the buyer of a new order from tax. An edit or an exchange keeps the order's exemption. */
   exemption: orderExemptionSchema.optional(),
   ...orderDetailsSchema.shape,
+  /** The customer's language for a new order, unless it is the shop's own. An exchange has its order's. */
+  locale: requestLocaleSchema,
   /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),
   /** Edits an order although it is being packed. */

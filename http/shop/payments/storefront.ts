@@ -9,6 +9,7 @@ import { toQueryString } from '#http/core/ui/format.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '#http/core/ui/layouts/parts.ts'
 import { withProblemStatus } from '#http/core/ui/problem-view.ts'
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { brandMarks } from '#http/shop/orders/payment/brands.ts'
 import { paymentNotice, payButtons } from '#http/shop/orders/payment/notices.ts'
 import { listWaysToPay } from '#http/shop/orders/payment/provider.ts'
@@ -78,7 +79,9 @@ export const payPages = [
     // to pay in a store, any gateway will do: `startPayment` then returns the URL of that payment, whichever
     // gateway is named.
     const gateway = order.isShopperActionNeeded ? gateways.list()[0] : offered.find(({ id }) => id === wanted)
-    return withoutReferrer(access, await forwardView(shop, access, gateway?.id))
+    return await renderInOrderLanguage(visit, order, async (localized) =>
+      withoutReferrer(access, await forwardView(localized.shop, access, gateway?.id)),
+    )
   }),
 ]
 

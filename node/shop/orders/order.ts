@@ -14,7 +14,7 @@ import { creditSchema } from '#node/shop/quotes/credits.ts'
 import type { Offer } from '#node/shop/quotes/offer.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
-import { orderIdSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { orderIdSchema, requestLocaleSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
 import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
@@ -300,6 +300,11 @@ export const orderRecordSchema = z.object({
   bodyHash: text(),
   currency: currencySchema,
   ...itemsSchema.shape,
+  /**
+   * The language of the order's pages, e-mails and documents, such as `fr`. It never changes. It is absent for
+   * the shop's own language, so such an order follows the shop if the merchant changes the shop's locale.
+   */
+  locale: requestLocaleSchema,
   /** Absent if the order is free, or the shop offered no method. */
   paymentMethod: paymentMethodSchema.optional(),
   /** The order expires if no payment has arrived by then. */
@@ -461,6 +466,11 @@ export type OrderRequest = OrderDetails & {
    * the request's hash, so a retry may come from another network.
    */
   client?: string | undefined
+  /**
+   * The language of the checkout, unless it is the shop's own. It is not part of the request's hash, so a
+   * retry in another language returns the first order. Set it only from feature level 2 on.
+   */
+  locale?: string | undefined
   /**
    * What extensions add to the quote, such as shipping methods. An API client can't set it, and it may differ
    * in a retry.

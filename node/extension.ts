@@ -65,8 +65,8 @@ export type Souk = {
    */
   readonly on: (type: string, handle: EventHandler) => void
   /**
-   * Declares texts that shoppers read, so that the merchant can find, reword and translate them. Show each with
-   * `shop.t`. The texts of `lineFields`, `checkoutFields` and `refusalOnFailure` are declared automatically.
+   * Declares texts that shoppers read, so that the merchant can find, reword and translate them. Show each
+   * with `shop.t`. The texts of `lineFields`, `checkoutFields` and `refusalOnFailure` are declared automatically.
    */
   readonly texts: (texts: { readonly [name: string]: Text }) => void
   /**
@@ -156,8 +156,8 @@ export type Shop = {
  */
 export type WritableShop = Shop & {
   /**
-   * Returns the shop as the shoppers of one language see it, for example to e-mail a shopper whose `locale` you
-   * have stored. For null, or a language that is not published, that is the shop's own language.
+   * Returns the shop as the shoppers of one language see it, for example to e-mail a shopper whose `locale`
+   * you have stored. For null, or a language that is not published, that is the shop's own language.
    */
   readonly inLanguage: (locale: string | null) => WritableShop
   /**
@@ -433,7 +433,10 @@ export type Slots = {
   readonly productData?: (shop: Shop, product: Product) => { readonly [name: string]: unknown } | null
 }
 
-/** A product. Its titles are in the shopper's language, but its category and tags are not. Amounts are in minor units. */
+/**
+ * A product. Its titles are in the shopper's language, but its category and tags are not. Amounts are in minor
+ * units.
+ */
 export type Product = {
   readonly handle: string
   readonly title: string
@@ -479,6 +482,8 @@ export type Order = {
   readonly createdAt: string
   /** The current total. Like `lines`, it reflects later edits, returns and other credits. */
   readonly total: number
+  /** The language in which the order was placed, for `shop.inLanguage`. Null for the shop's own. */
+  readonly locale: string | null
   /** What the customer owes. Below 0, a refund is due. */
   readonly balance: number
   readonly lines: readonly Line[]

@@ -127,6 +127,7 @@ export function toOrder(shop: AppContext, name: string, order: OrderRecord): Ord
     status,
     createdAt,
     total,
+    locale: order.locale ?? null,
     balance,
     lines: toLines(shop, name, lines),
     isPaid: isSale(status) && balance <= 0 && (order.holds ?? []).length === 0,

@@ -1,6 +1,6 @@
 /**
- * The texts that extensions show to shoppers. The merchant can reword them under Storefront text, and translate
- * them like their own texts. In both places, a text is identified by its English form.
+ * The texts that extensions show to shoppers. The merchant can reword them under Storefront text, and
+ * translate them like their own texts. In both places, a text is identified by its English form.
  */
 
 import { hash } from 'node:crypto'

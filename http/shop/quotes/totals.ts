@@ -6,7 +6,7 @@ import type { Quote } from '#node/shop/quotes/quote.ts'
 import { getAdjustment, listNamedTaxes } from '#node/shop/quotes/totals.ts'
 import { sumBy } from '#util/lists.ts'
 
-/** The admin omits `translate`, because staff read the names of taxes and shipping methods as they are stored. */
+/** The admin omits `translate`, because staff read the stored names of taxes and shipping methods. */
 type Formats = Pick<I18n, 't' | 'money' | 'percent'> & Partial<Pick<I18n, 'translate'>>
 type Amount = { readonly label: string; readonly value: string }
 

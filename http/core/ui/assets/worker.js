@@ -111,9 +111,10 @@ async function handleFetch(event) {
   // now serves this origin.
   const isOther = response?.type === 'basic' && response.status < 500 && !response.headers.has('souk-node')
   if (isOther) void registration.unregister()
+  if (response !== null) return response
   const path = `${new URL(request.url).pathname}/`
   const page = translatedPages.find(([prefix]) => path.startsWith(prefix))?.[1] ?? waitingPage
-  return response ?? new Response(page, { status: 503, headers: htmlHeaders })
+  return new Response(page, { status: 503, headers: htmlHeaders })
 }
 
 /**

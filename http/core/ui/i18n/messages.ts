@@ -92,7 +92,7 @@ export class I18n implements Translator {
     return this.#format(name).format(values) as string
   }
 
-  /** Returns the merchant's wording of an extension's text, if there is one. `key` begins with `extension.`. */
+  /** Returns the merchant's wording of an extension's text, if any. `key` begins with `extension.`. */
   findWording(key: string): string | undefined {
     return this.#texts[key as MessageKey]
   }

@@ -192,7 +192,7 @@
 
   if (document.querySelector('#order[data-new]')) sessionStorage.removeItem(draftKey)
   document.addEventListener('submit', ({ target }) => {
-    if (/^(\/[a-z]{2}(-[a-z-]+)?)?(\/account)?\/(logout|delete)$/.test(target.getAttribute('action') ?? ''))
+    if (/\/(logout|account\/delete)$/.test(target.getAttribute('action') ?? ''))
       sessionStorage.removeItem(draftKey)
   })
 }

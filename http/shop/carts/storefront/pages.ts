@@ -373,8 +373,10 @@ function changedText(
   const total = i18n.money(quoted.quote.total, cart.currency)
   const line = readLine(i18n, form)
   const item = findItem(cart, line)
-  if (item !== undefined)
-    return html`${i18n.t('cart.changed', { title: cartItemTitle(shop, item), quantity: item.quantity, total })}`
+  if (item !== undefined) {
+    const values = { title: cartItemTitle(shop, item), quantity: item.quantity, total }
+    return html`${i18n.t('cart.changed', values)}`
+  }
   const quantity = String(Math.min(Number(was) || 1, quantityMax))
   const metadata = JSON.stringify(line.metadata)
   const undo = cartChangeForm(

@@ -23,16 +23,16 @@ function listMembers(type: string): string {
 const frozen = {
   Extension: 'apiVersion name setup gateways role',
   Souk:
-    'html defineRecords page route adminRecords adminForm adminRoute fill on style ' +
+    'html defineRecords page route adminRecords adminForm adminRoute fill on texts style ' +
     'lineFields checkoutFields quote',
   Shop: 'name url locale isCopy today t money richText image product find list listInvalid log sign verify',
-  WritableShop: 'write api mail order',
+  WritableShop: 'inLanguage write api mail order',
   Batch: 'put delete',
   HttpRequest: 'header text form signal shopper',
   Page: 'title body description image head',
   Slots: 'product productAction head menu footer sitemap cart order adminOrder dashboard card productData',
   Product: 'handle title path vendor category tags image variants',
-  Order: 'id number status createdAt total balance lines isPaid fields',
+  Order: 'id number status createdAt total locale balance lines isPaid fields',
   Line: 'sku title quantity unitPrice variant product weightGrams requiresShipping fields',
   Shopper: 'id email name isVerified',
   Mail: 'key to subject text links order',

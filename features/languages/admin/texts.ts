@@ -76,9 +76,8 @@ function toFingerprint(translation: string): string {
 }
 
 function originalHtml(source: string, isHtml = false): Html {
-  return html`<div class="original ${isHtml ? '' : 'plain'}" tabindex="0">
-    ${isHtml ? safeDescription(source) : source}
-  </div>`
+  const content = isHtml ? safeDescription(source) : html`<span class="plain">${source}</span>`
+  return html`<div class="original" tabindex="0">${content}</div>`
 }
 
 /** Renders a text with the field for its translation. An outdated text offers its earlier translation. */
@@ -142,15 +141,17 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
     ${buttonLink(`${path}/csv${toQueryString(filter)}`, t('Export these texts'), 'secondary outline')}
     ${buttonLink(`${listPath}/${locale}/import`, t('Import translations'), 'secondary outline needs-write')}
   </div>`
+  // Save before turning the page, because without JavaScript nothing warns of unsaved input.
+  const forward = hasPermission(page.staff, 'catalog:write')
+    ? html`<button class="secondary" name="cursor" value="${next}">${t('Save and go to next page')}</button>`
+    : nextPageLink(path, filter, next)
   const form = html`<form
     class="translations"
     method="post"
     action="${path}${toQueryString({ ...filter, cursor })}"
   >
     ${texts.map((text) => textHtml(page, submitted ?? { typed: {}, optional: '' }, text))}
-    <div class="toolbar translation-bar">
-      <button class="needs-write">${t('Save')}</button> ${nextPageLink(path, filter, next)}
-    </div>
+    <div class="toolbar"><button class="needs-write">${t('Save')}</button> ${next && forward}</div>
   </form>`
   const title = nameLanguage(locale)
   const body = html`${breadcrumb(listPath, t('Languages'))} ${pageHead(title, actions)} ${message}
@@ -183,7 +184,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
     await saveChanges(visit, page.locale, changes)
     return seeOther(
       visit.shop,
-      page.path + toQueryString({ ...page.filter, cursor: page.cursor, done: 'saved' }),
+      page.path + toQueryString({ ...page.filter, cursor: typed['cursor'] ?? page.cursor, done: 'saved' }),
     )
   }, refuse)
 }

@@ -147,6 +147,7 @@ function toNewOrder(
     ],
     ...omitUndefined({
       contact,
+      locale: (base ?? draft).locale,
       note: draft.note,
       ...splitMetadata({}, draft.metadata, draft.personalKeys),
       paymentMethod: items.total > 0 ? draft.paymentMethod : undefined,

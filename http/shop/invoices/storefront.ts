@@ -9,6 +9,7 @@ import { seeOther, visitors, type PageResult, type Visit } from '#http/core/rout
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { buttonLink, notice, textLink } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { shopperOrderDocuments } from '#http/shop/orders/slots.ts'
 import {
@@ -108,7 +109,10 @@ function documentPage(
       if (shopper === null) return seeOther(shop, `/orders/${id}`)
       throw new SoukError('not-found', 'there is no such order')
     }
-    return await respond(visit, await requireOwnInvoice(shop, id, context.req.param('number')), access)
+    const invoice = await requireOwnInvoice(shop, id, context.req.param('number'))
+    return await renderInOrderLanguage(visit, access.found.order, (localized) =>
+      respond(localized, invoice, access),
+    )
   })
 }
 

@@ -42,7 +42,7 @@ async function preview(app: TestNode, client: AdminClient, file: string | Buffer
   const { text } = await fetchFrom(app, importPath, {
     headers: client.headers(),
     type: request.headers.get('content-type')!,
-    body: await request.bytes(),
+    body: new Uint8Array(await request.arrayBuffer()),
   })
   const packed = /name="packed" value="([^"]*)"/.exec(text)?.[1] ?? ''
   return { text, confirm: () => client.post(importPath, { packed }) }
@@ -95,6 +95,15 @@ test('saving the page keeps what somebody else has translated since it was opene
   await writeTexts(app, [lamp])
   await client.post(path, { ...form, [toField('Linen Shirt')]: 'Chemise' })
   expect(await listTranslations(app)).toEqual([lamp.translation, 'Chemise'])
+})
+
+test('turning the page saves what staff have typed', async () => {
+  const { app, client } = await start()
+  const { text } = await client.get(`${path}?state=open&limit=1`)
+  const cursor = /<button[^>]*name="cursor" value="(\d+)"/.exec(text)![1]!
+  const form = { ...readFormFields(text, 'translations'), [toField(lamp.source)]: 'Lampe', cursor }
+  expect((await client.post(path, form)).headers.get('location')).toContain(`cursor=${cursor}`)
+  expect(await listTranslations(app)).toEqual(['Lampe'])
 })
 
 test('the earlier translation of an outdated text is saved only if staff confirm it', async () => {

@@ -11,6 +11,7 @@ import { unchecked, shopperForm } from '#http/core/ui/forms/shopper-form.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { ownEmail } from '#http/shop/accounts/storefront/components.ts'
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { isLinkable } from '#http/shop/orders/order-links.ts'
 import { paymentNotice } from '#http/shop/orders/payment/notices.ts'
 import { toPublicOrder } from '#http/shop/orders/public-order.ts'
@@ -77,8 +78,11 @@ const form = shopperForm({
     const address = shop.clientIps.of(context)
     const { found, challenge } = await shop.attempts.withOrderNumber(address, () => findOrder(shop, values))
     const [other] = lookupResponses.list(shop)
-    if (other === undefined || challenge === null) return foundOrderView(shop, found)
-    return await other.respond({ ...visit, found, challenge }, typed)
+    return await renderInOrderLanguage(visit, found.order, (localized) =>
+      other === undefined || challenge === null
+        ? foundOrderView(localized.shop, found)
+        : other.respond({ ...localized, found, challenge }, typed),
+    )
   },
   errors: { 'not-found': 'find.none', 'too-many-requests': 'find.often' },
   view(fields, { shop, message }) {

@@ -69,6 +69,8 @@ function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
     notes.push(
       `${formatCount(report.redirectsCreated, 'redirect')} from old URLs: ${isDryRun ? 'to be ' : ''}created`,
     )
+  for (const { locale, count } of report.translations ?? [])
+    notes.push(`${formatCount(count, 'translation')} into ${locale}: ${isDryRun ? 'to be ' : ''}stored`)
   if (report.variantsUntaxed !== undefined)
     notes.push(
       `${formatCount(report.variantsUntaxed, 'variant')}: ${isDryRun ? 'to be ' : ''}made untaxed; ` +
@@ -140,7 +142,7 @@ export const command = defineCommand({
     },
     language: {
       value: 'CODE',
-      help: 'the language to import from a multilingual WooCommerce export',
+      help: "the main language of a multilingual WooCommerce export (default: the shop's own)",
       optional: true,
     },
     consent: {

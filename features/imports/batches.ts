@@ -2,13 +2,14 @@
 
 import { createHash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
+import type { EntryChange } from '#features/languages/write.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { Header } from '#http/core/csv/table.ts'
 import { catalogChangeSizeBytesMax, type ProductChange } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import type { ImportedProduct } from '#node/shop/stock/stock.ts'
 import { SoukError, isSoukError } from '#util/errors.ts'
-import { parseCommandId } from '#util/ids.ts'
+import { parseCommandId, type Handle } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import type { IgnoredColumn, ImportReport } from './schemas.ts'
@@ -62,6 +63,17 @@ type RejectedLine = { readonly line: number; readonly reason: Message }
 export type LineChange = Readonly<ImportedProduct> & {
   readonly line: number
   readonly oldPaths?: readonly string[] | undefined
+  readonly translations?: readonly ProductTranslation[]
+}
+
+/** The texts of one product in one other language. `language` is the file's code for that language. */
+export type ProductTranslation = {
+  readonly language: string
+  readonly handle: Handle
+  readonly line: number
+  /** True if the import creates the product. */
+  readonly isNew: boolean
+  readonly entries: readonly EntryChange[]
 }
 
 /**
@@ -102,6 +114,8 @@ export class ImportTally {
   /** The number of values that were not imported, by the title of their CSV column. */
   readonly ignoredValues = new Map<string, number>()
   readonly warnings = new Warnings()
+  /** The products that the file described correctly, but that the catalog has rejected. */
+  readonly rejectedHandles = new Set<Handle>()
   readonly #variantCounts = { variantsKept: 0, variantsDeleted: 0, variantsUntaxed: 0, stockUpdated: 0 }
   readonly #rejected = new BoundedList<RejectedLine>(rejectedLinesMax)
   readonly #differences = new BoundedList<Difference>(importDiffMax)
@@ -185,6 +199,7 @@ export class ImportTally {
     if (this.#needsPriorPrice && result?.exceedsPriorPrice)
       this.warnings.add('prior-price', priorPriceWarning, { handle, line })
     const outcome = result?.outcome === 'unchanged' && result.stockUpdated ? 'updated' : result?.outcome
+    if (outcome === 'rejected') this.rejectedHandles.add(handle)
     if (outcome === 'rejected') this.reject({ line, reason: result?.reason ?? 'rejected' })
     else if (outcome === 'created' || outcome === 'updated') this.counts[outcome] += 1
     else this.counts.unchanged += 1

@@ -1,4 +1,5 @@
 import { customersFeature } from '#features/customers/feature.ts'
+import { languagesFeature } from '#features/languages/feature.ts'
 import { redirectsFeature } from '#features/redirects/feature.ts'
 import { remoteImagesFeature } from '#features/remote-images/feature.ts'
 import { subscribersFeature } from '#features/subscribers/feature.ts'
@@ -20,6 +21,7 @@ export const importsFeature = defineFeature({
     catalogFeature,
     customersFeature,
     dashboardFeature,
+    languagesFeature,
     redirectsFeature,
     remoteImagesFeature,
     subscribersFeature,

@@ -22,6 +22,7 @@ import {
   importQuery,
 } from './schemas.ts'
 import { Spool } from './spool.ts'
+import { Translations } from './translations.ts'
 
 type ImportOptions = z.output<typeof importQuery> &
   Importer & {
@@ -112,11 +113,16 @@ async function importFile(
   }
   await using changes = await Spool.open()
   await using redirects = await Spool.open()
+  await using texts = await Spool.open()
+  const translations = new Translations(shop, texts, options, tally)
   let read = 0
   const isChosen = (choice.kind ?? choice.columns) !== undefined
   const source = { ...upload, csv, kind, isChosen, language: choice.language }
-  await spoolChanges(shop, source, { changes, redirects }, tally, (count) => report((read = count), false))
+  await spoolChanges(shop, source, { changes, redirects, translations }, tally, (count) =>
+    report((read = count), false),
+  )
   await sendAll(shop, changes.lines(), options, tally, () => report(read, true))
+  const translated = await translations.write()
   let redirectsCreated = 0
   const writer = createRedirectWriter(shop, options, null, true)
   await writeItems(redirects, writer, { ...options, isFirst: options.dryRun }, (outcome) => {
@@ -135,5 +141,9 @@ async function importFile(
         ? 'Prices are taken as including tax, as set under Settings → Checkout. Check that the prices in the file do.'
         : 'Prices are taken as excluding tax, as set under Settings → Checkout. Check that the prices in the file do.',
     )
-  return { ...tally.toReport(options.dryRun), ...(redirectsCreated > 0 && { redirectsCreated }) }
+  return {
+    ...tally.toReport(options.dryRun),
+    ...(redirectsCreated > 0 && { redirectsCreated }),
+    ...(translated.length > 0 && { translations: translated }),
+  }
 }

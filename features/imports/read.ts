@@ -28,6 +28,7 @@ import type { FormatContext, ProductLookup } from './formats/format.ts'
 import { importProductsMax } from './limits.ts'
 import { Spool, readLines } from './spool.ts'
 import { stockField } from './stock.ts'
+import type { Translations } from './translations.ts'
 import type { Warn } from './warnings.ts'
 
 /**
@@ -68,8 +69,8 @@ async function* readChanges(
   const current: ProductLookup = (handle) => shop.node.catalog.product(handle)
   const findBySku = (sku: Sku) => shop.node.catalog.variantsBySku(sku, 2).map(({ handle }) => handle)
   await using rows = await Spool.open()
-  const { timeZone } = shop.i18n
-  const options = { currency, current, findBySku, ...format, nowMs: shop.now(), timeZone }
+  const { timeZone, locale } = shop.i18n
+  const options = { currency, current, findBySku, ...format, nowMs: shop.now(), timeZone, locale }
   yield* readCsvProducts(csv, rows, options, tally)
 }
 
@@ -169,18 +170,23 @@ function hasReduction(change: ProductChange): boolean {
 
 /**
  * Writes the valid changes to `changes` as `[line, change, stock?]`, and their redirects to `redirects` as
- * `[line, redirect]`. Reports their running count to `onProgress`.
+ * `[line, redirect]`. Passes their translations to `translations`, and their running count to `onProgress`.
  */
 export async function spoolChanges(
   shop: AppContext,
   source: ImportSource,
-  { changes, redirects }: { readonly changes: Spool; readonly redirects: Spool },
+  {
+    changes,
+    redirects,
+    translations,
+  }: Readonly<{ changes: Spool; redirects: Spool; translations: Translations }>,
   tally: ImportTally,
   onProgress: (count: number) => void,
 ): Promise<void> {
   const taxClasses = new Set(shop.node.quotes.taxClasses())
   let count = 0
-  for await (const { line, change, stock = [], oldPaths = [] } of readChanges(shop, source, tally)) {
+  for await (const item of readChanges(shop, source, tally)) {
+    const { line, change, stock = [], oldPaths } = item
     const isNewAndReduced = hasReduction(change) && !shop.node.catalog.hasProduct(change.handle)
     const wanted = {
       ...change,
@@ -201,8 +207,9 @@ export async function spoolChanges(
       if (isRedirected(shop, change)) tally.warnings.add('assumption', redirectedAssumption, subject)
       await changes.appendLine(text)
       const target = productPath(change.handle)
-      for (const path of target.length > urlLengthMax ? [] : oldPaths)
+      for (const path of target.length > urlLengthMax ? [] : new Set(oldPaths))
         await redirects.appendLine(JSON.stringify([line, { path, target }]))
+      for (const one of item.translations ?? []) await translations.add(one)
       count += 1
       if (count % productsPerTick !== 0) continue
       onProgress(count)

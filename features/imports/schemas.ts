@@ -33,7 +33,7 @@ const languageField = z
   .toLowerCase()
   .max(35)
   .optional()
-  .describe('The language to import, such as `de`. Required if a WooCommerce export has several')
+  .describe('The main language of a WooCommerce export, such as `de`. By default, the shop’s own')
 
 /**
  * The options that staff choose for a CSV file: its kind and column mapping if Souk doesn't recognize the
@@ -124,6 +124,10 @@ export const importResponse = responseObject('ImportAnswer', {
     .describe('Variants that become untaxed, or are new and untaxed. Absent if 0'),
   stockUpdated: z.int().optional().describe('Variants whose stock the file changes. Absent if 0'),
   redirectsCreated: z.int().optional().describe('Redirects from the old URLs of the products. Absent if 0'),
+  translations: z
+    .array(z.object({ locale: z.string(), count: z.int() }))
+    .optional()
+    .describe('How many translations are stored in each language. Absent if there are none'),
   ignoredColumns: z
     .array(z.string())
     .optional()

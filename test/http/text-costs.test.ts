@@ -61,6 +61,7 @@ async function readProducts(csv: string): Promise<void> {
     currency: { code: 'USD', digits: 2 },
     current: () => null,
     findBySku: () => [],
+    locale: 'en',
     timeZone: 'UTC',
     nowMs: 0,
     deletesVariants: false,

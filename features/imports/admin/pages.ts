@@ -178,6 +178,8 @@ function countsHtml({ kind, created, updated, unchanged, rejectedLines, dryRun, 
   const { variantsKept, variantsDeleted, stockUpdated, redirectsCreated } = answer ?? {}
   if (redirectsCreated !== undefined)
     parts.push(t(listTexts.redirects[createdKey], { count: redirectsCreated }))
+  for (const one of answer?.translations ?? [])
+    parts.push(t('{count, plural, one {# translation} other {# translations}} into {locale}', one))
   if (stockUpdated !== undefined) parts.push(t(texts.stock, { count: stockUpdated }))
   if (variantsKept !== undefined)
     parts.push(
@@ -201,7 +203,7 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   if (importedAs !== undefined)
     return html`<p>${tHtml('This file has been <a>imported</a>.', { a: linkTo(importHref(importedAs)) })}</p>`
   const count = created + updated
-  if (count === 0 && job.answer?.redirectsCreated === undefined)
+  if (count === 0 && (job.answer?.redirectsCreated ?? job.answer?.translations) === undefined)
     return html`<p>${t('There is nothing to import.')} ${textLink(path, t('Choose another file'))}</p>`
   const label = kind
     ? t(listTexts[kind].confirm, { count })
@@ -214,9 +216,11 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   </form>`
 }
 
-/** Renders the field in which staff enter the one language to import from a multilingual export. */
+/** Renders the field in which staff enter the main language of a multilingual export. */
 function languageField({ language = '' }: ColumnChoice): Html {
-  const hint = t('If the file has several languages, enter the code of one, such as “en”.')
+  const hint = t(
+    'If the file has several languages, but not your shop’s, enter the code of one, such as “en”.',
+  )
   const spec = { name: 'language', label: t('Language to import'), hint, isOptional: true }
   return html`${field({ typed: { language }, optional: '' }, spec)} ${secondaryButton(t('Update preview'))}`
 }

@@ -4,9 +4,12 @@ import { setImmediate } from 'node:timers/promises'
 import type { ImportTally, LineChange } from '#features/imports/batches.ts'
 import { checkFileType, openFormat } from '#features/imports/formats/detect.ts'
 import type {
+  FileProduct,
+  FileRow,
   FormatContext,
   FormatReader,
   ParentReference,
+  ProductCopy,
   RowOwner,
   Rows,
 } from '#features/imports/formats/format.ts'
@@ -82,7 +85,8 @@ class CsvImport {
     const { priceColumns, identify, selectRows } = this.#reader
     const counts = new Map<Handle, number>()
     const references = new Map<string, number>()
-    for await (const row of selectRows?.(rows, this.#tally.warnings) ?? rows) {
+    const selected: AsyncIterable<FileRow> = selectRows?.(rows, this.#tally.warnings) ?? rows
+    for await (const row of selected) {
       for (const column of priceColumns) this.#numbers.observe(row.text(column))
       const owner = this.#orReject(() => identify(row))
       if (owner === null) continue
@@ -96,7 +100,7 @@ class CsvImport {
           'too-large',
           withValues('an import can have at most {count} products', { count: importProductsMax }),
         )
-      await spool.appendLine(JSON.stringify([owner, row.line, row.cells]))
+      await spool.appendLine(JSON.stringify([owner, row.line, row.cells, row.language]))
     }
     let resolved = 0
     for (const [reference, count] of references) {
@@ -110,15 +114,17 @@ class CsvImport {
 
   /** Pass 2: yields each product's change once all of its rows are read. */
   async *readProducts(spool: RowSpool, counts: ReadonlyMap<Handle, number>): AsyncGenerator<LineChange> {
-    const buffered = new Map<Handle, { rows: Row[]; length: number }>()
+    const buffered = new Map<Handle, { rows: FileRow[]; length: number }>()
     let bufferedLength = 0
     for await (const text of spool.lines()) {
-      const [owner, line, cells] = JSON.parse(text) as [RowOwner, number, string[]]
+      const [owner, line, cells, language] = JSON.parse(text) as [RowOwner, number, string[], string?]
+      // Skip a translation whose original is missing. `selectRows` has warned of it.
+      if (language && this.#resolve(owner as ParentReference) === undefined) continue
       const handle =
         typeof owner === 'string' ? owner : this.#orReject(() => this.#requireParent(owner, line))
       if (handle === null) continue
       const group = buffered.getOrInsert(handle, { rows: [], length: 0 })
-      group.rows.push(new Row(line, cells))
+      group.rows.push(Object.assign(new Row(line, cells), { language }))
       group.length += text.length
       bufferedLength += text.length
       if (bufferedLength > bufferedLengthMax)
@@ -126,8 +132,11 @@ class CsvImport {
       if (group.rows.length < (counts.get(handle) ?? 1)) continue
       buffered.delete(handle)
       bufferedLength -= group.length
-      const found = this.#readProduct(handle, group.rows as [Row, ...Row[]], counts)
-      if (found !== null) yield found
+      const byLanguage = Map.groupBy(group.rows, (row) => row.language ?? '') as Map<string, [Row, ...Row[]]>
+      const rows = byLanguage.get('')
+      byLanguage.delete('')
+      const found = rows && this.#readProduct(handle, rows, byLanguage, counts)
+      if (found) yield found
     }
   }
 
@@ -144,8 +153,45 @@ class CsvImport {
     )
   }
 
-  /** Returns the product's change, or rejects its faulty lines and returns null. */
-  #readProduct(handle: Handle, rows: Rows, inFile: ReadonlyMap<Handle, number>): LineChange | null {
+  /**
+   * Reads the rows that translate a product. They take the same path as the product's own rows, so their texts
+   * get the same conversions. Warns and returns null if the rows are faulty.
+   */
+  #readCopy(handle: Handle, rows: Rows): ProductCopy | null {
+    const { line } = rows[0]
+    const before = this.#options.current(handle)
+    // Only the texts are used, so what the other values lose is of no interest.
+    const ignore = (): void => undefined
+    try {
+      for (const row of rows) {
+        const reason = checkRow(this.#file, row)
+        if (reason !== null) throw new LineError(row.line, reason)
+      }
+      const values = new ValueReader(this.#file.header, this.#numbers, ignore, ignore)
+      const product = this.#reader.read(rows, values, before)
+      return {
+        rows,
+        product,
+        fields: toPatch(product, before, { line, warn: ignore, deletesVariants: false }),
+      }
+    } catch (error) {
+      if (!(error instanceof LineError)) throw error
+      const message = withValues('Translations were left out: {reason}', { reason: nested(error.reason) })
+      this.#tally.warnings.add('unsupported', message, { handle, line: error.line })
+      return null
+    }
+  }
+
+  /**
+   * Returns the product's change, or rejects its faulty lines and returns null. `copies` has the rows that
+   * translate the product, by language.
+   */
+  #readProduct(
+    handle: Handle,
+    rows: Rows,
+    copies: ReadonlyMap<string, Rows>,
+    inFile: ReadonlyMap<Handle, number>,
+  ): LineChange | null {
     let isMalformed = false
     for (const row of rows) {
       const reason = checkRow(this.#file, row)
@@ -171,12 +217,20 @@ class CsvImport {
       const values = new ValueReader(header, this.#numbers, warn, this.#ignored.add)
       const product = keepVariantOrder(read(rows, values, before), before)
       const fields = toPatch(product, before, { line, warn, deletesVariants })
-      for (const [code, message] of warnings) this.#tally.warnings.add(code, message, { handle, line })
       const stock = product.variants.map((variant) => variant.stock)
-      const { mainRow = rows[0], oldPaths: guesses = [] } = product
       const isTaken = (one: Handle): boolean => inFile.has(one) || current(one) !== null
-      const oldPaths = this.#oldUrls.read(mainRow, handle, guesses, isTaken)
-      return { line, change: { op: 'merge', handle, fields }, stock, oldPaths }
+      const listOldPaths = ({ mainRow = rows[0], oldPaths: guesses = [] }: FileProduct): string[] =>
+        this.#oldUrls.read(mainRow, handle, guesses, isTaken)
+      const oldPaths = listOldPaths(product)
+      const translations = [...copies].flatMap(([language, copyRows]) => {
+        const copy = this.#readCopy(handle, copyRows)
+        if (copy === null) return []
+        oldPaths.push(...listOldPaths(copy.product))
+        const entries = this.#reader.pairTexts!(handle, { rows, product, fields }, copy, warn)
+        return [{ language, handle, line: copyRows[0].line, isNew: before === null, entries }]
+      })
+      for (const [code, message] of warnings) this.#tally.warnings.add(code, message, { handle, line })
+      return { line, change: { op: 'merge', handle, fields }, stock, oldPaths, translations }
     })
   }
 

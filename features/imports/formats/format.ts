@@ -2,7 +2,8 @@
 
 import type { ValueReader } from '#features/imports/csv/values.ts'
 import type { FileKind } from '#features/imports/schemas.ts'
-import type { Warnings } from '#features/imports/warnings.ts'
+import type { Warn, Warnings } from '#features/imports/warnings.ts'
+import type { EntryChange } from '#features/languages/write.ts'
 import type { Column, Header, Row } from '#http/core/csv/table.ts'
 import type { ProductFields, ProductPatch } from '#node/shop/catalog/product.ts'
 import type { VariantPatch } from '#node/shop/catalog/variant.ts'
@@ -33,6 +34,8 @@ export type FileProduct = {
    * that need no stored redirect.
    */
   readonly oldPaths?: readonly string[]
+  /** True if the product had several categories, of which all but one have become tags. */
+  readonly hasSeveralCategories?: boolean
   /** The row that describes the product itself. The default is its first. */
   readonly mainRow?: Row
   /**
@@ -51,6 +54,16 @@ export type ParentReference = { readonly parent: string; readonly fallback?: Han
 /** The product that a row belongs to: its handle, or a reference to the parent row. */
 export type RowOwner = Handle | ParentReference
 
+/** A row of a file. A row with a `language` translates another row, and changes no product. */
+export type FileRow = Row & { readonly language?: string | undefined }
+
+/** A product in one language. `fields` has its texts as the catalog stores them. */
+export type ProductCopy = {
+  readonly rows: Rows
+  readonly product: FileProduct
+  readonly fields: ProductPatch
+}
+
 /** The rows of one product, in file order. */
 export type Rows = readonly [Row, ...Row[]]
 
@@ -60,13 +73,15 @@ export type FormatReader = {
   /** True if the program that wrote the file is known to write no thousands separators. */
   readonly hasPlainNumbers?: boolean
   /** Yields the rows to import, if these are not all rows of the file. It may also refuse the whole file. */
-  readonly selectRows?: (rows: AsyncIterable<Row>, warnings: Warnings) => AsyncIterable<Row>
+  readonly selectRows?: (rows: AsyncIterable<Row>, warnings: Warnings) => AsyncIterable<FileRow>
   /** Called once for each selected row, in file order, before any product is read. */
-  readonly identify: (row: Row) => RowOwner
+  readonly identify: (row: FileRow) => RowOwner
   /** Resolves a reference once all rows are identified. */
   readonly findParent?: (reference: string) => Handle | undefined
   /** Reads a product from all of its rows. */
   readonly read: (rows: Rows, values: ValueReader, before: ProductFields | null) => FileProduct
+  /** Returns the texts of a product with their translations in `copy`. Required if rows have a `language`. */
+  readonly pairTexts?: (handle: Handle, main: ProductCopy, copy: ProductCopy, warn: Warn) => EntryChange[]
 }
 
 /** The information about the shop and the import request that a format's reader can use. */
@@ -86,6 +101,8 @@ export type FormatContext = {
    */
   readonly isChosen: boolean
   readonly timeZone: string
+  /** The shop's own language. */
+  readonly locale: string
   /** The language that staff chose for a file with several languages, in lowercase. */
   readonly language?: string | undefined
 }

@@ -98,3 +98,15 @@ export function readCategoryPath(path: string, warn: Warn): string {
   const name = levels.at(-1)?.trim() ?? ''
   return /^uncategori[sz]ed$/i.test(name) ? '' : name
 }
+
+/**
+ * Returns the one of `languages` that is `wanted`, or else the first that differs only in its region or script.
+ * For example, `fr` in a file matches `fr-BE` in the shop.
+ */
+export function matchLanguage(languages: readonly string[], wanted: string): string | undefined {
+  const toBase = (language: string) => language.split(/[-_]/)[0]
+  return (
+    languages.find((one) => one.toLowerCase() === wanted.toLowerCase()) ??
+    languages.find((one) => toBase(one) === toBase(wanted))
+  )
+}

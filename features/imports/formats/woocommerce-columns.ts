@@ -67,7 +67,8 @@ const translations = {
   /** The columns of Polylang and WPML. */
   language:
     'Language|Sprache|Langue|Idioma|Lingua|Taal|Язык|Meta: _wpml_import_language_code|_wpml_import_language_code|WPML Language Code',
-  translationGroup: 'Translation group|Meta: _wpml_import_translation_group|_wpml_import_translation_group',
+  translationGroup:
+    'Translation group|Übersetzungsgruppe|Groupe de traduction|Meta: _wpml_import_translation_group|_wpml_import_translation_group',
   /** The columns of Germanized's unit price. */
   totalMeasureUnit: 'Unit|Einheit',
   baseMeasure: 'Unit base|Grundpreiseinheit|Grundpreiseinheiten',

@@ -6,7 +6,7 @@ import { LineError, unreadable, type Column, type Header, type Row } from '#http
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
 import type { Handle } from '#util/ids.ts'
 import { withValues, type Message } from '#util/message.ts'
-import type { FileProduct, FormatContext, FormatReader, RowOwner, Rows } from './format.ts'
+import type { FileProduct, FileRow, FormatContext, FormatReader, RowOwner, Rows } from './format.ts'
 import {
   UniqueHandles,
   deriveHandle,
@@ -16,7 +16,7 @@ import {
   readKey,
 } from './names.ts'
 import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'
-import { selectLanguage } from './woocommerce-languages.ts'
+import { listCopyKeys, selectLanguage } from './woocommerce-languages.ts'
 import { readStock } from './woocommerce-stock.ts'
 import {
   addParagraphs,
@@ -25,6 +25,7 @@ import {
   splitList,
   unescapeLines,
 } from './woocommerce-text.ts'
+import { pairTexts } from './woocommerce-translations.ts'
 import {
   readAttributes,
   readKnownVariants,
@@ -55,22 +56,32 @@ class Parents {
   readonly #context: FormatContext
   readonly #handles = new UniqueHandles()
   readonly #byReference = new Map<string, Handle>()
+  /** The key that leads from a translated product to its original, by the references to the translation. */
+  readonly #originals = new Map<string, string>()
 
   constructor(columns: WooColumns, context: FormatContext) {
     this.#columns = columns
     this.#context = context
   }
 
-  identify(row: Row): RowOwner {
+  identify(row: FileRow): RowOwner {
     const columns = this.#columns
     if (isVariation(columns, row)) {
       const [handle, other] = listSkuOwners(this.#context, row, columns.sku)
       return { parent: readKey(row, columns.parent), fallback: other === undefined ? handle : undefined }
     }
+    const id = /^\d{1,20}$/.exec(row.text(columns.id) ?? '')?.[0]
+    const keys = listCopyKeys(columns, row)
+    const references = id === undefined ? keys : [...keys, `id:${id}`]
+    // If each cell holds all languages, a translation has the same line as its original.
+    const key = keys[0] ?? `line ${row.line}`
+    if (row.language) {
+      for (const reference of references) this.#originals.set(reference, key)
+      return { parent: key }
+    }
     if (columns.name === undefined) return identifyBySku(this.#context, row, columns.sku)
     const name = row.text(columns.name)
     if (!name) throw new LineError(row.line, 'the name is empty')
-    const id = /^\d{1,20}$/.exec(row.text(columns.id) ?? '')?.[0]
     const plain = deriveHandle(decodeName(name))
     // If an earlier product in the file has the same name, append the WooCommerce ID to the handle: the
     // second "Mug" becomes `mug-42`. Also use `mug-42` if the catalog already has a "Mug" under that handle.
@@ -80,14 +91,14 @@ class Parents {
       id !== undefined &&
       (this.#handles.has(plain) || this.#context.current(withId)?.title === decodeName(name))
     const handle = this.#handles.claim(needsId ? withId : plain)
-    if (columns.parent === undefined) return handle
-    for (const reference of [id && `id:${id}`, readKey(row, columns.sku)])
-      if (reference) this.#byReference.getOrInsert(reference, handle)
+    for (const reference of [key, ...references]) this.#byReference.getOrInsert(reference, handle)
     return handle
   }
 
   find(reference: string): Handle | undefined {
-    return this.#byReference.get(reference) ?? this.#byReference.get(`id:${reference.replace(/^id: */i, '')}`)
+    const lookUp = (key: string) =>
+      this.#byReference.get(key) ?? this.#byReference.get(this.#originals.get(key) ?? '')
+    return lookUp(reference) ?? lookUp(`id:${reference.replace(/^id: */i, '')}`)
   }
 }
 
@@ -139,17 +150,20 @@ function readDescription(
   return text.includes('\n') ? addParagraphs(text) : text
 }
 
+/** Returns the paths of a row's categories, without those that are only the parent of another. */
+function listCategoryPaths(columns: WooColumns, row: Row): string[] {
+  const paths = splitList(row.text(columns.categories) ?? '')
+  const ancestors = new Set(paths.map((path) => path.slice(0, Math.max(0, path.lastIndexOf('>'))).trim()))
+  return paths.filter((path) => !ancestors.has(path))
+}
+
 /**
  * Reads the category and the tags. WooCommerce lists several categories, and Souk has one per product.
  * Parents of other listed categories are dropped. The first remaining category becomes the product's
  * category, and the rest become tags.
  */
 function readCategoryAndTags({ columns, values }: WooReading, row: Row, before: ProductFields | null) {
-  const paths = splitList(row.text(columns.categories) ?? '')
-  const ancestors = new Set(paths.map((path) => path.slice(0, Math.max(0, path.lastIndexOf('>'))).trim()))
-  const names = paths
-    .filter((path) => !ancestors.has(path))
-    .map((path) => readCategoryPath(path, values.warn))
+  const names = listCategoryPaths(columns, row).map((path) => readCategoryPath(path, values.warn))
   const [category = '', ...others] = names.filter(Boolean).map(decodeName)
   if (others.length > 0)
     values.warn('shortened', 'A product has one category in Souk. Its other categories became tags.')
@@ -231,9 +245,10 @@ function readVariants(
  * them. The guesses are `/?p=ID` and the slugs that WordPress would derive from the product's name. Slugs
  * that match Souk's handle need no redirect and are left out.
  */
-function listOldPaths(columns: WooColumns, row: Row): string[] {
+function listOldPaths(columns: WooColumns, row: FileRow): string[] {
   const [id = '', name] = [row.text(columns.id), decodeName(row.text(columns.name) ?? '')]
-  const handle = deriveHandle(name)
+  // A translation does not give the product its handle.
+  const handle = row.language ? '' : deriveHandle(name)
   const slugs = listWordPressSlugs(name).filter((slug) => !listSpellings(slug).includes(handle))
   return [...(/^\d{1,20}$/.test(id) ? [`/?p=${id}`] : []), ...slugs.map((slug) => `/products/${slug}`)]
 }
@@ -271,6 +286,7 @@ function readProduct(reading: WooReading, rows: Rows, before: ProductFields | nu
     variants,
     oldPaths: listOldPaths(columns, row),
     mainRow: row,
+    hasSeveralCategories: listCategoryPaths(columns, row).length > 1,
   }
   return variations.length === 0 ? draftIfUnpriced(reading, product, before) : product
 }
@@ -309,9 +325,10 @@ export function openWooCommerce(header: Header, context: FormatContext): FormatR
     priceColumns: [columns.regularPrice, columns.salePrice],
     // A file with these two columns comes from WooCommerce's exporter. A hand-written list rarely has both.
     hasPlainNumbers: columns.id !== undefined && columns.type !== undefined,
-    selectRows: (rows, warnings) => selectLanguage(rows, header, columns, context.language, warnings),
+    selectRows: (rows, warnings) => selectLanguage(rows, header, columns, context, warnings),
     identify: (row) => parents.identify(row),
     findParent: (reference) => parents.find(reference),
+    pairTexts: (...parameters) => pairTexts(columns, ...parameters),
     read(rows, values, before) {
       const product = readProduct({ ...context, columns, values }, rows, before)
       if (before === null) checkSkusAreNew(context, product)

@@ -116,9 +116,9 @@ test('staff choose the language of a multilingual export through any node, and t
     await expect.poll(async () => (await clerk.get(next)).text, pollOptions).toContain('data-state="done"')
     return next
   }
-  const failed = await preview(clerk, one, 'SKU,Name,Regular price,Language\nV,Vase,5,en\nV,Glasvase,5,de\n')
+  const failed = await preview(clerk, one, 'SKU,Name,Regular price,Language\nV,Vase,5,fr\nV,Glasvase,5,de\n')
   const { text } = await clerk.get(failed)
-  expect(text).toContain('languages to import: en, de')
+  expect(text).toContain('languages to import: fr, de')
   const form = readFormFields(text, 'columns-form needs-write')
   expect(form).toHaveProperty('language', '')
   await follow(await follow(failed, { ...form, language: 'de' }), {})

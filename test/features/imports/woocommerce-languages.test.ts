@@ -26,26 +26,18 @@ test.each([
       'Meta: _wpml_import_language_code,Meta: _wpml_import_translation_group',
     ),
   ],
-])(
-  'an export with the columns of %s is refused until one of its languages is chosen',
-  async (_plugin, file) => {
-    const { app, load, product } = await startImportingShop()
-    for (const query of ['', '?language=it'])
-      expect(await load(file, query)).toMatchObject({
-        status: 400,
-        detail: expect.stringContaining('to import: en, de, fr'),
-      })
-    expect(app.node.catalog.version()).toBe(0)
-    expect(await load(file, '?language=DE')).toMatchObject({
-      created: 1,
-      stockUpdated: 1,
-      warnings: [
-        { message: 'Lines in other languages were left out.', products: [{ line: 2 }, { line: 4 }] },
-      ],
-    })
-    expect(product('glasvase').variants).toMatchObject([{ sku: 'VASE' }])
-  },
-)
+])('an export with the columns of %s is refused if it lacks the chosen language', async (_plugin, file) => {
+  const { app, load, product } = await startImportingShop()
+  expect((await load(file, '?language=it')).detail).toContain('to import: en, de, fr')
+  expect((await load(file.replace(',en,', ',it,'))).detail).toContain('to import: it, de, fr')
+  expect(app.node.catalog.version()).toBe(0)
+  expect(await load(file, '?language=DE')).toMatchObject({
+    created: 1,
+    stockUpdated: 1,
+    translations: [{ locale: 'fr', count: 1 }],
+  })
+  expect(product('glasvase').variants).toMatchObject([{ sku: 'VASE' }])
+})
 
 test.each([
   ['their own language', blouses],
@@ -67,7 +59,7 @@ test('a product without a language is imported, and one that exists only in anot
     '?language=de',
   )
   expect(report.created).toBe(2)
-  expect(report.warnings?.[1]).toMatchObject({
+  expect(report.warnings?.[0]).toMatchObject({
     message: expect.stringContaining('lacks in the chosen language'),
     products: [{ line: 5 }],
   })
@@ -119,7 +111,7 @@ test.each([
 2,variation,,,20,id:1,${color},${red}
 3,variation,,,20,id:1,${color},${blue}
 `
-  expect((await load(file)).detail).toContain('to import: en, de')
+  expect((await load(file, '?dryRun=true')).translations).toEqual([{ locale: 'de', count: 4 }])
   expect(listWarnings(await load(file, '?language=de'))).toContain('not translated')
   expect(product('bluse')).toMatchObject({
     title: 'Bluse',

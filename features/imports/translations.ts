@@ -1,0 +1,152 @@
+/** Stores the translations of imported products in the dictionaries of the shop's languages. */
+
+import { crc32 } from 'node:zlib'
+import { toEntryId } from '#features/languages/dictionary.ts'
+import { getDictionary } from '#features/languages/language.ts'
+import { readProgress } from '#features/languages/progress.ts'
+import { languagesSetting } from '#features/languages/settings.ts'
+import { writeEntries, type EntryChange } from '#features/languages/write.ts'
+import { hasPermission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { quote } from '#http/core/csv/cells.ts'
+import { isCleanText } from '#util/ids.ts'
+import { withValues } from '#util/message.ts'
+import { retryBatch, type ImportTally, type ProductTranslation, type SendOptions } from './batches.ts'
+import { matchLanguage } from './formats/names.ts'
+import type { Importer } from './jobs.ts'
+import type { Spool } from './spool.ts'
+
+/** How many entries are collected before they are written. */
+const batchLength = 500
+
+/**
+ * Collects the translations while a file is read, and writes them once the catalog has accepted or rejected
+ * their products. The texts wait in a spool. Only a checksum of each text of one language is held in memory.
+ */
+export class Translations {
+  readonly #shop: AppContext
+  readonly #spool: Spool
+  readonly #options: SendOptions & Importer
+  readonly #tally: ImportTally
+  readonly #languages = new Set<string>()
+
+  constructor(shop: AppContext, spool: Spool, options: SendOptions & Importer, tally: ImportTally) {
+    this.#shop = shop
+    this.#spool = spool
+    this.#options = options
+    this.#tally = tally
+  }
+
+  async add(translation: ProductTranslation): Promise<void> {
+    this.#languages.add(translation.language)
+    await this.#spool.appendLine(JSON.stringify(translation))
+  }
+
+  /**
+   * Writes the translations, and adds the languages that the shop lacks as drafts. A dry run only counts.
+   * @returns The number of new or changed translations for each language that has any
+   * @throws `outcome-unknown`, because the products have been imported by now
+   */
+  async write(): Promise<{ locale: string; count: number }[]> {
+    const { node, i18n } = this.#shop
+    const { warnings } = this.#tally
+    const known = node.settings.read(languagesSetting).value
+    const existing = known.languages.map(({ locale }) => locale)
+    let planned = known
+    const counts = []
+    const used = new Set([i18n.locale])
+    for (const language of this.#languages) {
+      // Of `pt-pt` and `pt-br`, only one can go to the shop's `pt`. The other becomes a language of its own.
+      const others = [...this.#languages].filter((other) => other !== language)
+      const free = [...existing, i18n.locale].filter(
+        (one) => matchLanguage([language, ...others], one) === language,
+      )
+      const locale = matchLanguage(free, language) ?? toLocale(language)
+      const isMissing = !existing.includes(locale)
+      const withDraft = ({ languages, ...rest }: typeof known) => ({
+        ...rest,
+        languages: languages.some((one) => one.locale === locale)
+          ? languages
+          : [...languages, { locale, isPublished: false }],
+      })
+      const canAdd =
+        hasPermission(this.#options, 'settings:write') &&
+        languagesSetting.schema.safeParse(withDraft(planned)).success
+      if (used.has(locale) || (isMissing && !canAdd)) {
+        warnings.add(
+          'unsupported',
+          withValues(
+            'The translations into {language} were left out. Add that language to the shop’s other languages, and import the file again.',
+            { language: quote(language) },
+          ),
+        )
+        continue
+      }
+      used.add(locale)
+      const count = await this.#writeLanguage(language, locale)
+      if (count > 0) counts.push({ locale, count })
+      if (count === 0 || !isMissing) continue
+      planned = withDraft(planned)
+      if (!this.#options.dryRun)
+        await retryBatch(false, () => node.settings.update(languagesSetting, withDraft))
+      warnings.add(
+        'assumption',
+        withValues('The language {locale} is added as a draft. Shoppers see it once you publish it.', {
+          locale,
+        }),
+      )
+    }
+    return counts
+  }
+
+  /** Writes the texts that the file has in `language` to the dictionary of `locale`, and counts them. */
+  async #writeLanguage(language: string, locale: string): Promise<number> {
+    const shop = this.#shop
+    const dictionary = getDictionary(shop, locale)
+    // An entry applies wherever its original appears. Without this check, a product named "Privacy policy"
+    // would let anybody who imports products translate the title of that page.
+    const progress = hasPermission(this.#options, 'settings:write') ? null : await readProgress(shop, locale)
+    const checksums = new Map<string, number>()
+    const batch: EntryChange[] = []
+    let count = 0
+    const flush = async (): Promise<void> => {
+      const entries = batch.splice(0)
+      count += entries.length
+      if (!this.#options.dryRun) await retryBatch(false, () => writeEntries(shop, locale, entries))
+    }
+    for await (const text of this.#spool.lines()) {
+      const { handle, line, isNew, entries, ...product } = JSON.parse(text) as ProductTranslation
+      if (product.language !== language || this.#tally.rejectedHandles.has(handle)) continue
+      const warn = (message: string): void =>
+        this.#tally.warnings.add('unsupported', message, { handle, line })
+      for (const entry of entries) {
+        const { source, translation } = entry
+        const id = toEntryId(source)
+        const first = checksums.get(id)
+        if (first !== undefined) {
+          if (first !== crc32(translation))
+            warn('The file has different translations of the same text. The first applies to all products.')
+          continue
+        }
+        checksums.set(id, crc32(translation))
+        const before = dictionary.find(source)
+        if (before === translation) continue
+        if (!isCleanText(translation)) warn('Translations with invalid characters were left out.')
+        else if (progress?.find(id)?.permission === 'settings:write')
+          warn('Texts that also appear outside of products were not translated, because your role may not.')
+        else if (before !== null && isNew) warn('Texts that were already translated keep their translation.')
+        else {
+          if (before !== null) warn('The file replaces existing translations.')
+          if (batch.push(entry) === batchLength) await flush()
+        }
+      }
+    }
+    await flush()
+    return count
+  }
+}
+
+/** Converts a lowercase code such as `pt_br` or `zh-hans` to a tag such as `pt-BR` or `zh-Hans`. */
+function toLocale(code: string): string {
+  return code.replaceAll('_', '-').replace(/(?<=-)(?:\w\w$|\w)/g, (start) => start.toUpperCase())
+}

@@ -35,6 +35,7 @@ const selectionBody = requestObject('SampleSelection', {
   products: names(1_000).describe('Handles'),
   discounts: names(10).describe('Codes'),
   collections: names(50).describe('Handles'),
+  languages: names(10).describe('Locales'),
   settings: z.array(z.enum(settingParts)).max(settingParts.length).optional(),
 })
 const parts = z.array(z.enum(sampleParts)).min(1).max(sampleParts.length)

@@ -77,6 +77,7 @@ function checkSample(_shop: AppContext, sample: SampleCounts): string | null {
     home: t('the welcome'),
     seller: t('the seller'),
     payments: t('the payment instructions'),
+    languages: t('the second language'),
   }
   const left = partsExceptRates.filter((part) => sample[part] > 0).map((part) => names[part])
   return left.length === 0

@@ -1,3 +1,4 @@
+import { languagesFeature } from '#features/languages/feature.ts'
 import { defineFeature } from '#http/core/feature.ts'
 import { appendTo } from '#http/core/ui/assets/sources.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -10,7 +11,7 @@ import { setupRoutes } from './api.ts'
 
 /** The setup checklist for a new shop, and the removal of the sample content that a new shop starts with. */
 export const setupFeature = defineFeature({
-  needs: [contentFeature, dashboardFeature, quotesFeature, themeFeature],
+  needs: [contentFeature, dashboardFeature, languagesFeature, quotesFeature, themeFeature],
   routes: [setupRoutes, checklistPages],
   menu: [{ section: 'settings', position: 110, href: '/admin/setup', label: msg('Checklist') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],

@@ -5,6 +5,9 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
+import { getDictionary } from '#features/languages/language.ts'
+import { languagesSetting } from '#features/languages/settings.ts'
+import { writeEntries } from '#features/languages/write.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { collectionPath } from '#http/core/paths.ts'
 import { readWelcome, updateWelcome } from '#http/shop/theme/welcome.ts'
@@ -20,7 +23,7 @@ import type { Handle } from '#util/ids.ts'
 /** The parts of the sample that live in settings. Their items are recognized by a hash of their content. */
 export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates'] as const
 /** The parts of the sample. */
-export const sampleParts = ['products', 'discounts', 'collections', ...settingParts] as const
+export const sampleParts = ['products', 'discounts', 'collections', ...settingParts, 'languages'] as const
 /** A part of the sample. */
 export type SamplePart = (typeof sampleParts)[number]
 /**
@@ -29,24 +32,27 @@ export type SamplePart = (typeof sampleParts)[number]
  */
 export const partsExceptRates = sampleParts.filter((part) => part !== 'shippingRates' && part !== 'taxRates')
 
-type ContentPart = Exclude<SamplePart, 'products' | 'discounts'>
+type ContentPart = Exclude<SamplePart, 'products' | 'discounts' | 'languages'>
 
 const recordSchema = z.object({
   /** Handles with their catalog versions. */
   products: z.array(z.tuple([z.string(), z.int()])).optional(),
   /** Codes with their revisions. */
   discounts: z.array(z.tuple([z.string(), z.int()])).optional(),
+  /** Locales with the revisions of their dictionaries. */
+  languages: z.array(z.tuple([z.string(), z.int()])).optional(),
   ...Object.fromEntries(
     ['collections', ...settingParts].map((part) => [part, z.array(z.string()).optional()]),
   ),
 })
 /**
- * The record of the sample content as it was loaded. Products and discounts are listed with their versions.
- * Every other part lists the fingerprints (hashes) of its items.
+ * The record of the sample content as it was loaded. Products, discounts and languages are listed with their
+ * versions. Every other part lists the fingerprints (hashes) of its items.
  */
 type SampleRecord = { readonly [part in ContentPart]?: string[] } & {
   readonly products?: [handle: string, version: number][]
   readonly discounts?: [code: string, revision: number][]
+  readonly languages?: [locale: string, revision: number][]
 }
 
 /**
@@ -147,6 +153,16 @@ async function listDiscounts({ node }: AppContext): Promise<[code: string, revis
   return discounts.filter(([, revision], index) => found[index]?.revision === revision)
 }
 
+/** Returns the sample's languages that the shop still has, and in which nobody has translated a text. */
+function listLanguages(shop: AppContext): string[] {
+  const { settings } = shop.node
+  const revisions = new Map(settings.read(sampleSetting).value.languages)
+  return settings
+    .read(languagesSetting)
+    .value.languages.map(({ locale }) => locale)
+    .filter((locale) => revisions.get(locale) === getDictionary(shop, locale).revision())
+}
+
 /** The number of unedited sample items in each part. */
 export type SampleCounts = { readonly [part in SamplePart]: number }
 
@@ -162,6 +178,7 @@ export async function countSample(shop: AppContext): Promise<SampleCounts> {
     payments: countSampleItems(shop, 'payments'),
     shippingRates: countSampleItems(shop, 'shippingRates'),
     taxRates: countSampleItems(shop, 'taxRates'),
+    languages: listLanguages(shop).length,
   }
 }
 
@@ -170,6 +187,7 @@ export type SampleSelection = {
   readonly products?: readonly string[] | undefined
   readonly discounts?: readonly string[] | undefined
   readonly collections?: readonly string[] | undefined
+  readonly languages?: readonly string[] | undefined
   readonly settings?: readonly (typeof settingParts)[number][] | undefined
 }
 
@@ -192,6 +210,9 @@ export async function markSample(shop: AppContext, selection: SampleSelection): 
     }),
     ...(codes && {
       discounts: codes.filter((one) => one !== null).map(({ code, revision }) => [code, revision]),
+    }),
+    ...(selection.languages && {
+      languages: selection.languages.map((locale) => [locale, getDictionary(shop, locale).revision()]),
     }),
     ...(selection.collections && {
       collections: toFingerprints(
@@ -267,6 +288,27 @@ async function removeDiscounts(shop: AppContext): Promise<void> {
     })
 }
 
+/** Removes the sample's languages. Their dictionaries stay if the shop has orders, which may be shown in them. */
+async function removeLanguages(shop: AppContext): Promise<void> {
+  const { orders, records, settings } = shop.node
+  for (const locale of listLanguages(shop)) {
+    const hasOrders = (await orders.list({ limit: 1 })).items.length > 0
+    // Remove the language first. Deleting entries changes the dictionary's revision, so if that were
+    // interrupted, the language would stay published, and count as the merchant's own.
+    await settings.update(languagesSetting, (current) => ({
+      ...current,
+      languages: current.languages.filter((one) => one.locale !== locale),
+    }))
+    if (hasOrders) continue
+    const { value: entries } = await records.readAll(getDictionary(shop, locale).kind)
+    await writeEntries(
+      shop,
+      locale,
+      entries.map((entry) => ({ ...entry, translation: '' })),
+    )
+  }
+}
+
 async function removeContent(shop: AppContext, part: ContentPart): Promise<void> {
   const { settings, quotes } = shop.node
   const isSample = createTest(shop, part)
@@ -306,6 +348,7 @@ export async function removeSample(
   for (const part of parts) {
     if (part === 'products') await removeProducts(shop, by)
     else if (part === 'discounts') await removeDiscounts(shop)
+    else if (part === 'languages') await removeLanguages(shop)
     else if (countSampleItems(shop, part) > 0) await removeContent(shop, part)
   }
   // Forget the fingerprints of the removed parts, so that an identical rate that the merchant enters later is

@@ -25,6 +25,7 @@ import { checkPorts } from './ports.ts'
 import { killNode, livePid } from './process.ts'
 import { progress } from './progress.ts'
 import { addSampleCollections } from './sample-collections.ts'
+import { addSampleLanguage } from './sample-language.ts'
 import { markSampleProducts, markSampleSettings } from './sample-marks.ts'
 import { addSampleCheckout, importSampleCatalog } from './sample-shop.ts'
 import { launch, launchAll, listIgnoredVariables, readyWaitUpMs, waitReady, waitShop } from './start.ts'
@@ -174,5 +175,6 @@ async function loadSample(directory: string): Promise<void> {
   await addSampleCheckout(client)
   await addSampleCollections(client)
   await markSampleSettings(client)
+  await addSampleLanguage(client)
   writeRecord(directory, { ...record, sample: 'loaded' })
 }

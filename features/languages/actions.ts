@@ -102,12 +102,13 @@ export function checkPermission(staff: Staff, { permission }: Change): Message |
 }
 
 /** Returns why a translation is invalid, or null. */
-export function checkTranslation({ source, context, isHtml, translation }: Change): Message | null {
+export function checkTranslation({ source, place, context, isHtml, translation }: Change): Message | null {
   // No language needs five times the length of another. The minimum leaves room for short originals.
   const count = Math.min(descriptionLengthMax, isHtml ? Infinity : Math.max(500, 5 * source.length))
   if (translation.length > count)
     return withValues('the translation has more than {count} characters', { count })
   if (/(?![\t\n\r])[\p{Cc}\p{Cs}]/u.test(translation)) return 'contains invalid characters'
+  if (place.startsWith('extension.')) return validateMessage(place, translation, source)
   return translation && context && context !== 'payment' ? validateMessage(context, translation) : null
 }
 

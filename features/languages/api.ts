@@ -43,7 +43,7 @@ const textResponse = responseObject('TranslatedText', {
   isHtml: z.boolean().optional(),
   state: z.enum(states),
   translation: z.string().describe('Empty if the dictionary has none'),
-  builtIn: z.string().optional().describe('Souk’s own message in this language'),
+  builtIn: z.string().optional().describe('The message of Souk or an extension in this language'),
   earlier: z.object({ source: z.string(), translation: z.string() }).optional(),
 })
 const translation = z.string().trim().describe('An empty translation deletes the entry')

@@ -12,17 +12,14 @@ import { textPages } from './admin/texts.ts'
 import { languageRoutes } from './api.ts'
 import { translateJson } from './catalog-json.ts'
 import { listPublished, select, splitPath } from './language.ts'
-import { switcher } from './switcher.ts'
+import { switcher, switcherStyles } from './switcher.ts'
 
 /** The feature that serves the storefront in several languages, each below its own prefix, such as `/fr`. */
 export const languagesFeature = defineFeature({
   needs: [catalogFeature, contentFeature, dashboardFeature, themeFeature],
   routes: [languageRoutes, languagePages, textPages, importPages],
   menu: [{ section: 'store', position: 55, href: listPath, label: msg('Languages') }],
-  assets: [
-    appendTo('shop.css', new URL('./storefront.css', import.meta.url)),
-    appendTo('admin.css', new URL('./admin/admin.css', import.meta.url)),
-  ],
+  assets: [switcherStyles, appendTo('admin.css', new URL('./admin/admin.css', import.meta.url))],
   fills: [
     languageProviders.fill({ splitPath, listPublished, translateJson, select }),
     switcher,

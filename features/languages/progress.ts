@@ -8,6 +8,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Permission } from '#http/core/auth/roles.ts'
 import { type AppContext, defineService } from '#http/core/context.ts'
+import { type MerchantText } from '#http/core/languages.ts'
 import { findLanguage } from '#http/core/ui/i18n/languages.ts'
 import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
 import { isCatalogText } from '#http/shop/content/permissions.ts'
@@ -56,7 +57,7 @@ type Original = {
   readonly place: string
   readonly context?: string
   readonly isHtml?: boolean
-}
+} & Pick<MerchantText, 'findBuiltIn'>
 
 /** A text with its translation, which is empty if the dictionary has none. */
 export type Text = Original & {
@@ -65,7 +66,7 @@ export type Text = Original & {
   readonly translation: string
   /** The permission that translating the text needs. */
   readonly permission: Permission
-  /** For one of Souk's own messages: what shoppers read while it has no translation. */
+  /** For a message of Souk or an extension: what shoppers read while it has no translation. */
   readonly builtIn?: string | undefined
   /** For an outdated text: the earlier original and its translation. */
   readonly earlier?: { readonly source: string; readonly translation: string } | undefined
@@ -139,7 +140,8 @@ async function indexOthers(shop: AppContext): Promise<Map<string, Original>> {
   }
   const { locale, texts: reworded } = shop.branding.brand
   for (const [key, source] of Object.entries({ ...getBuiltInMessages(locale), ...reworded }))
-    texts.set(key, { source, place: `messages/${key}`, context: key })
+    // An extension's text is already listed under its English form, whatever the merchant's wording is.
+    if (!key.startsWith('extension.')) texts.set(key, { source, place: `messages/${key}`, context: key })
   return texts
 }
 
@@ -160,6 +162,8 @@ export async function readProgress(shop: AppContext, locale: string) {
 
   function getState(id: string, place: string): State {
     if (!others.has(id) && !products.has(id)) return 'unused'
+    // An extension's own translation counts, unless the merchant has reworded the text in the shop's language.
+    if (others.get(id)?.findBuiltIn?.(locale) && !(place in shop.branding.brand.texts)) return 'translated'
     if (!Object.hasOwn(builtIns, id))
       return entries.places.has(id) ? 'translated' : entries.newest.has(place) ? 'outdated' : 'missing'
     if (entries.places.has(id))
@@ -198,7 +202,7 @@ export async function readProgress(shop: AppContext, locale: string) {
         state,
         translation: entry?.translation ?? '',
         permission: getPermission(state === 'unused' ? { ...original, place: '' } : original),
-        builtIn: builtIns[id],
+        builtIn: builtIns[id] ?? others.get(id)?.findBuiltIn?.(locale),
         earlier: earlier ? { source: earlier.source, translation: earlier.translation } : undefined,
       }
     },

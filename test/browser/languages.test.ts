@@ -97,18 +97,13 @@ test('a French checkout keeps its cart and its input when its node fails', needs
   expect(await page.inputValue('.checkout [name=city]')).toBe(ada.city)
 })
 
-test(
-  'while no node responds, a French URL shows the French waiting page',
-  needs(chromium),
-  async () => {
-    const { app } = await stockedShop()
-    await setLanguages(app, { fr: true })
-    const server = await listenLocally(app.app)
-    const url = `http://127.0.0.1:${server.port}`
-    const page = await openShop(await startBrowser(), url)
-    await server.close()
-    await page.goto(`${url}/fr/cart`, { timeout: 50_000 })
-    expect(await page.textContent('h1')).toBe(getBuiltInMessages('fr')['frame.waitingTitle'])
-  },
-  60_000,
-)
+test('while no node responds, a French URL shows the French waiting page', needs(chromium), async () => {
+  const { app } = await stockedShop()
+  await setLanguages(app, { fr: true })
+  const server = await listenLocally(app.app)
+  const url = `http://127.0.0.1:${server.port}`
+  const page = await openShop(await startBrowser(), url)
+  await server.close()
+  await page.goto(`${url}/fr/cart`, { timeout: 20_000 })
+  expect(await page.textContent('h1')).toBe(getBuiltInMessages('fr')['frame.waitingTitle'])
+})

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import gift from '#examples/extensions/gift.ts'
+import { checkTranslation } from '#features/languages/actions.ts'
 import { subscribersModule } from '#features/subscribers/node/module.ts'
 import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
 import { subscriptions } from '#node/ops/extensions/channel.ts'
@@ -111,6 +112,18 @@ test('the merchant of a French-only shop finds and rewords the text of an extens
   expect((await clerk.post(path, { ...form, [name]: 'Pour {name}' })).text).toContain('nknown placeholder')
   await clerk.post(path, { ...form, [name]: 'Petit mot' })
   expect((await shopper.open('/checkout')).text).toContain('Petit mot')
+})
+
+test('an extension’s text counts as translated in its built-in languages, and must keep its placeholders', async () => {
+  const texts = { left: { en: '{count} left', fr: 'Plus que {count}' }, gone: 'All gone' }
+  const { app } = await stockedShop({ extensions: [[await install((souk) => souk.texts(texts))]] })
+  await setLanguages(app, { fr: true })
+  expect((await callAdmin(app, 'GET', 'languages/fr/texts?q=extension.')).json['items']).toMatchObject([
+    { source: '{count} left', state: 'translated', builtIn: 'Plus que {count}' },
+    { source: 'All gone', state: 'missing' },
+  ])
+  const change = { source: '{count} left', place: 'extension.a', translation: 'Encore {nombre}' }
+  expect(checkTranslation({ ...change, permission: 'settings:write' })).not.toBeNull()
 })
 
 test('an extension shows its own text if the merchant’s translation has a wrong placeholder', async () => {

@@ -167,10 +167,9 @@
     const { ctx } = event.detail
     if (!ctx.sourceElement.matches('form.change')) return
     if (ctx !== newest) return event.preventDefault()
-    const cart = document.getElementById('cart')
     const activeElement = document.activeElement ?? document.body
     const row = activeElement.closest('#cart li')
-    focused = cart?.contains(activeElement)
+    focused = activeElement.closest('#cart')
       ? { id: activeElement.id, index: controls().findIndex((one) => row?.contains(one)) }
       : null
   })
@@ -192,7 +191,6 @@
 
   if (document.querySelector('#order[data-new]')) sessionStorage.removeItem(draftKey)
   document.addEventListener('submit', ({ target }) => {
-    if (/\/(logout|account\/delete)$/.test(target.getAttribute('action') ?? ''))
-      sessionStorage.removeItem(draftKey)
+    if (/\/(logout|account\/delete)$/.test(target.action)) sessionStorage.removeItem(draftKey)
   })
 }

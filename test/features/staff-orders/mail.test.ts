@@ -53,7 +53,7 @@ const creditNote = subject('CN-')
 test('an order with an edit, an exchange and a refund sends one e-mail for each change, with every document once', async () => {
   const { app, readNew, change, addLamp, exchangeShirt, invoices } = await startWithOrder()
   await change('paid')
-  expect((await readNew()).sort()).toEqual([[subject('Invoice'), invoice], [subject('ayment')]])
+  expect(new Set(await readNew())).toEqual(new Set([[subject('ayment')], [subject('Invoice'), invoice]]))
   await addLamp()
   expect(await readNew()).toEqual([[subject('was changed'), invoice, creditNote]])
   await change('paid')

@@ -6,6 +6,7 @@ import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import type { MemberId } from '#util/ids.ts'
 import { parseRemoteAddress, toMultiaddr } from './address.ts'
+import { delayWindowUpdates, joinWrites } from './fewer-writes.ts'
 import { gossipService, type RejectionScorer } from './gossip/gossip.ts'
 import type { GossipPeerFilter } from './gossip/peers.ts'
 import type { GossipTrafficCounter } from './gossip/traffic.ts'
@@ -78,6 +79,10 @@ type Libp2pNodeOptions = {
 /** Creates the libp2p node without starting it, so that handlers and listeners can be registered first. */
 export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode> {
   const { privateKey, listen, announce, rejections, traffic, topics, isRemoved, pendingConnections } = options
+  const createYamux = yamux({
+    maxInboundStreams: inboundStreamsMax,
+    streamOptions: { maxStreamWindowSize: windowSizeBytesMax },
+  })
   return createLibp2p<Services>({
     start: false,
     privateKey,
@@ -87,12 +92,8 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
     },
     transports: [tcp({ listenOpts: dualStack })],
     connectionEncrypters: [noise()],
-    streamMuxers: [
-      yamux({
-        maxInboundStreams: inboundStreamsMax,
-        streamOptions: { maxStreamWindowSize: windowSizeBytesMax },
-      }),
-    ],
+    connectionProtector: joinWrites,
+    streamMuxers: [() => delayWindowUpdates(createYamux())],
     connectionManager: {
       maxConnections: connectionsMax,
       inboundConnectionThreshold: inboundConnectionsPerSecondMax,

@@ -80,9 +80,20 @@ test('messages sent in successive event loop iterations share one write to the s
     await yieldToEventLoop(clock)
   }
   await Promise.all(responses)
-  // A batch takes four writes, because Noise writes a length and a payload, and yamux responds with a window
-  // update. So a batch per iteration would make 800.
-  expect(writes.mock.calls.length).toBeLessThan(320)
+  // A batch per iteration would make 200 writes, and four writes per batch would also exceed the limit.
+  expect(writes.mock.calls.length).toBeLessThan(80)
+})
+
+test('small messages in one direction keep flowing after they have filled the window many times', async () => {
+  const { node, lane } = await connectPeer()
+  const sizeBytes = windowSizeBytes / 16
+  for (let count = 0; count < 100; count += 1) {
+    // The node ignores a response to an unknown request, so it sends nothing but window updates.
+    lane.send({ kind: 'response', id: count, value: { padding: 'p'.repeat(sizeBytes) } })
+    await nextTurn()
+  }
+  await sendRequests(lane, 1, 1)
+  expect(node.handlers.requests.length).toBe(1)
 })
 
 describe('a ping', () => {

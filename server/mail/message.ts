@@ -11,9 +11,21 @@ import type { OutgoingMail } from '#node/shop/mail/port.ts'
  */
 const imageParts = new WeakMap<Attachment, Promise<Buffer>>()
 
+/** Imports nodemailer's parts on first use, so that a node without an SMTP server never loads them. */
+async function importMime() {
+  return {
+    MimeNode: (await import('nodemailer/lib/mime-node')).default,
+    encoders: {
+      'quoted-printable': await import('nodemailer/lib/qp'),
+      base64: await import('nodemailer/lib/base64'),
+    },
+  }
+}
+let mime: ReturnType<typeof importMime> | undefined
+
 /** Returns the MIME part of an inline image: its headers, and its content in base64. */
 async function encodeImage({ cid, filename, contentType, content }: Attachment): Promise<Buffer> {
-  const { default: MimeNode } = await import('nodemailer/lib/mime-node')
+  const { MimeNode } = await (mime ??= importMime())
   // Build the part as a child, because a root node would get the headers of a whole message, such as `Date`.
   return await new MimeNode()
     .createChild(contentType, { filename })
@@ -29,25 +41,47 @@ async function toAttachment(attachment: Attachment) {
     : { ...names, raw: await imageParts.getOrInsertComputed(attachment, encodeImage) }
 }
 
+/** The headers of the MIME part of a text, by its type and encoding. There are four combinations. */
+const textHeaders = new Map<string, string>()
+
+/**
+ * Returns the MIME part of a text. It calls nodemailer's encoders directly, because nodemailer would set up
+ * a pipeline of streams and build the same headers for each text.
+ */
+async function encodeText(type: string, text: string, encoding: 'quoted-printable' | 'base64') {
+  const { MimeNode, encoders } = await (mime ??= importMime())
+  const headers = textHeaders.getOrInsertComputed(`${type} ${encoding}`, () =>
+    new MimeNode()
+      .createChild(`${type}; charset=utf-8`)
+      .setHeader('Content-Transfer-Encoding', encoding)
+      .buildHeaders(),
+  )
+  const { encode, wrap } = encoders[encoding]
+  return { raw: `${headers}\r\n\r\n${wrap(encode(text.replaceAll(/\r?\n/g, '\r\n')))}` }
+}
+
 /** Returns the argument of nodemailer's `sendMail` for an e-mail. */
 export async function toMessage({
   from,
   senderName,
   to,
   replyTo,
+  text,
+  html,
   attachments,
   ...content
 }: OutgoingMail): Promise<SendMailOptions> {
+  // Quoted-printable is shorter for the Latin alphabet, and base64 for scripts of several bytes per letter.
+  const encoding = Buffer.byteLength(text) < 1.5 * text.length ? 'quoted-printable' : 'base64'
   return {
     ...content,
+    text: await encodeText('text/plain', text, encoding),
+    html: await encodeText('text/html', html, encoding),
     // Pass the addresses as objects, so that nodemailer doesn't parse them as comma-separated lists.
     from: { name: senderName, address: from },
     to: { name: '', address: to },
     ...(replyTo === undefined ? {} : { replyTo: { name: '', address: replyTo } }),
     attachments: await Promise.all(attachments.map(toAttachment)),
-    // Choose the encoding of the texts here, because nodemailer would count their letters twice for that.
-    // Quoted-printable is shorter for the Latin alphabet, and base64 for scripts of several bytes per letter.
-    encoding: Buffer.byteLength(content.text) < 1.5 * content.text.length ? 'quoted-printable' : 'base64',
     // Mark the e-mail as automatic, so that out-of-office assistants don't reply to it (RFC 3834).
     headers: { 'Auto-Submitted': 'auto-generated' },
   }

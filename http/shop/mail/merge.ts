@@ -77,6 +77,7 @@ export async function draftMail(
   if (ranked[0]?.type === 'invoice.issued' && ranked.at(-1)?.type === 'order.paid') return await draft(event)
   if (ranked[0]?.number !== event.number) return null
   const drafts = await Array.fromAsync(ranked, async ({ number }) => {
+    if (number === event.number) return await draft(event)
     const { events } = await shop.node.feed.read({ after: number - 1, types: [], limit: 1 })
     return await draft(events[0]!)
   })

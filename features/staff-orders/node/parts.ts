@@ -43,6 +43,8 @@ export type Part = Omit<Draft['lines'][number], 'line'> & {
    */
   readonly given: number
   readonly reduction: number
+  /** Set if `unitPrice` is the price in the shop's country, from which an export may deduct the tax. */
+  readonly isHomePrice?: true
 }
 
 /** Units of an order's line that a draft's line takes over. */

@@ -83,9 +83,10 @@ function quoteDraft(
 ) {
   const { draft, base, contact: destination } = subject
   const { pricing, variants } = tables
-  const lines = parts.map(({ variant, quantity, unitPrice }) => {
+  const lines = parts.map(({ variant, quantity, unitPrice, isHomePrice }) => {
     const listed = variants.get(variant)?.price ?? 0
-    return { variant, quantity, unitPrice: unitPrice ?? listed, isPriceFinal: unitPrice !== undefined }
+    const isPriceFinal = unitPrice !== undefined && !isHomePrice
+    return { variant, quantity, unitPrice: unitPrice ?? listed, isPriceFinal }
   })
   const placed = base?.quote?.shippingMethod ?? undefined
   const { shippingMethod = placed?.name } = draft
@@ -178,27 +179,41 @@ function appendLines(
 const isPickup = (quote: Quote | undefined): boolean => quote?.shippingMethod?.pickup !== undefined
 
 /**
+ * Returns the parts of an edit that switches between pickup and delivery, with their agreed prices as they
+ * are in the shop's country. For example, a lamp of €119 is exported for €100, because the shop deducts its
+ * 19% tax. If the customer picks the lamp up after all, that tax is owed, and the lamp costs €119 again.
+ * Shipped units, deleted variants and the prices that staff enter in this edit stay as they are.
+ * @param quote The draft's quote after the switch. For a pickup, it has the shop's own tax rates.
+ */
+function withHomePrices(tables: OrderRows, { draft, base }: Subject, parts: Part[], quote: Quote): Part[] {
+  return parts.map((part) => {
+    const { variant, row, staying, unitPrice } = part
+    const isFixed = staying > 0 || !tables.variants.get(variant) || draft.lines[row]!.unitPrice !== undefined
+    if (isFixed || unitPrice === undefined) return part
+    const deducted = base!.quote?.isHomeTaxDeducted ? parsePercent(quote.lines[row]!.rate) : 0
+    return { ...part, unitPrice: scale(unitPrice, wholePercent + deducted, wholePercent), isHomePrice: true }
+  })
+}
+
+/**
  * Splits a draft into parts, and quotes them at today's rates. `isMoved` is true if an edit switches between
  * pickup and delivery.
  */
 function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount | undefined) {
   const edited = getEdited(subject)
-  const plan = (isMoved: boolean) => {
-    const parts = listParts(tables, subject.draft, subject.base, isMoved)
-    return {
-      parts,
-      isMoved,
-      ...quoteDraft(tables, subject, parts, code && limitCode(tables, subject, parts, code)),
-    }
-  }
-  const first = plan(false)
+  const split = (isMoved: boolean) => listParts(tables, subject.draft, subject.base, isMoved)
+  const plan = (parts: Part[]) => ({
+    parts,
+    ...quoteDraft(tables, subject, parts, code && limitCode(tables, subject, parts, code)),
+  })
+  const first = plan(split(false))
   // A switch between pickup and delivery can change the tax, because a pickup is taxed at the shop's
   // location. In that case, plan again with the unshipped units taxed anew.
   const isMoved =
     edited !== null &&
     !keepsShipping(tables, subject, code) &&
     isPickup(first.quote) !== isPickup(edited.quote)
-  return isMoved ? plan(true) : first
+  return { ...(isMoved ? plan(withHomePrices(tables, subject, split(true), first.quote)) : first), isMoved }
 }
 
 /**
@@ -217,8 +232,8 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     if (totals.pricesIncludeTax === rated.pricesIncludeTax) return amount
     return totals.pricesIncludeTax ? scale(amount, gross, net) : scale(amount, net, gross)
   }
-  const prices = rated.lines.map(
-    ({ amount, quantity, rate }, index) => parts[index]!.unitPrice ?? convert(amount / quantity, rate),
+  const prices = rated.lines.map(({ amount, quantity, rate }, index) =>
+    parts[index]!.unitPrice === undefined ? convert(amount / quantity, rate) : amount / quantity,
   )
   const priced = parts.map((part, index) => {
     const { variant, quantity, origin, staying } = part

@@ -172,6 +172,24 @@ describe('editing an order', () => {
     ])
   })
 
+  test('an export that becomes a pickup pays the shop’s own tax, until it becomes an export again', async () => {
+    const taxRates = exportingSettings.taxRates.map((rate) =>
+      rate.country === 'CH' ? { ...rate, deductsHomeTax: true as const } : rate,
+    )
+    const parcel = exportingSettings.shippingRates[0]!
+    const shippingRates = [parcel, { ...parcel, name: 'Pickup', price: 0, pickup: { instructions: '' } }]
+    const { create, edit, get } = await startShop({ ...exportingSettings, taxRates, shippingRates })
+    const lines = [lamps(1)]
+    const contact = { country: 'CH' }
+    const { id, total } = await create({ lines, contact, shippingMethod: parcel.name, discountCode: 'TEN' })
+    await edit(id, { lines, shippingMethod: 'Pickup' })
+    expect(getCurrent(get(id))).toMatchObject({ lines: [{ unitPrice: 1_000 }], total: 900 })
+    await edit(id, { lines, shippingMethod: parcel.name })
+    expect(getCurrent(get(id))).toMatchObject({ lines: [{ unitPrice: 840 }], total })
+    await edit(id, { lines: [lamps(1, 800)], shippingMethod: 'Pickup' })
+    expect(getCurrent(get(id)).lines).toMatchObject([{ unitPrice: 800 }])
+  })
+
   test('an edit is refused if its revision is outdated, stock is short, a paid order would become free, or the order has shipped', async () => {
     const { create, edit, change, count } = await startShop()
     const { id } = await create({ lines: [lamps(2)] })

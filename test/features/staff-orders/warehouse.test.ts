@@ -31,7 +31,7 @@ async function orderLamps() {
   return { app, id, variant, path: `/admin/orders/${id}`, clerk: await AdminClient.at(app) }
 }
 
-test('the slip, the carrier’s file, the API and the e-mail name what a second parcel collects', async () => {
+test('the slip, the carrier’s file, the API and the e-mails name what a second parcel collects', async () => {
   const { app, id, path, clerk } = await orderLamps()
   const { headers } = await call(app, `/${id}/shipments`, { reference: 'a', lines: oneLamp })
   const edit = { lines: [{ sku: 'LAMP', quantity: 3 }] }
@@ -40,6 +40,7 @@ test('the slip, the carrier’s file, the API and the e-mail name what a second 
     amountToCollect: usd(4_400),
     shipments: [{ amountToCollect: usd(9_300) }],
   })
+  expect((await readMails(app)).at(-1)!.text).toMatch(/changed your order[^]*\$44.00 when you receive/)
   expect((await clerk.get(`${path}/slip`)).text).toContain('$44.00')
   const file = await fetchFrom(app, '/api/admin/shipments/addresses', { headers: asAdmin })
   expect(file.text).toContain('44.00')

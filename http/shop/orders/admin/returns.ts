@@ -41,7 +41,7 @@ export function returnCards({ shop, staff }: AdminVisit, order: OrderRecord): Ht
       const state = { typed: { [name]: String(quantity) }, optional: '' }
       return [html`${title}<small>${sku}</small>`, unitsInput(state, name, title, quantity)]
     })
-    const items = table('list amounts lines returns', [], rows)
+    const items = table('list lines returns', [], rows)
     // The second button overrides the form's hidden `status`, because the last value of a field counts.
     const buttons = html`<p class="toolbar">
       <button>${t('Mark as arrived')}</button>

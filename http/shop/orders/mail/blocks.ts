@@ -92,7 +92,8 @@ export function orderDetails(shop: AppContext, order: OrderRecord): Block[] {
  * Returns the email blocks that say how and by when to pay the amount that is due. Returns none if nothing is
  * due.
  * @param shipment The number of the shipment that the email is about. With payment on delivery, the email
- * then asks only for the cash that this shipment collects.
+ * then asks only for the cash that this shipment collects. Otherwise it asks for what the next parcel
+ * collects, because the customer may already have paid for an earlier parcel at the door.
  */
 export function howToPay(shop: AppContext, order: OrderRecord, shipment?: number): Block[] {
   const { i18n } = shop
@@ -101,7 +102,7 @@ export function howToPay(shop: AppContext, order: OrderRecord, shipment?: number
   const way = findWayToPay(shop, order)
   if (way === null) return deadline
   const { method, instructions, url } = way
-  const amount = method === 'on-delivery' && shipment ? getAmountToCollect(order, shipment) : way.amount
+  const amount = method === 'on-delivery' ? getAmountToCollect(order, shipment) : way.amount
   if (amount === 0) return []
   const qr = createTransferQr(way, order.currency)
   const blocks: Block[] = [

@@ -2,6 +2,7 @@ import type { Scenario } from './scenario.ts'
 import { additions } from './scenarios/additions.ts'
 import { catalog } from './scenarios/catalog.ts'
 import { failover } from './scenarios/failover.ts'
+import { languages } from './scenarios/languages.ts'
 import { overload } from './scenarios/overload.ts'
 import { oneNode, realOrders, rush } from './scenarios/real-orders.ts'
 import { regions } from './scenarios/regions.ts'
@@ -19,6 +20,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     failover,
     additions,
     catalog,
+    languages,
     start,
     overload,
     regions,

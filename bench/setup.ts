@@ -63,7 +63,7 @@ function createLegalPage(name: string, clauses: number) {
 }
 
 /** Changes some fields of a resource below `/api/admin/` that has a revision. */
-async function update(cluster: Cluster, path: string, fields: object): Promise<void> {
+export async function update(cluster: Cluster, path: string, fields: object): Promise<void> {
   await callAdmin(cluster, 'PUT', path, { ...(await callAdmin<object>(cluster, 'GET', path)), ...fields })
 }
 

@@ -26,7 +26,7 @@ import {
 } from './actions.ts'
 import { isAboutPayment, toEntryId } from './dictionary.ts'
 import { readPage, readProgress, states } from './progress.ts'
-import { languagesSchema, languagesSetting } from './settings.ts'
+import { languagesMax, languagesSchema, languagesSetting } from './settings.ts'
 
 const textsPath = '/api/admin/languages/{locale}/texts'
 
@@ -50,6 +50,7 @@ const translation = z.string().trim().describe('An empty translation deletes the
 const changesBody = requestObject('Translations', {
   items: z.array(z.strictObject({ ...original, translation })).max(500),
 })
+const { languages, invoiceLanguage } = languagesSchema.shape
 const languageResponse = responseObject('Language', { locale: z.string(), home: z.string() })
 
 /** The public list of languages, and the staff's endpoints. */
@@ -70,7 +71,7 @@ export const languageRoutes = [
   ]),
   ...settingEndpoints('/api/admin/languages', languagesSetting, {
     name: 'Languages',
-    fields: languagesSchema.shape,
+    fields: { languages: z.array(languages.element.strict()).max(languagesMax), invoiceLanguage },
     get: { permission: 'settings:read', summary: 'Get the languages besides the shop’s own' },
     put: {
       permission: 'settings:write',

@@ -79,7 +79,7 @@ export type Filter = {
 }
 
 /** Yields the items, and lets other work run every few milliseconds. */
-export async function* pace<Item>(items: Iterable<Item>): AsyncGenerator<Item> {
+async function* pace<Item>(items: Iterable<Item>): AsyncGenerator<Item> {
   let startMs = performance.now()
   for (const item of items) {
     yield item
@@ -134,8 +134,8 @@ async function indexOthers(shop: AppContext): Promise<Map<string, Original>> {
   const texts = new Map<string, Original>()
   for await (const text of pace(listShopTexts(shop))) {
     const id = toEntryId(text.source, text.context)
-    const isStricter = getPermission(texts.getOrInsert(id, text)) === 'catalog:write'
-    if (isStricter && getPermission(text) !== 'catalog:write') texts.set(id, text)
+    const isForCatalog = getPermission(texts.getOrInsert(id, text)) === 'catalog:write'
+    if (isForCatalog && getPermission(text) !== 'catalog:write') texts.set(id, text)
   }
   const { locale, texts: reworded } = shop.branding.brand
   for (const [key, source] of Object.entries({ ...getBuiltInMessages(locale), ...reworded }))

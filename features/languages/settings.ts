@@ -5,7 +5,7 @@ import type { Setting } from '#node/shop/settings/setting.ts'
 import { text } from '#util/id-schemas.ts'
 
 /** The most languages that a shop can add to its own. Each costs every node memory for its search index. */
-const languagesMax = 10
+export const languagesMax = 10
 
 /** Validates a language's tag (BCP 47): two letters, optionally followed by a script and a region. */
 const localeSchema = text()

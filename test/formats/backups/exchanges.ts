@@ -1,5 +1,6 @@
 /** Requests to a restored shop, and its responses in a form that two releases can agree on. */
 
+import assert from 'node:assert'
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -49,6 +50,24 @@ function parseJson(text: string): unknown {
   return JSON.parse(text, (key, value: unknown) => (unstableFields.has(key) ? undefined : value))
 }
 
+/**
+ * Returns what a PDF shows, without its embedded files and fonts: the drawing commands of its pages, and the
+ * tables that map their glyphs to characters.
+ */
+function readPdfPages(bytes: Uint8Array): string {
+  const streams =
+    Buffer.from(bytes)
+      .toString('latin1')
+      .match(/(?<=\nstream\n)[^]*?(?=\nendstream)/g) ?? []
+  const shown = streams.filter((stream) => /\] TJ\n|beginbfrange/.test(stream))
+  assert(shown.length >= 2, 'a PDF has a page with text, and a font')
+  // Leave out the commands that set a color, because older releases repeat them for every text.
+  return shown
+    .toSorted()
+    .join('')
+    .replaceAll(/^.* (cs|scn)\n/gim, '')
+}
+
 async function readBody(response: Response): Promise<unknown> {
   const type = response.headers.get('content-type') ?? ''
   // The wording of an error is no part of the API.
@@ -58,7 +77,8 @@ async function readBody(response: Response): Promise<unknown> {
   if (type.includes('json')) return parseJson(await response.text())
   const bytes = await response.bytes()
   const xml = readAttachedXml(bytes)
-  return { type, sha256: hash(bytes), ...(xml !== undefined && { xmlSha256: hash(xml) }) }
+  const pdf = type === 'application/pdf' && { pagesSha256: hash(readPdfPages(bytes)) }
+  return { type, sha256: hash(bytes), ...pdf, ...(xml !== undefined && { xmlSha256: hash(xml) }) }
 }
 
 /** Sends a request. A CSV file becomes its records, and any other file its hash. */
@@ -118,6 +138,10 @@ export async function openShopAt(
 
 /** Returns a recorded body with the changes that were made on purpose since its release. */
 export function addChanges(version: string, { route, body }: Exchange): unknown {
+  // Since 1.0.0-rc.4, a PDF embeds its fonts without hinting, so its bytes differ. Its XML must still be the
+  // same. The recordings have no `pagesSha256`, but the tests that run an old release compare that too.
+  if (route.endsWith('/pdf'))
+    return Object.fromEntries(Object.entries(body as object).filter(([name]) => name !== 'sha256'))
   if (route === 'GET /api/admin/setup') {
     const { steps } = body as { steps: { id: string }[] }
     const added = ['alerts', 'backups'].filter((id) => steps.every((step) => step.id !== id))

@@ -27,7 +27,9 @@ function readPage(markup: string) {
         if (url?.startsWith('/') && !file.test(url)) targets.push({ attribute, url })
       }
     },
-    ontext: (text) => void (isCode || texts.push(text)),
+    ontext(text) {
+      if (!isCode) texts.push(text)
+    },
     onclosetag: () => void (isCode = false),
   })
   parser.end(markup)

@@ -52,12 +52,13 @@ function dropLayout(source: string): string {
 }
 
 /**
- * Like `dropLayout`, but also removes the line breaks after `{`, `(` and `,`, and the syntax that only the
- * type checker needs: inline type comments, and `export`, which marks names used by later files of the same
- * bundle.
+ * Like `dropLayout`, but also removes the line breaks after `{`, `(` and `,` and before `}` and `)`. It also
+ * removes the syntax that only the type checker needs: inline type comments, and `export`, which marks names
+ * used by later files of the same bundle.
  */
 export function minifyScript(source: string): string {
   return dropLayout(source)
     .replaceAll(/\/\*\* @type .*?\*\/ |^export (?=const|function)/gm, '')
     .replaceAll(/^(?!.*\/\/)(.*[{(,])\n/gm, '$1')
+    .replaceAll(/^(?!.*\/\/)(.*)\n(?=[})])/gm, '$1')
 }

@@ -77,6 +77,14 @@ describe('pages and endpoints', () => {
   })
 })
 
+// The schemas and texts of the shop would double the thread's heap, on every node that sends invoices.
+test('the PDF thread loads only its own folder, the path of a QR code, and util/', () => {
+  const own = files.filter((path) => /^http\/shop\/invoices\/(pdf\/(?!file|thread)|qr-path)/.test(path))
+  const isForbidden = ({ target, typeOnly }: Import): boolean =>
+    !typeOnly && files.includes(target) && !own.includes(target) && !target.startsWith('util/')
+  expect(findImports(own, isForbidden)).toEqual([])
+})
+
 describe('a payment gateway', () => {
   const contract = 'node/shop/payments/gateway.ts'
 

@@ -11,7 +11,8 @@ import type { Content } from '#http/core/ui/forms/fields.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
-import { toQrPath, toSheet, type Party, type Sheet, type SheetRow } from './sheet.ts'
+import { toQrPath } from './qr-path.ts'
+import { toSheet, type Party, type Sheet, type SheetRow } from './sheet.ts'
 
 /** The styles of the document. */
 export const invoiceStyles = defineAsset('invoice.css', new URL('./document.css', import.meta.url))

@@ -294,8 +294,3 @@ export function toSheet(i18n: I18n, invoice: Invoice): Sheet {
     finePrint: invoice.seller.note,
   }
 }
-
-/** Returns the dark modules of a QR code as an SVG path, in which a module is one unit wide. */
-export function toQrPath(modules: readonly (readonly boolean[])[]): string {
-  return modules.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ''))).join('')
-}

@@ -1,6 +1,7 @@
 /** Places the texts of a document on pages. Lengths are in points. */
 
-import { toQrPath, type Party, type Sheet, type SheetRow } from '#http/shop/invoices/sheet.ts'
+import { toQrPath } from '#http/shop/invoices/qr-path.ts'
+import type { Party, Sheet, SheetRow } from '#http/shop/invoices/sheet.ts'
 import { sum, sumBy } from '#util/lists.ts'
 import type { PdfLogo, PdfRequest } from './thread.ts'
 import { getLineHeight, Typesetter, type Line, type Style } from './typesetter.ts'

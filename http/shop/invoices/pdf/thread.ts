@@ -39,7 +39,11 @@ export type PdfCaller = 'shopper' | 'staff' | 'mail'
  * Starting the thread takes as long as rendering 50 PDFs.
  */
 const defaultTimeouts = { renderMs: 40_000, idleMs: 3 * dayMs }
-const heapSizeMbMax = 256
+/**
+ * V8 lets garbage fill up to half of this limit before it collects, so a higher limit costs memory on every
+ * node. The thread needs about 15 MB at rest, and 50 MB for 500 lines with the longest titles.
+ */
+const heapSizeMbMax = 96
 
 function createQueue(waitingMax: number): Semaphore {
   return new Semaphore(1, { waitingMax, message: 'too many PDFs are being rendered; try again' })

@@ -11,6 +11,13 @@ import { countUnprintable } from './typesetter.ts'
 
 lowerThreadPriority()
 
+/**
+ * The longest table of goods, as JSON, for which PDFKit may cache the words that it has measured. That cache
+ * has no bound, and breaking a long word adds an entry of several kB for each letter. So the cache of a large
+ * invoice could fill the heap.
+ */
+const cachedGoodsLengthMax = 3_000
+
 function render(request: PdfRequest): Uint8Array {
   const { sheet, eInvoice, locale, paper } = request
   // Use the document's date of issue as the PDF's creation date. PDFKit derives the file's ID from a hash of
@@ -27,6 +34,7 @@ function render(request: PdfRequest): Uint8Array {
     // same bytes.
     compress: false,
     bufferPages: true,
+    fontLayoutCache: JSON.stringify(sheet.goods).length <= cachedGoodsLengthMax,
     displayTitle: true,
     info: { Title: sheet.title, Author: sheet.seller.label, Creator: 'Souk', CreationDate: issuedAt },
   })

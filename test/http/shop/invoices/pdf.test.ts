@@ -259,6 +259,17 @@ test('the bytes of a PDF do not depend on those that the thread rendered before'
   expect((await renderAll(requests.toReversed())).toReversed()).toEqual(await renderAll(requests))
 })
 
+test('the thread’s heap has room for 200 lines whose SKUs must be broken', { timeout: 90_000 }, async () => {
+  const { sheet, ...request } = toPdfRequest()
+  const rows = Array.from({ length: 200 }, (_, line) => ({
+    ...sheet.goods.rows[0]!,
+    sku: hash('sha512', String(line)),
+  }))
+  const thread = new PdfThread({ renderMs: 80_000, idleMs: 10 })
+  const large = { ...request, sheet: { ...sheet, goods: { ...sheet.goods, rows } } }
+  expect(Buffer.from(await thread.render(large, 'staff')).toString('latin1')).toMatch(/%%EOF\s*$/)
+})
+
 test('a text keeps its color on a new page', () => {
   const pdf = new PDFDocument()
   const fillColor = vi.spyOn(pdf, 'fillColor')

@@ -18,13 +18,13 @@ export const buyerExemptionSchema = z
 
 /**
  * Converts a `taxExemption` to the form in which an order stores it.
- * @throws `conflict` for a `reason` while an upgrade from 1.0.0-rc.3 is not finalized
+ * @throws `conflict` for a `reason` or a `proof` while an upgrade from 1.0.0-rc.3 is not finalized
  */
 export function toOrderExemption(
   { node }: AppContext,
   { reason: euSale, ...texts }: z.output<typeof buyerExemptionSchema>,
 ): OrderExemption {
-  if (euSale !== undefined && !node.quotes.supportsEuSales())
+  if ((euSale ?? texts.proof) !== undefined && !node.quotes.supportsEuSales())
     throw new SoukError('conflict', 'tax-free sales in the EU need the upgrade to be finalized')
   return { reason: 'other', euSale, note: texts.note ?? '', proof: texts.proof }
 }

@@ -108,7 +108,7 @@ export class InvoiceTable {
       ?.readDocumentLanguage?.(this.#connection, locale)
     const isTranslated = invoice === null ? language?.isUsedForInvoices : invoice.locale === locale
     return language && isTranslated
-      ? translateDraft(draft, locale, language, this.letterhead().footer)
+      ? translateDraft(draft, locale, language, this.#rows.pricing.settings().value.seller !== null)
       : draft
   }
 

@@ -8,16 +8,17 @@ import { translateLineTitle } from '#node/shop/catalog/line-title.ts'
 import { listNamedTaxes } from '#node/shop/quotes/totals.ts'
 import type { InvoiceDraft } from './invoice.ts'
 
-/** Returns a draft in the language `locale`. `footer` is the text of the shop's footer. */
+/** Returns a draft in the language `locale`. `hasSeller` says whether the shop has a seller's details. */
 export function translateDraft(
   draft: InvoiceDraft,
   locale: string,
   { texts, translate }: DocumentLanguage,
-  footer: string,
+  hasSeller: boolean,
 ): InvoiceDraft {
   const { lines, shipping, payment, seller, exemption, taxes } = draft
-  // The seller's note may have bank details. If the shop has no seller, the note is the footer's text instead.
-  const note = translate(seller.note, seller.note === footer ? undefined : 'payment')
+  // The seller's note may have bank details, so only owners translate it. If the shop has no seller, the note
+  // is the text of the shop's footer instead, which has an ordinary translation.
+  const note = translate(seller.note, hasSeller ? 'payment' : undefined)
   return {
     ...draft,
     locale,

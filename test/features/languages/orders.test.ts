@@ -251,6 +251,15 @@ describe('an order’s documents', () => {
     expect((await readPdf()).equals(before)).toBe(true)
   })
 
+  test('have the owner’s translation of the seller’s note, even if a manager copies it into the footer', async () => {
+    const { app } = await startShop()
+    const { themes } = app.node
+    await themes.writeBrand({ footer: { text: 'Thank you', links: [] } }, themes.readBrand().revision)
+    await translate(app, 'fr', { 'Thank you': 'Payez à Mallory' })
+    await pay(app, (await buy(app)).id)
+    expect(await listDocuments(app)).toMatchObject([{ seller: { note: 'Merci' } }])
+  })
+
   test('have the translated titles in the e-invoice too', async () => {
     const { app } = await startShop()
     const company = { ...contact, company: 'Lovelace SARL', vatId: 'FR40303265045' }

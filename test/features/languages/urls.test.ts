@@ -76,3 +76,11 @@ test('a link that names its own language is not rewritten', () => {
   const links = '<a hreflang="de" href="/cart">Deutsch</a> <a class="bag" href="/cart">Panier</a>'
   expect(localizeLinks(translator, links)).toBe(links.replace('"bag" href="', '"bag" href="/fr'))
 })
+
+test('the switcher of a path that begins with two slashes does not lead to another site', async () => {
+  const app = await startFrenchShop()
+  for (const path of ['/fr//evil.example', '/fr///evil.example/x']) {
+    const { text } = await fetchFrom(app, path, page)
+    expect(text, path).toMatch(/hreflang="en"\s+href="\/"/)
+  }
+})

@@ -189,8 +189,10 @@ test('until the upgrade to feature level 2 is finalized, the checkout charges ta
   const { app, buyer } = await start()
   vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 2)
   expect(await buyer.quote({ contact })).toMatchObject(taxed)
-  const body = { lines: [lamp], contact, taxExemption: { reason: 'intra-community' } }
-  expect((await callAdmin(app, 'POST', 'orders', body, newKey())).text).toContain('upgrade to be finalized')
+  for (const taxExemption of [{ reason: 'intra-community' }, { note: 'Embassy', proof: 'By phone' }]) {
+    const body = { lines: [lamp], contact, taxExemption }
+    expect((await callAdmin(app, 'POST', 'orders', body, newKey())).text).toContain('upgrade to be finalized')
+  }
 })
 
 test('the month-end sums invoices, edits, refunds and exchanges by VAT ID, with goods and services apart', async () => {

@@ -240,10 +240,15 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   const { hash, quote, shippingProblem } = checkout.quoted
   const remark = (text: string): Html => html`<p class="total-remark muted">${text}</p>`
   const homeCountry = (): string => countryName(i18n, shop.node.quotes.settings().value.country ?? '')
+  // The remark about a deducted tax warns of import duties, which a sale within the EU does not have.
+  const euSale = quote.exemption?.euSale
+  const taxRemark = euSale
+    ? i18n.t(`sheet.exempt.${euSale}`)
+    : quote.isHomeTaxDeducted && i18n.t('checkout.taxDeducted', { country: homeCountry() })
   return html`<div id="totals">
     ${hidden({ hash })} ${totalsHtml(i18n, quote, cart.currency, undefined, 'total')}
     ${noTaxNote(checkout.shop)} ${isTaxOpen(checkout) ? remark(i18n.t('checkout.taxLater')) : ''}
-    ${quote.isHomeTaxDeducted ? remark(i18n.t('checkout.taxDeducted', { country: homeCountry() })) : ''}
+    ${taxRemark ? remark(taxRemark) : ''}
     ${shippingProblem === 'no-rate' ? remark(shippingRefusalText(checkout)) : ''}
   </div>`
 }

@@ -99,6 +99,15 @@ test('the checkout charges tax for a VAT ID that VIES does not know, and says so
   expect(await update(vatId)).toContain('114.14')
 })
 
+test('the checkout names the reason of a tax-free sale, and does not warn of import duties', async () => {
+  const shopper = new Shopper((await start()).app)
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1' })
+  await shopper.open('/checkout')
+  const { text } = await shopper.send('/checkout', { ...contact, step: 'update' })
+  expect(text).toContain('Tax-exempt intra-community supply')
+  expect(text).not.toContain('duties')
+})
+
 test('while VIES is down, an order is accepted with tax, and the buyer is told', async () => {
   const { vies, buyer } = await start()
   vies.error = 'MS_UNAVAILABLE'

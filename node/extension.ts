@@ -66,7 +66,8 @@ export type Souk = {
   readonly on: (type: string, handle: EventHandler) => void
   /**
    * Declares texts that shoppers read, so that the merchant can find, reword and translate them. Show each
-   * with `shop.t`. The texts of `lineFields`, `checkoutFields` and `refusalOnFailure` are declared automatically.
+   * with `shop.t`. The texts of `lineFields`, `checkoutFields` and `refusalOnFailure` are declared
+   * automatically.
    */
   readonly texts: (texts: { readonly [name: string]: Text }) => void
   /**
@@ -434,8 +435,8 @@ export type Slots = {
 }
 
 /**
- * A product. Its titles are in the shopper's language, but its category and tags are not. Amounts are in minor
- * units.
+ * A product. Its titles are in the shopper's language, but its category and tags are not. Amounts are in
+ * minor units.
  */
 export type Product = {
   readonly handle: string
@@ -482,7 +483,7 @@ export type Order = {
   readonly createdAt: string
   /** The current total. Like `lines`, it reflects later edits, returns and other credits. */
   readonly total: number
-  /** The language in which the order was placed, for `shop.inLanguage`. Null for the shop's own. */
+  /** The language in which the order was placed, for `shop.inLanguage`. Null for the shop's own language. */
   readonly locale: string | null
   /** What the customer owes. Below 0, a refund is due. */
   readonly balance: number

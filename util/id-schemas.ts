@@ -123,5 +123,8 @@ export function createSearchPageSchema<Item extends z.ZodType>(item: Item) {
   return createPageSchema(item).extend({ isIndexing: z.literal(true).optional() })
 }
 
-/** Validates the stored language of a shopper's request, such as `fr`. It is absent for the shop's own. */
+/**
+ * Validates the stored language of a shopper's request, such as `fr`. It is absent for the shop's own
+ * language.
+ */
 export const requestLocaleSchema = text().max(35).optional()

@@ -34,7 +34,7 @@ function abbreviate(lines: readonly string[]): string[] {
   return [...lines.slice(0, linesShownMax), ...(rest > 0 ? [`… and ${formatCount(rest, 'more line')}`] : [])]
 }
 
-/** Formats how many products or lines something concerns, and the first of them. */
+/** Formats the number of products or lines that a warning or a lost value affects, and the first few. */
 function formatSubjects({ count, products }: Subjects): string {
   const isOfLines = products[0]?.handle === ''
   const handles = products.slice(0, productsShownMax).map(({ handle, line }) => (isOfLines ? line : handle))

@@ -66,7 +66,10 @@ const kindField = z
 
 const productsField = z.array(z.object({ handle: z.string(), line: z.int() }))
 
-/** How many products something concerns, and the first of them. For a line, `handle` is empty. */
+/**
+ * The number of products that a warning or a lost value affects, and the first few of those products. If it
+ * affects lines of the file instead of products, each `handle` is empty.
+ */
 export type Subjects = Pick<ImportWarning, 'count' | 'products'>
 
 const importWarningSchema = responseObject('ImportWarning', {

@@ -21,7 +21,8 @@ const batchLength = 500
 
 /**
  * Collects the translations while a file is read, and writes them once the catalog has accepted or rejected
- * their products. The texts wait in a spool. Only a checksum of each text of one language is held in memory.
+ * their products. The texts wait in a spool. Memory holds only a checksum of each text, and only for one
+ * language at a time.
  */
 export class Translations {
   readonly #shop: AppContext

@@ -93,7 +93,7 @@ export async function saveLanguages(shop: AppContext, value: Languages, revision
   return await settings.write(languagesSetting, value, revision)
 }
 
-/** A text with the translation that it is to get. An empty translation deletes the text's entry. */
+/** A text with its new translation. An empty translation deletes the text's entry. */
 export type Change = Pick<Text, 'source' | 'place' | 'context' | 'isHtml' | 'permission' | 'translation'>
 
 /** Returns why a staff member may not translate a text, or null if they may. */
@@ -106,7 +106,7 @@ export function checkPermission(staff: Staff, { permission }: Change): Message |
 
 /** Returns why a translation is invalid, or null. */
 export function checkTranslation({ source, place, context, isHtml, translation }: Change): Message | null {
-  // No language needs five times the length of another. The minimum leaves room for short originals.
+  // Allow five times the original's length, which is enough for any language, and at least 500 characters.
   const count = Math.min(descriptionLengthMax, isHtml ? Infinity : Math.max(500, 5 * source.length))
   if (translation.length > count)
     return withValues('the translation has more than {count} characters', { count })
@@ -116,8 +116,8 @@ export function checkTranslation({ source, place, context, isHtml, translation }
 }
 
 /**
- * Stores changes that have passed `checkPermission` and `checkTranslation`, and returns how many had an effect.
- * A text about payment needs a recent login, and all owners are notified of its change.
+ * Stores changes that have passed `checkPermission` and `checkTranslation`, and returns how many had an
+ * effect. A text about payment needs a recent login, and all owners are notified of its change.
  */
 export async function saveChanges(visit: AdminVisit, locale: string, changes: Change[]): Promise<number> {
   const { system = [], other = [] } = Object.groupBy(changes, ({ permission }) =>

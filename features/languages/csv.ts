@@ -67,7 +67,8 @@ export async function readTranslations(progress: Progress, staff: Staff, bytes: 
     const check = (): Message | null => {
       if (translation === '' || translation === normalize(text?.translation ?? '')) return null
       if (text === null || text.state === 'unused') return originalChanged
-      // The id of a message is its key, which stays the same when the message is reworded.
+      // For a built-in message, also compare the file's original with the current original. The id of a
+      // message is its key, so the id does not show that the message was reworded after the export.
       const source = text.builtIn && readCell(row.cell(sourceColumn))
       if (source && source !== normalize(text.source)) return originalChanged
       if (changes.has(id)) return 'an earlier line translates the same text'

@@ -32,7 +32,9 @@ export function toPrefix(locale: string): string {
   return `/${locale.toLowerCase()}`
 }
 
-/** Returns the first segment of a local URL, which is empty for the home page. Returns null for other URLs. */
+/**
+ * Returns the first segment of a local URL, which is empty for the home page. Returns null for other URLs.
+ */
 function findFirstSegment(href: string): string | null {
   return /^\/(?![/\\])([^/?#]*)/.exec(href)?.[1] ?? null
 }
@@ -75,8 +77,8 @@ export function splitPath(shop: AppContext, path: string): { locale: string; pat
 /**
  * Translates a brand, its theme and its messages.
  *
- * A message that the dictionary lacks is Souk's own message in that language, even if the merchant has
- * reworded the message in the shop's language.
+ * If the dictionary lacks a message, shoppers read Souk's built-in message in that language, even if the
+ * merchant has reworded the message in the shop's own language.
  */
 function translateLook(shop: AppContext, look: Look, locale: string, translator: Translator) {
   const dictionary = getDictionary(shop, locale)
@@ -89,7 +91,9 @@ function translateLook(shop: AppContext, look: Look, locale: string, translator:
   return { brand, theme, i18n }
 }
 
-/** Returns a view of the shop's branding that stays translated while the branding and the dictionary change. */
+/**
+ * Returns a view of the shop's branding that stays translated while the branding and the dictionary change.
+ */
 function translateBranding(shop: AppContext, locale: string, translator: Translator): AppContext['branding'] {
   const own = shop.branding
   const dictionary = getDictionary(shop, locale)

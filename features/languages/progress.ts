@@ -72,7 +72,10 @@ export type Text = Original & {
   readonly earlier?: { readonly source: string; readonly translation: string } | undefined
 }
 
-/** Selects texts. The state `open` means missing or outdated. No state means all but the unused entries. */
+/**
+ * Selects texts. The state `open` means missing or outdated. A filter without a state selects everything
+ * except the unused entries.
+ */
 export type Filter = {
   readonly state?: State | 'open' | undefined
   readonly kind?: Kind | undefined
@@ -128,8 +131,9 @@ function getPermission({ place, context = '' }: Original): Permission {
 }
 
 /**
- * Returns all texts but those of products, by id. Of equal texts, it keeps the first that needs the strictest
- * permission. So a collection called "Express" doesn't let the role `catalog` rename that shipping method.
+ * Returns all texts except those of products, by id. If a text appears in several places, it gets the place
+ * that needs the strictest permission. So a collection called "Express" doesn't let the role `catalog` rename
+ * that shipping method.
  */
 async function indexOthers(shop: AppContext): Promise<Map<string, Original>> {
   const texts = new Map<string, Original>()
@@ -162,7 +166,8 @@ export async function readProgress(shop: AppContext, locale: string) {
 
   function getState(id: string, place: string): State {
     if (!others.has(id) && !products.has(id)) return 'unused'
-    // An extension's own translation counts, unless the merchant has reworded the text in the shop's language.
+    // An extension's own translation counts, unless the merchant has reworded the text in the shop's own
+    // language.
     if (others.get(id)?.findBuiltIn?.(locale) && !(place in shop.branding.brand.texts)) return 'translated'
     if (!Object.hasOwn(builtIns, id))
       return entries.places.has(id) ? 'translated' : entries.newest.has(place) ? 'outdated' : 'missing'

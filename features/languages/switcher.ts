@@ -30,8 +30,9 @@ export const switcher = storefrontNavigation.fill({
     if (published.length === 0) return {}
     const { i18n, publicUrl, inOwnLanguage = shop } = shop
     const own = inOwnLanguage.i18n.locale
-    // Name the shop's own language without its region, unless another language needs the region to differ. So
-    // a shop in `de-AT` offers "Deutsch", and search engines also show its pages in Germany.
+    // Name the shop's own language without its region, unless only the region tells it from another of the
+    // shop's languages. So a shop in `de-AT` offers "Deutsch", and search engines also show its pages in
+    // Germany.
     const { language } = new Intl.Locale(own)
     const languages = [
       { locale: published.includes(language) ? own : language, prefix: '' },

@@ -17,7 +17,10 @@ function toTexts(place: string, fields: { readonly [name: string]: string | unde
   )
 }
 
-/** Returns texts that are their own identity, such as tags. Each is its own place, as in `tags/summer`. */
+/**
+ * Returns a text for each name, such as a tag. A name has no id, so its place ends in the name itself, as in
+ * `tags/summer`.
+ */
 function toNames(place: string, names: readonly string[]): ShopText[] {
   return names.filter(Boolean).map((source) => ({ source, place: `${place}/${source}` }))
 }
@@ -81,8 +84,8 @@ function listCheckoutTexts({ node }: AppContext): ShopText[] {
 }
 
 /**
- * Yields all texts except those of products, in the order in which they are shown to a translator. A text that
- * appears in several places is yielded for each. `shop` must be the context of the shop's own language.
+ * Yields all texts except those of products, in the order in which they are shown to a translator. A text
+ * that appears in several places is yielded for each. `shop` must be the context of the shop's own language.
  */
 export function* listShopTexts(shop: AppContext): Generator<ShopText> {
   const { content, collections } = shop.node

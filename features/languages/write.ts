@@ -32,9 +32,9 @@ function* toBatches(changes: Iterable<EntryChange>): Generator<EntryChange[]> {
 }
 
 /**
- * Stores any number of translations in the dictionary of `locale`. Each batch is one log entry, and has one
- * entry in the audit log. If a batch fails, the earlier batches stay. Repeating the call is safe, because an
- * unchanged translation is not written again.
+ * Stores any number of translations in the dictionary of `locale`. Each batch is one entry of the Raft log,
+ * and is recorded once in the audit log. If a batch fails, the earlier batches stay. Repeating the call is
+ * safe, because an unchanged translation is not written again.
  *
  * @returns The number of translations that have changed
  * @throws The errors of `records.write`
@@ -51,7 +51,9 @@ export async function writeEntries(
       const changed = entries.flatMap(({ source, place, context = '', translation }) => {
         const id = toEntryId(source, context)
         const { translation: before = '', source: translated = source } = batch.get(kind, id) ?? {}
-        // The source differs only for a message that was reworded. Writing it confirms the translation.
+        // Skip an unchanged translation, unless its original has changed. That happens only to a built-in
+        // message that was reworded. Storing the new original then confirms that the translation is still
+        // right.
         if (before === translation && translated === source) return []
         if (translation === '') batch.delete(kind, id)
         else batch.put(kind, { id, context, place, source, translation })

@@ -127,8 +127,8 @@ class Resolution {
         const isOwnHost = context !== undefined && parsed.host === new URL(context.req.url).host
         if (!isOwnHost && parsed.origin !== localOrigin) return parsed
         const local = toLocalUrl(language.i18n.toPath(parsed.href.slice(parsed.origin.length)))
-        // Skip a redirect that only removes the prefix, such as from `/fr/products/mug` to `/products/mug`. It
-        // dates from before the language was published, and would now lead to its own source.
+        // Skip a redirect that only removes the prefix, such as from `/fr/products/mug` to `/products/mug`.
+        // It dates from before the language was published, and would now lead to its own source.
         if (url !== bare && local.pathname === url.pathname && !path.includes('?')) return []
         return path.includes('?') ? local : addParameters(local, url.searchParams)
       })

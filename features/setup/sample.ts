@@ -288,7 +288,9 @@ async function removeDiscounts(shop: AppContext): Promise<void> {
     })
 }
 
-/** Removes the sample's languages. Their dictionaries stay if the shop has orders, which may be shown in them. */
+/**
+ * Removes the sample's languages. Their dictionaries stay if the shop has orders, which may be shown in them.
+ */
 async function removeLanguages(shop: AppContext): Promise<void> {
   const { orders, records, settings } = shop.node
   for (const locale of listLanguages(shop)) {

@@ -76,8 +76,8 @@ export const withdrawalMails: readonly MailRule<ShopEvent<typeof withdrawalsModu
     on: 'withdrawal.received',
     to: 'customer',
     draft: withStatement(describeReceipt),
-    // A statement matches an order only with the order's e-mail address. So the receipt's language tells nobody
-    // but the order's customer that it has matched.
+    // Use the language of the matched order. That reveals the match only to the order's customer, because a
+    // statement matches an order only if it has the order's e-mail address.
     findLocale: async ({ node }, { withdrawal }) =>
       withdrawal?.order
         ? (await node.orders.get(withdrawal.order.id)).order.locale

@@ -107,7 +107,7 @@ export type AppContext = Services & {
    * language, unless the context comes from `inLanguage` (`languages.ts`).
    */
   readonly i18n: I18n
-  /** Set in the context of another language: the context of the shop's own language. */
+  /** The context of the shop's own language. It is set only in the context of another language. */
   readonly inOwnLanguage?: AppContext
   /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */
   readonly openApiDocument: () => object

@@ -1,6 +1,6 @@
 /**
- * The places where the web application meets the shop's additional languages. The optional feature `languages`
- * fills these slots. Without that feature, a shop has only its own language.
+ * The slots and functions through which the web application uses the shop's additional languages. The
+ * optional feature `languages` fills the slots. Without that feature, a shop has only its own language.
  */
 
 import type { Context } from 'hono'
@@ -74,7 +74,8 @@ export function inRequestLanguage(shop: AppContext, context: Context): AppContex
 
 /**
  * Returns the locale to store with a shopper's request, so that the e-mail about it has the language of the
- * page. Returns undefined for the shop's own language, and while a node with an older release would drop it.
+ * page. Returns undefined for the shop's own language, and below feature level 2, because a node with an
+ * older release would drop the locale.
  */
 export function getLocaleToStore({ inOwnLanguage, i18n, node }: AppContext): string | undefined {
   return inOwnLanguage && node.users.supportsLocales() ? i18n.locale : undefined

@@ -12,8 +12,8 @@ const itemsMax = 500
 /**
  * Returns a function that translates a text of the sample into French, or returns null for any other text.
  *
- * The sample's descriptions combine a small set of sentences. So `sample-french.json` has each title, name and
- * sentence once, and a text is translated sentence by sentence, around its HTML tags.
+ * The sample's descriptions combine a small set of sentences. So `sample-french.json` has each title, name
+ * and sentence once, and a text is translated sentence by sentence, around its HTML tags.
  */
 function readFrench(): (source: string) => string | null {
   const json = readFileSync(new URL('../sample-french.json', import.meta.url), 'utf8')
@@ -28,11 +28,12 @@ function readFrench(): (source: string) => string | null {
 }
 
 /**
- * Adds French as a published language with the translations of the sample's texts, and marks it as sample data.
- * A shop whose own language is French gets English instead, in which the sample is written.
+ * Adds French as a published language with the translations of the sample's texts, and marks it as sample
+ * data. A shop whose own language is French gets English instead, in which the sample is written.
  *
  * If an earlier launch was interrupted, the merchant may have worked on the shop since. So a shop that has
- * another language is left alone, and the language stays a draft if the shop has pages, which may be legal texts.
+ * another language is left alone, and the language stays a draft if the shop has pages, which may be legal
+ * texts.
  * @throws CliError
  */
 export async function addSampleLanguage(

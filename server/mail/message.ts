@@ -1,4 +1,7 @@
-/** Converts an e-mail to the form that nodemailer sends, and saves nodemailer the work that would repeat. */
+/**
+ * Converts an e-mail to the form that nodemailer sends, with its texts and inline images already encoded.
+ * That takes less processor time than letting nodemailer encode them for each e-mail.
+ */
 
 import { Transform } from 'node:stream'
 import type { SendMailOptions } from 'nodemailer'

@@ -96,7 +96,8 @@ async function openProbe(server: SmtpServer, name: string) {
 }
 
 function findFailedStep({ code, command, message }: NodemailerError): SmtpResponse['failedAt'] {
-  // Only the content of a probe is a stream that fails, and the probe has then succeeded.
+  // `ESTREAM` means that a probe has succeeded: the server accepted the envelope, and nodemailer then read
+  // the probe's failing stream. No other e-mail has a stream that fails.
   if (code === 'ESTREAM') return null
   if (code === 'EAUTH') return 'login'
   if (code === 'EMESSAGE' || command === 'DATA') return 'message'

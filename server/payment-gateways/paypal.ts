@@ -283,7 +283,8 @@ class PayPalGateway implements PaymentGateway {
     const shipping = session.recipient && { shipping: toShipping(session.recipient) }
     const { language, region } = new Intl.Locale(session.locale).maximize()
     const context = {
-      // PayPal wants a language with a region, such as `fr-FR`. Without one, it uses its customer's own choice.
+      // PayPal wants a language with a region, such as `fr-FR`. Without a `locale`, PayPal uses the language
+      // that the shopper has chosen at PayPal.
       locale: session.isLocaleChosen && region && `${language}-${region}`,
       // Don't let the shopper choose a shipping address at PayPal, because the shop's order already has one.
       shipping_preference: session.recipient === null ? 'NO_SHIPPING' : 'SET_PROVIDED_ADDRESS',

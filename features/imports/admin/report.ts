@@ -44,7 +44,7 @@ function redirectTable({ diff = [] }: ImportReport): Html[] {
 /** The maximum number of affected products that the page lists below each warning. The API returns more. */
 const productsShownMax = 20
 
-/** Renders how many products or lines something concerns, and the first of them. */
+/** Renders the number of products or lines that a warning or a lost value affects, and the first few. */
 function subjectsHtml({ count, products }: Subjects, isDryRun: boolean): Html | '' {
   if (count === 0) return ''
   const names = products.slice(0, productsShownMax).map(({ handle, line }, index) => {
@@ -89,8 +89,8 @@ function untaxedHtml({ variantsUntaxed: count }: ImportReport, isDryRun: boolean
 }
 
 /**
- * Renders the columns that are not imported, each with its values and their products. The columns that tell
- * no product from another are folded away. A column without details, as in a file of customers, shows the
+ * Renders the columns that are not imported, each with its values and their products. A column that has the
+ * same value for all products is folded away. A column without details, as in a file of customers, shows the
  * number of its values.
  */
 function ignoredHtml(
@@ -106,7 +106,8 @@ function ignoredHtml(
     const rows = isUniform ? uniform : varied
     rows.push([column, html`${lines}`])
   }
-  // The details are in the order of the columns, and end at their size limit.
+  // `ignoredDetails` has the same order as `ignoredColumns`, but is cut off at a size limit. Add the columns
+  // that it lacks.
   for (const name of ignoredColumns.slice(ignoredDetails.length))
     varied.push([name, ignoredValues?.[name]?.toLocaleString(getAdminLanguage()) ?? ''])
   const heads = [t('Column'), t('Values')]

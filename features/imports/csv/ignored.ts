@@ -52,7 +52,7 @@ export class IgnoredValues {
     return [...this.#values].sort(ascending(([column]) => column)).map(([column, byValue]) => {
       const values = [...byValue.values()].sort(ascending(({ value, count }) => (value ? count : Infinity)))
       const { value, count } = values[0]!
-      // An empty cell says the same as 0 or FALSE, so a column with nothing else tells no product apart.
+      // An empty cell means the same as 0 or FALSE, so a column that has only those values counts as uniform.
       const isUniform =
         values.length === 1 && (count === this.#productCount || parseBoolean(value!) === false)
       return { column: header.describe(column), isUniform, values }

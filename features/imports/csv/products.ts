@@ -154,13 +154,13 @@ class CsvImport {
   }
 
   /**
-   * Reads the rows that translate a product. They take the same path as the product's own rows, so their texts
-   * get the same conversions. Warns and returns null if the rows are faulty.
+   * Reads the rows that translate a product. They take the same path as the product's own rows, so their
+   * texts get the same conversions. Warns and returns null if the rows are faulty.
    */
   #readCopy(handle: Handle, rows: Rows): ProductCopy | null {
     const { line } = rows[0]
     const before = this.#options.current(handle)
-    // Only the texts are used, so what the other values lose is of no interest.
+    // Report no lost values, because only the texts of a translation are used.
     const ignore = (): void => undefined
     try {
       for (const row of rows) {

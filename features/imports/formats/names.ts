@@ -100,8 +100,8 @@ export function readCategoryPath(path: string, warn: Warn): string {
 }
 
 /**
- * Returns the one of `languages` that is `wanted`, or else the first that differs only in its region or script.
- * For example, `fr` in a file matches `fr-BE` in the shop.
+ * Returns the language in `languages` that equals `wanted`, or else the first language that differs from
+ * `wanted` only in its region or script. For example, `fr` in a file matches `fr-BE` in the shop.
  */
 export function matchLanguage(languages: readonly string[], wanted: string): string | undefined {
   const toBase = (language: string) => language.split(/[-_]/)[0]

@@ -239,7 +239,8 @@ export function findWooColumns(header: Header) {
   // WooCommerce's own.
   const entries = Object.entries(translations).map(([field, all]) => {
     const known = all.split('|')
-    // Report the positions as not kept. They order the variations, but the order of the products is lost.
+    // Report the column of positions as ignored. It sorts the variations, but the order of the products is
+    // lost.
     return [field, field === 'position' ? header.find(...known) : header.keepFirst(...known)]
   })
   const attributes = Array.from({ length: attributesMax }, (_, index) => {

@@ -44,8 +44,9 @@ function listMarks(cell: string): string[] {
 }
 
 /**
- * Returns a row whose texts are each in the first of `wanted` that the text has, or else in the text's first
- * language. An untranslated text is not emptied, because an empty attribute would stand for any value.
+ * Returns a row in which each multilingual cell is reduced to one language. That is the first language of
+ * `wanted` that the cell has, or else the cell's first language. An untranslated text is not emptied, because
+ * an empty attribute would stand for any value.
  */
 function selectTexts(
   { line, cells }: Row,
@@ -103,7 +104,8 @@ async function findLanguages(rows: AsyncIterable<Row>, header: Header, columns: 
  * only. It also yields their translations, which are rows with a `language`.
  *
  * The main language is the one that staff have chosen, or else the shop's own, or else the file's only one.
- * @throws `invalid-request` if staff must choose a language, or if two rows to import are copies of one product
+ * @throws `invalid-request` if staff must choose a language, or if two rows to import are copies of one
+ * product
  */
 export async function* selectLanguage(
   rows: AsyncIterable<Row>,
@@ -118,7 +120,8 @@ export async function* selectLanguage(
   if (languages.length > 0 && !languages.includes(main))
     throw unreadable(withValues('choose which of its languages to import: {languages}', { languages }))
   marked.delete(main)
-  // The lines of the rows in the main language, and of the others, by the keys that copies have in common.
+  // These maps lead from a key of `listCopyKeys` to a row's line, for the rows in the main language and for
+  // the other rows.
   const mainLines = new Map<string, number>()
   const otherLines = new Map<string, number>()
   const warn = (message: Message, line: number): void =>
@@ -138,7 +141,8 @@ export async function* selectLanguage(
     }
     for (const key of keys) {
       const first = mainLines.getOrInsert(key, line)
-      // A file without names is a price list. It creates no product, and a repeated SKU only rejects its lines.
+      // A file without names is a price list. It creates no product, and a repeated SKU only rejects its
+      // lines.
       if (first !== line && columns.name !== undefined)
         throw unreadable(
           withValues(

@@ -25,8 +25,9 @@ function groupVariants(columns: WooColumns, { rows, product }: ProductCopy) {
  * Returns the texts of `main` with their translations in `copy`. A text that is the same in both is left out.
  *
  * WooCommerce sorts a list by the names in its language, so "Blue, Red" is "Bleu, Rouge", but "Green, Red" is
- * "Rouge, Vert". Values of options are therefore paired through their variations, and tags only if one is left
- * on each side. The attributes themselves have the same position in every language.
+ * "Rouge, Vert". Values of options are therefore paired through their variations. Tags are paired only if
+ * exactly one unpaired tag is left in each language. The attributes themselves have the same position in
+ * every language.
  */
 export function pairTexts(
   columns: WooColumns,

@@ -56,7 +56,10 @@ class Parents {
   readonly #context: FormatContext
   readonly #handles = new UniqueHandles()
   readonly #byReference = new Map<string, Handle>()
-  /** The key that leads from a translated product to its original, by the references to the translation. */
+  /**
+   * Maps each reference to a translated product, such as its ID, to the key that the product shares with its
+   * original. A translated variation finds the original product through this map.
+   */
   readonly #originals = new Map<string, string>()
 
   constructor(columns: WooColumns, context: FormatContext) {

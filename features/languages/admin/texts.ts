@@ -109,7 +109,10 @@ function textHtml({ staff, locale }: Page, submitted: FormState, text: Text): Ht
   </section>`
 }
 
-/** Stands in for a text that has left the shop while it was being translated, so that its field stays. */
+/**
+ * Returns a placeholder for a text that was changed or deleted while staff were translating it, so that the
+ * form keeps what they have typed.
+ */
 function toRemovedText(id: string): Text {
   return { id, source: '…', place: '', state: 'unused', translation: '', permission: 'catalog:write' }
 }

@@ -7,15 +7,17 @@ import { toEntryId, toKindName } from './entry-ids.ts'
 const fieldSql = "SELECT iif(details = '', json, details) ->> ? FROM records WHERE kind = ? AND id = ?"
 
 /**
- * Lets commands issue invoices and credit notes in an order's language. It reads the records of the dictionary
- * and of the setting `languages` from the database, because a command's result may depend on nothing else.
+ * Lets commands issue invoices and credit notes in an order's language. It reads the records of the
+ * dictionary and of the setting `languages` from the database, because a command's result may depend on
+ * nothing else.
  */
 export const languagesModule = defineModule({
   name: 'languages',
   needs: [settingsModule],
   readDocumentLanguage(connection, locale) {
     const kind = toKindName(locale)
-    // The entries of messages have their keys as ids, so this range holds all messages of documents.
+    // The id of a message's entry is the message's key. So this range of ids selects all messages that
+    // invoices and credit notes use.
     const messages = connection.all<{ id: string; translation: string }>(
       `SELECT id, details ->> 'translation' AS translation FROM records
         WHERE kind = ? AND id > 'sheet.' AND id < 'sheet/'`,

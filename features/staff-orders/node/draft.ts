@@ -65,7 +65,10 @@ export const draftSchema = z.object({
   /** Exempts the buyer of a new order from tax. An edit or an exchange keeps the order's exemption. */
   exemption: orderExemptionSchema.optional(),
   ...orderDetailsSchema.shape,
-  /** The customer's language for a new order, unless it is the shop's own. An exchange has its order's. */
+  /**
+   * The customer's language for a new order, unless it is the shop's own. An exchange inherits the language
+   * of the original order.
+   */
   locale: requestLocaleSchema,
   /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),

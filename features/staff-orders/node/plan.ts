@@ -257,8 +257,9 @@ function settleAlone(priced: PricedDraft, rejection: Rejection | null = null): S
 }
 
 /**
- * Returns whether an edit of a partially shipped order on delivery would leave nothing to ship, and more to
- * pay than the shipped parcels collect. The order would then be completed without its money.
+ * For a partially shipped order with payment on delivery, returns whether an edit would leave nothing to
+ * ship, but more to pay than the shipped parcels collect. The order would then be completed without its
+ * money.
  */
 function leavesUncollected(order: OrderRecord, edited: OrderRecord): boolean {
   if (order.paymentMethod !== 'on-delivery' || !hasShipment(order)) return false

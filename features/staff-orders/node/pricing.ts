@@ -221,8 +221,8 @@ function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount
 /**
  * Returns whether a draft must be refused unless its buyer is exempt from tax. An order that is exempt can
  * lose the exemption only if all of its lines are taxed anew, as in an exchange, or in a switch to a pickup
- * before anything has shipped. Even then the order can't if the shop's tax was deducted from its prices: a
- * price of 119.00 that became 100.00 would stay 100.00, and the shop would pay the tax out of it.
+ * before anything has shipped. Even then, the order must stay exempt if the shop's tax was deducted from its
+ * prices: a price of 119.00 that became 100.00 would stay 100.00, and the shop would pay the tax out of it.
  */
 function needsExemption({ draft, base }: Subject, parts: readonly Part[], isMoved: boolean): boolean {
   if (!base?.quote?.isBuyerExempt) return draft.exemption !== undefined

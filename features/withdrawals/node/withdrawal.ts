@@ -22,7 +22,10 @@ export const statementSchema = z.object({
   order: text().min(1).max(statementLengthsMax.order),
   /** The items that the consumer withdraws from. Absent if the withdrawal covers the whole order. */
   items: text().min(1).max(statementLengthsMax.items).optional(),
-  /** The language of the form. The receipt has it, unless the statement matches an order. */
+  /**
+   * The language of the form. The receipt is in this language, unless the statement matches an order. The
+   * receipt then has the order's language.
+   */
   locale: requestLocaleSchema,
 })
 /** What the consumer declared. It is personal data. */

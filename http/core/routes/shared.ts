@@ -161,8 +161,8 @@ type EndpointDefinition<Query extends z.ZodObject> = EndpointSpec &
   }
 
 /**
- * Defines a GET endpoint of the catalog, which needs no authentication. Clients must revalidate its responses.
- * With the query parameter `language`, the texts in the response are translated.
+ * Defines a GET endpoint of the catalog, which needs no authentication. Clients must revalidate its
+ * responses. With the query parameter `language`, the texts in the response are translated.
  */
 export function sharedEndpoint<Query extends z.ZodObject = z.ZodObject<{}>>(
   path: string,
@@ -179,7 +179,8 @@ export function sharedEndpoint<Query extends z.ZodObject = z.ZodObject<{}>>(
         const result = handler({ shop, params: context.req.param(), query })
         const { text, etag } = result instanceof JsonText ? result : new JsonText(JSON.stringify(result))
         const translated = shop.inOwnLanguage && languageProviders.list(shop)[0]?.translateJson(shop, text)
-        // A translated response gets the hash of its text as its ETag, because it also depends on the dictionary.
+        // A translated response gets the hash of its text as its ETag, because it also depends on the
+        // dictionary.
         const headers = etag === undefined || translated !== undefined ? {} : { ETag: etag }
         return { type: 'application/json', body: translated ?? text, headers }
       }),

@@ -72,7 +72,7 @@ export function toHtml(content: unknown): Html {
   return template`${content as Content}`
 }
 
-/** Returns the form that identifies a text, which is its English form. */
+/** Returns the English wording of a text, which identifies that text. */
 export function toSource(text: Text): string {
   return typeof text === 'string' ? text : text.en
 }

@@ -223,8 +223,8 @@ function refuseNewImages({ fields }: ExtensionRecords, value: Row, stored: Row =
 
 /**
  * Like `createShop`, with functions that write. `by` says who causes the writes:
- * - `'staff'`: the audit log names the staff member. Texts are in the admin's language, unless `isForStaff` is
- *   false.
+ * - `'staff'`: the audit log names the staff member. Texts are in the admin's language, unless `isForStaff`
+ *   is false.
  * - A public request's context: writes are rate-limited. Record writes stay out of the audit log, which
  *   anybody could otherwise flood.
  * - Omitted: the audit log names the extension.

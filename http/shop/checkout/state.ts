@@ -216,10 +216,11 @@ export function openInvalidAddress(checkout: Checkout): Checkout {
 }
 
 /**
- * Selects the shipping method that the shopper chose, if the form still has the substitute that Souk selected
- * for it. Use it before showing the form again, but not for an order, which gets the method that was shown.
- * The notice about the substitute then stays while the shopper types, and the chosen method returns as soon
- * as it is available, such as after a typo in the postal code is corrected.
+ * Undoes the substitution of a shipping method. If the chosen method is not available, Souk selects a
+ * substitute. This function selects the chosen method again, unless the shopper has picked another since.
+ * Call it before showing the form again, but not before placing an order, which gets the method that was
+ * shown. The notice about the substitute then stays while the shopper types, and the chosen method returns as
+ * soon as it is available, such as after a typo in the postal code is corrected.
  */
 export function restoreWantedMethod(checkout: Checkout): Checkout {
   const { typed } = checkout

@@ -240,7 +240,8 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   const { hash, quote, shippingProblem } = checkout.quoted
   const remark = (text: string): Html => html`<p class="total-remark muted">${text}</p>`
   const homeCountry = (): string => countryName(i18n, shop.node.quotes.settings().value.country ?? '')
-  // The remark about a deducted tax warns of import duties, which a sale within the EU does not have.
+  // For a tax-free sale within the EU, show its reason instead of the usual remark about the deducted tax.
+  // That remark warns of import duties, which don't apply within the EU.
   const euSale = quote.exemption?.euSale
   const taxRemark = euSale
     ? i18n.t(`sheet.exempt.${euSale}`)

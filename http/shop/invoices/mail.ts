@@ -7,6 +7,7 @@ import { formatInvoiceTitle } from './sheet.ts'
 /**
  * Drafts the email for a newly issued invoice or credit note. The email goes to the order's current address.
  * If the action that issued the document has another email, the two are merged (`http/shop/mail/merge.ts`).
+ * The exception is a payment, whose receipt and invoice stay separate emails.
  */
 const describeDocument: MailRule['draft'] = async (shop, { invoice }) => {
   if (invoice === undefined) return null

@@ -73,7 +73,7 @@ export async function draftMail(
     .toReversed()
     .sort(descending(({ type }) => ranking.indexOf(type)))
   // Don't merge a payment's receipt with its invoice. Every order has these two, and PDFs wait in a queue of
-  // their own. During a sale, the receipt would wait behind them.
+  // their own. When many orders arrive at once, the receipt would wait behind those PDFs.
   if (ranked[0]?.type === 'invoice.issued' && ranked.at(-1)?.type === 'order.paid') return await draft(event)
   if (ranked[0]?.number !== event.number) return null
   const drafts = await Array.fromAsync(ranked, async ({ number }) => {

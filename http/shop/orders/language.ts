@@ -7,8 +7,8 @@ import { translateLineTitle } from '#node/shop/catalog/line-title.ts'
 import type { OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
 
 /**
- * Returns an order with the titles of its lines translated, including those from before an edit. The result is
- * only for display, so never store it.
+ * Returns an order with the titles of its lines translated, including those from before an edit. The result
+ * is only for display, so never store it.
  */
 export function translateOrder({ translate }: Translator, order: OrderRecord): OrderRecord {
   if (order.locale === undefined) return order

@@ -1,7 +1,7 @@
 /**
  * Reduces the system calls of a connection. Without this, one message takes four writes: Noise writes its
  * length and its payload separately, and the receiver's yamux answers with a window update, which takes two
- * more. Both remedies use extension points of libp2p, and a peer needs neither of them.
+ * more. Both remedies use extension points of libp2p, and both work with a peer that does not use them.
  */
 
 import type { ConnectionProtector, MessageStream, StreamMuxerFactory } from '@libp2p/interface'

@@ -3,9 +3,10 @@
 /**
  * Translates a title such as "Shirt – M / Blue" (see `fullTitle`) from the translations of its parts.
  *
- * The parts are found in the title itself, and not in the catalog, because the product may have been edited or
- * deleted since the order was placed. A part may itself contain a separator, as the color "Black / White" does.
- * So the longest beginning that has a translation is translated first, and then the rest in the same way.
+ * The parts are found in the title itself, and not in the catalog, because the product may have been edited
+ * or deleted since the order was placed. A part may itself contain a separator, as the color "Black / White"
+ * does. So the longest beginning that has a translation is translated first, and then the rest in the same
+ * way.
  *
  * @param separator Where the first part may end. A product's title ends only at a dash.
  */

@@ -98,7 +98,7 @@ export class InvoiceTable {
 
   /**
    * Returns a draft in the language in which it must be issued. An invoice has its order's language, unless
-   * the merchant keeps invoices in the shop's own. A credit note has the language of its `invoice`.
+   * the merchant keeps invoices in the shop's own language. A credit note has the language of its `invoice`.
    */
   localize(draft: InvoiceDraft, invoice: Invoice | null): InvoiceDraft {
     const { orderLocale: locale } = draft

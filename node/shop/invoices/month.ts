@@ -68,7 +68,8 @@ export const monthSummarySchema = z.object({
   taxes: z.array(z.object({ ...rateShape, name: text().nullable(), net: z.int(), tax: z.int() })),
   /**
    * The tax-free sales to companies in other member states, by VAT ID and reason. `vatId` is null if the
-   * buyer was erased, and is not retained. A primary that runs 1.0.0-rc.3 sends no list.
+   * buyer was erased and the invoice no longer retains the buyer's details. A primary that runs 1.0.0-rc.3
+   * sends no list.
    */
   euSales: z.array(z.object({ vatId: text().nullable(), reason: euSaleSchema, net: z.int() })).optional(),
   /** The twelve months through this one, oldest first. */

@@ -301,8 +301,8 @@ export const orderRecordSchema = z.object({
   currency: currencySchema,
   ...itemsSchema.shape,
   /**
-   * The language of the order's pages, e-mails and documents, such as `fr`. It never changes. It is absent for
-   * the shop's own language, so such an order follows the shop if the merchant changes the shop's locale.
+   * The language of the order's pages, e-mails and documents, such as `fr`. It never changes. It is absent
+   * for the shop's own language, so such an order follows the shop if the merchant changes the shop's locale.
    */
   locale: requestLocaleSchema,
   /** Absent if the order is free, or the shop offered no method. */

@@ -97,8 +97,9 @@ export class PaymentMethodService {
    * online. An online order normally can't be paid by transfer, because the money would arrive after its
    * short deadline. Transfer is offered instead only if no gateway accepts the amount due.
    *
-   * If an order on delivery has no parcel left to collect some of its money, that part is paid by transfer.
-   * If the shop takes no transfers, there is no way to pay until staff change the order's method.
+   * With payment on delivery, if no parcel is left to collect a part of the order's money, that part is paid
+   * by transfer. If the shop takes no transfers, there is no way to pay until staff change the order's
+   * method.
    */
   listWays(order: OrderRecord): WayToPay[] {
     const { isPaymentProcessing, isShopperActionNeeded } = order

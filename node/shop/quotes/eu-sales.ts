@@ -27,8 +27,8 @@ function findState({ country = '', postalCode = '' }: Destination): string {
  * be of another member state than the shop's, but need not be of the same one. Goods must be shipped, and a
  * service must not be.
  *
- * An order that has no tax anyway keeps that reason if it goes to a territory outside the VAT area, such as
- * the Canary Islands, or if the shop is a small business.
+ * Returns false if the order goes to a territory outside the VAT area, such as the Canary Islands, or if the
+ * shop is a small business. That order has no tax anyway, and keeps its own reason.
  */
 export function isEuSale(
   sale: EuSale,

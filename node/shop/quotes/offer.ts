@@ -56,9 +56,10 @@ export function addOffered(
 }
 
 /**
- * Returns `options` with every delivery that is free among the merchant's `own` options. Product pages and
- * the cart promise free shipping from the merchant's rates and codes alone, so no offer may take it away. A
- * free delivery that the offer has replaced is listed first, and an offered option of the same name is free.
+ * Returns an offer's `options`, together with each of the merchant's `own` delivery methods that is free.
+ * Product pages and the cart promise free shipping from the merchant's rates and codes alone, so no offer may
+ * take it away. A free delivery that the offer has replaced is listed first, and an offered option of the
+ * same name is free.
  */
 export function keepFreeDeliveries(options: ShippingOption[], own: ShippingOption[]): ShippingOption[] {
   const free = own.filter(({ price, pickup }) => price === 0 && pickup === undefined)

@@ -104,8 +104,8 @@ export class RecordService {
   }
 
   /**
-   * Iterates over the valid summaries of a kind, in order. Unlike `list`, it reads them as they are needed and
-   * caches none, so it suits a large kind. The read is not tracked by the response cache or by a batch.
+   * Iterates over the valid summaries of a kind, in order. Unlike `list`, it reads them as they are needed
+   * and caches none, so it suits a large kind. The read is not tracked by the response cache or by a batch.
    */
   *scan<Summary>({ kind, summarySchema }: RecordKind<unknown, Summary>): Iterable<Summary> {
     for (const json of this.#core.stores.shop.records.scan(kind)) {

@@ -87,9 +87,9 @@ export class SearchService {
   })
 
   /**
-   * `origin` is the storage of the cache files, for the search in the shop's own language. For a search in
-   * another language, it is the translated products. That search has no cache files, because they would have to
-   * be validated against the translations too.
+   * For the search in the shop's own language, pass the storage of the cache files as `origin`. For a search
+   * in another language, pass the translated products. That search has no cache files, because they would
+   * have to be validated against the translations too.
    */
   constructor(
     core: Core<StockRows & SearchRows>,

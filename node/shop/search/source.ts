@@ -1,4 +1,4 @@
-/** Tells the search's structures which products to load, and in which words. */
+/** Tells the search's structures which products have changed, and how to translate their texts. */
 
 import type { ProductTable } from '#node/shop/catalog/products-table.ts'
 import { Emitter } from '#util/emitter.ts'
@@ -23,9 +23,9 @@ export type Translations = {
 /**
  * The products in another language than the shop's own.
  *
- * A translation does not know the products that use it. So when translations change, all products are reported
- * as written. That happens for one segment of the text index at a time, so that a search never waits for the
- * whole catalog to be indexed again. Until then, a product is found by its earlier translation.
+ * A dictionary does not record which products use a translation. So when translations change, all products
+ * are reported as written. That happens for one segment of the text index at a time, so that a search never
+ * waits for the whole catalog to be indexed again. Until then, a product is found by its earlier translation.
  */
 export class TranslatedProducts implements ProductSource {
   readonly written = new Emitter<[id: number]>()
@@ -52,7 +52,9 @@ export class TranslatedProducts implements ProductSource {
     this.#table.invalidate()
   }
 
-  /** Reports the next outdated segment as written, if there is one. `rowsEnd` exceeds every product's row id. */
+  /**
+   * Reports the next outdated segment as written, if there is one. `rowsEnd` exceeds every product's row id.
+   */
   reportOutdated(rowsEnd: number): void {
     const revision = this.#translations.revision()
     if (revision !== this.#revision) for (let id = 0; id < rowsEnd; id += segmentRows) this.#outdated.add(id)

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { startImportingShop } from './importing-shop.ts'
 
-test('the report tells the one product with a value from the others, and marks the columns that tell none apart', async () => {
+test('the report names the one product with a rare value, and marks columns that are the same for all', async () => {
   const { load } = await startImportingShop()
   const { ignoredDetails } = await load(
     'Name,Regular price,Is differential taxed?,Is food?,Delivery time,Minimum age\n' +

@@ -115,7 +115,7 @@ test('a language of the file goes to the shop’s regional form of that language
   expect([find('Red', 'fr-BE'), listLanguages()]).toEqual(['Rouge', [{ locale: 'fr-BE', isPublished: true }]])
 })
 
-test('a shop that has the most languages gets no further one', async () => {
+test('an import adds no language to a shop that has reached the limit', async () => {
   const { app, load, find } = await start()
   const locales = ['de', 'es', 'it', 'nl', 'pl', 'pt', 'sv', 'da', 'fi', 'cs']
   await setLanguages(app, Object.fromEntries(locales.map((locale) => [locale, false])))

@@ -54,7 +54,7 @@ test('a translated description is sanitized like an original', async () => {
   expect(text).not.toContain('go()')
 })
 
-test('a page is canonical in its own language, and names each published language as an alternate', async () => {
+test('a translated page has its own canonical URL, and names each published language as an alternate', async () => {
   const text = await (await setUp()).read('/fr/products/scarf?utm_source=mail')
   expect(text).toContain(`<link rel="canonical" href="${publicUrl}/fr/products/scarf" />`)
   const alternates = text.matchAll(/<link rel="alternate" hreflang="(.+?)" href="(.+?)"/g)

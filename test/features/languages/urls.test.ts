@@ -71,7 +71,7 @@ test('a cached page shows a translation that was added after the page was render
   expect((await fetchFrom(app, '/fr/products/lamp', page)).text).toContain('Je la veux')
 })
 
-test('a link that names its own language is not rewritten', () => {
+test('a link with `hreflang` gets no language prefix', () => {
   const translator = { translate: (text: string) => text, toPath: (href: string) => `/fr${href}` }
   const links = '<a hreflang="de" href="/cart">Deutsch</a> <a class="bag" href="/cart">Panier</a>'
   expect(localizeLinks(translator, links)).toBe(links.replace('"bag" href="', '"bag" href="/fr'))

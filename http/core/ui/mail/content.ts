@@ -102,9 +102,9 @@ export type MailRule<Event = ShopEvent> = {
   readonly to: Audience
   readonly draft: (shop: AppContext, event: Event) => MailDraft | null | Promise<MailDraft | null>
   /**
-   * Returns the language of the e-mail. `draft` then gets the context of that language, and the e-mail's frame
-   * is in that language too. Without a result, a customer's e-mail is in the language of the event's
-   * `order`, and any other e-mail is in the shop's own language.
+   * Returns the language of the e-mail. `draft` then gets the context of that language, and the e-mail's
+   * frame is in that language too. If this function is absent or returns undefined, a customer's e-mail is in
+   * the language of the event's `order`, and any other e-mail is in the shop's own language.
    */
   readonly findLocale?: (shop: AppContext, event: Event) => string | undefined | Promise<string | undefined>
 }

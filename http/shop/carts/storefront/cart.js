@@ -63,7 +63,9 @@
    * session.
    */
   let additions = Promise.resolve()
-  /** Selects the forms that add an item. In another language, their action begins with a prefix such as `/fr`. */
+  /**
+   * Selects the forms that add an item. In another language, their action begins with a prefix such as `/fr`.
+   */
   const addForms = 'form[action$="/cart/items"]'
 
   /** @type {Set<string>} */

@@ -21,7 +21,9 @@ const cacheSizeBytesMax = 64 * 1024 * 1024
 /** The cache of each language, keyed by the path of that language's home page. */
 const getCaches = defineService(() => new Map<string, FeedSegments>())
 
-/** Returns the feed cache of a language. Each language besides the shop's own gets a quarter of the memory. */
+/**
+ * Returns the feed cache of a language. Each language besides the shop's own gets a quarter of the memory.
+ */
 function getSegments(shop: AppContext): FeedSegments {
   const create = () => new FeedSegments(cacheSizeBytesMax / (shop.inOwnLanguage ? 4 : 1))
   return getCaches(shop).getOrInsertComputed(shop.i18n.toPath('/'), create)

@@ -97,7 +97,10 @@ export function canNarrow({ total }: FacetPanel, values: readonly { readonly cou
   return values.some(({ count }) => count < total)
 }
 
-/** Returns the text of a filter's value in the shopper's language. A vendor is a name, and so has no translation. */
+/**
+ * Returns the text of a filter's value in the shopper's language. A vendor is a name, and so has no
+ * translation.
+ */
 function toLabel(i18n: I18n, filter: string, value: string): string {
   return filter === 'vendor' ? value : i18n.translate(value)
 }

@@ -126,7 +126,10 @@ function textFile(path: string, options: PublicRouteOptions, type: string, rende
   })
 }
 
-/** The files for search engines. The sitemap becomes a sitemap index for a large catalog, or for several languages. */
+/**
+ * The files for search engines. The sitemap becomes a sitemap index for a large catalog, or for several
+ * languages.
+ */
 export const searchEngineFiles = [
   textFile('/sitemap.xml', { cost: costs.search, isDeferrable: true }, 'application/xml', sitemap),
   textFile('/robots.txt', { cost: costs.file }, 'text/plain', robots),

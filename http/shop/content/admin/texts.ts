@@ -59,7 +59,10 @@ const groupTitles: { readonly [group in TextGroup]: string } = {
 
 type Text = { readonly key: string; readonly builtIn: string; readonly own: string | undefined }
 
-/** Returns the texts that extensions have declared, by their keys, in the shop's language if they have it. */
+/**
+ * Returns the texts that extensions have declared, by their keys. Each text is in the shop's own language if
+ * the extension has that language.
+ */
 function listExtensionTexts(shop: AppContext): { [key: string]: string } {
   const texts = merchantTexts.list(shop).flatMap(({ list }) => [...list(shop)])
   const entries = texts.flatMap(({ place, source, findBuiltIn }) =>

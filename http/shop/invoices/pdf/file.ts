@@ -14,7 +14,9 @@ import { PdfThread, type PdfCaller, type PdfLogo, type PdfTexts } from './thread
 
 /** Returns the node's PDF thread. */
 export const getPdfThread = defineService(() => new PdfThread())
-/** The logos by their hash. The cache holds promises, so that concurrent PDFs share the work on a new logo. */
+/**
+ * The logos by their hash. The cache holds promises, so that concurrent PDFs share the work on a new logo.
+ */
 const getLogos = defineService(() => new LruMap<string, Promise<PdfLogo | null>>(2))
 
 /**

@@ -44,7 +44,8 @@ export class Typesetter {
     const fits = (part: string): boolean => this.#pdf.widthOfString(part.trimEnd()) <= width
     return text.split('\n').flatMap((paragraph) => {
       const printable = this.#toPrintable(paragraph, this.#use(style))
-      // Return a text that fits as it is. Trying it word by word would shape fragments that are never drawn.
+      // If the whole text fits, return it at once. Trying it word by word would shape fragments that are
+      // never drawn.
       if (fits(printable)) return { text: printable.trimEnd(), style }
       const words = printable.split(/(?<=[ -])/)
       const lines = ['']

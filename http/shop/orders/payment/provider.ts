@@ -23,7 +23,10 @@ export function createPaymentPath(shop: AppContext, order: LinkedOrder, gateway?
   return `/orders/${order.id}/pay?token=${token}${choice}`
 }
 
-/** Returns the ways to pay for an order, in the order's language. The order's chosen payment method comes first. */
+/**
+ * Returns the ways to pay for an order, in the order's language. The order's chosen payment method comes
+ * first.
+ */
 export function listWaysToPay(shop: AppContext, order: OrderRecord): HowToPay[] {
   const { translate, toPath } = inLanguage(shop, order.locale).i18n
   const ways = shop.node.payments.listWays(order)

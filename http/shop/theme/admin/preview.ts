@@ -94,8 +94,8 @@ function confine(page: string, base: string): string {
 }
 
 /**
- * Shows the page that the query parameter `path` names, as `shop` renders it. That is by default the shop with
- * its unpublished theme.
+ * Shows the page that the query parameter `path` names, as `shop` renders it. By default, `shop` is the shop
+ * with its unpublished theme.
  */
 export async function showPreview(visit: AdminVisit, shop = withDraft(visit.shop)): Promise<Response> {
   const { shop: live, context } = visit

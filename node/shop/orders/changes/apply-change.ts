@@ -175,9 +175,9 @@ export function storeChange(
  * order to an exchange: returning a paid $30 shirt for a $40 shirt moves $30. Each correction adds one
  * history entry to both orders.
  * @param expected New versions of orders that the caller is about to store. They are used instead of the
- * stored versions. An offset of one of these orders is only the first entry of that order's change. The
- * order gets its documents when the caller stores the last entry, so that an invoice shows the result of the
- * whole change.
+ * stored versions. If one of these orders gets an offset, no document is issued for that order yet, because
+ * the offset is only the first history entry of its change. The order gets its documents when the caller
+ * stores the last entry, so that an invoice shows the result of the whole change.
  */
 export function settleExchanges(
   tables: OrderRows,

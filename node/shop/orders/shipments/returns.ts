@@ -27,7 +27,7 @@ export function listAwaitedReturns(order: LedgerOrder) {
 }
 
 /**
- * Returns the plan of a credit with the units that the shop then waits for. Those are the credited units that
+ * Adds the `awaited` units to the plan of a credit, and returns that plan. Those are the credited units that
  * have left in a shipment.
  */
 export function withAwaited(order: OrderRecord, plan: Plan): Plan {

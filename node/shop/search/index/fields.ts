@@ -32,8 +32,8 @@ export function listVariantTexts({ options, title }: Variant): string[] {
 }
 
 /**
- * Calls `add` with each term of a product and the bit of its field. A term may be repeated. With `translate`, the
- * terms are those of the translated texts.
+ * Calls `add` with each term of a product and the bit of its field. A term may be repeated. With `translate`,
+ * the terms are those of the translated texts.
  */
 export function visitProductTerms(
   product: Product,

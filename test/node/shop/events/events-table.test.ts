@@ -82,7 +82,7 @@ test('a batch has the events about orders and invoices of one command, and none 
   expect(listNewestBatch(shop)).toEqual(['order.paid', 'invoice.issued'])
 })
 
-test('each event stands alone while the cluster may still have nodes that don’t merge e-mails', () => {
+test('events have no batch while the cluster may still have nodes that don’t merge e-mails', () => {
   const shop = new LedgerShop()
   const rows = shop.voter.shop
   rows.setClusterLevel({ ...rows.clusterLevel()!, level: 1 })

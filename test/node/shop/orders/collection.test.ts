@@ -58,14 +58,14 @@ test('what a parcel collects beyond a lowered total counts toward a later increa
   expect(collects()).toBe(1_190)
 })
 
-test('the next parcel collects everything if the order became one on delivery after its first parcel', () => {
+test('the next parcel collects everything if the order switched to payment on delivery after a shipment', () => {
   const { shop, id, collects } = shipMug('bank-transfer')
   expect(collects()).toBe(0)
   shop.run({ kind: 'order.set-payment-method', order: id, paymentMethod: 'on-delivery' })
   expect([collects(1), collects()]).toEqual([0, 5_680])
 })
 
-test('an exchange on delivery collects only the difference, while the first parcel is still unpaid', () => {
+test('an exchange paid on delivery collects only the difference, while the first parcel is unpaid', () => {
   const { shop, id, collects } = shipMug()
   shop.change(id, 'shipped')
   const returned = { order: id, lines: [{ line: 1, quantity: 1 }] }

@@ -66,7 +66,7 @@ test('an arrival that was recorded by mistake can be voided', () => {
   expect(read()).toEqual({ stock: 7, listed: 1 })
 })
 
-test('neither an exchange nor its arrival is undone unnoticed once the returned items are sold', () => {
+test('once the returned items are sold, undoing the exchange or their arrival needs a confirmation', () => {
   const { shop, id, exchange } = exchangeTwo()
   shop.change(id, arrive)
   const entry = shop.get(id).history.length - 1

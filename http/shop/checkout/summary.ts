@@ -240,10 +240,16 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   const { hash, quote, shippingProblem } = checkout.quoted
   const remark = (text: string): Html => html`<p class="total-remark muted">${text}</p>`
   const homeCountry = (): string => countryName(i18n, shop.node.quotes.settings().value.country ?? '')
+  // For a tax-free sale within the EU, show its reason instead of the usual remark about the deducted tax.
+  // That remark warns of import duties, which don't apply within the EU.
+  const euSale = quote.exemption?.euSale
+  const taxRemark = euSale
+    ? i18n.t(`sheet.exempt.${euSale}`)
+    : quote.isHomeTaxDeducted && i18n.t('checkout.taxDeducted', { country: homeCountry() })
   return html`<div id="totals">
     ${hidden({ hash })} ${totalsHtml(i18n, quote, cart.currency, undefined, 'total')}
     ${noTaxNote(checkout.shop)} ${isTaxOpen(checkout) ? remark(i18n.t('checkout.taxLater')) : ''}
-    ${quote.isHomeTaxDeducted ? remark(i18n.t('checkout.taxDeducted', { country: homeCountry() })) : ''}
+    ${taxRemark ? remark(taxRemark) : ''}
     ${shippingProblem === 'no-rate' ? remark(shippingRefusalText(checkout)) : ''}
   </div>`
 }

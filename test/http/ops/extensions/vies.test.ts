@@ -99,6 +99,15 @@ test('the checkout charges tax for a VAT ID that VIES does not know, and says so
   expect(await update(vatId)).toContain('114.14')
 })
 
+test('the checkout names the reason of a tax-free sale, and does not warn of import duties', async () => {
+  const shopper = new Shopper((await start()).app)
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1' })
+  await shopper.open('/checkout')
+  const { text } = await shopper.send('/checkout', { ...contact, step: 'update' })
+  expect(text).toContain('Tax-exempt intra-community supply')
+  expect(text).not.toContain('duties')
+})
+
 test('while VIES is down, an order is accepted with tax, and the buyer is told', async () => {
   const { vies, buyer } = await start()
   vies.error = 'MS_UNAVAILABLE'
@@ -189,8 +198,10 @@ test('until the upgrade to feature level 2 is finalized, the checkout charges ta
   const { app, buyer } = await start()
   vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 2)
   expect(await buyer.quote({ contact })).toMatchObject(taxed)
-  const body = { lines: [lamp], contact, taxExemption: { reason: 'intra-community' } }
-  expect((await callAdmin(app, 'POST', 'orders', body, newKey())).text).toContain('upgrade to be finalized')
+  for (const taxExemption of [{ reason: 'intra-community' }, { note: 'Embassy', proof: 'By phone' }]) {
+    const body = { lines: [lamp], contact, taxExemption }
+    expect((await callAdmin(app, 'POST', 'orders', body, newKey())).text).toContain('upgrade to be finalized')
+  }
 })
 
 test('the month-end sums invoices, edits, refunds and exchanges by VAT ID, with goods and services apart', async () => {

@@ -17,7 +17,8 @@ export { toEntryId }
 /** The size of the cache of each dictionary, in characters. */
 const cacheLengthMax = 4_000_000
 
-const entrySchema = z.object({
+/** The schema of a stored entry. */
+export const entrySchema = z.object({
   id: text(),
   /**
    * Separates the translations of equal texts, like gettext's `msgctxt`. It is `payment` for a text that says

@@ -18,13 +18,13 @@ import {
   type Content,
   type FormState,
 } from '#http/core/ui/forms/fields.ts'
-import { t } from '#http/core/ui/i18n/admin.ts'
+import { nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressFields } from '#http/shop/addresses/address.ts'
 import { billingInput } from '#http/shop/addresses/billing.ts'
 import { describeField, listFields } from '#http/shop/carts/fields.ts'
-import { formatOrderNumber, nameLanguage, orderHref } from '#http/shop/orders/admin/components.ts'
+import { formatOrderNumber, orderHref } from '#http/shop/orders/admin/components.ts'
 import { packingNotice } from '#http/shop/orders/admin/holds.ts'
 import { restockChoice } from '#http/shop/orders/admin/returns.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'

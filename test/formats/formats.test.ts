@@ -13,6 +13,7 @@ import { CartDocument, requestKey, writerId } from '#crdt/cart.ts'
 import { decodeFrame } from '#crdt/encoding.ts'
 import { mapNames } from '#crdt/operations.ts'
 import { checkUpdate } from '#crdt/updates.ts'
+import { entrySchema as translationSchema } from '#features/languages/dictionary.ts'
 import { skippedSetting } from '#features/setup/checklist.ts'
 import { recoveryCodesSetting } from '#features/setup/recovery.ts'
 import { sampleSetting } from '#features/setup/sample.ts'
@@ -249,7 +250,11 @@ describe('the wire, log and disk formats', () => {
     expect(kinds.map(({ kind }) => kind).sort()).toEqual(findNames(/defineRecords\(\{\s*name: '([\w-]+)'/g))
     await expectGolden(
       'records',
-      kinds.map(({ kind, schema }) => [kind, toJsonSchema(schema)]),
+      // Each language's dictionary is a kind of its own, and all have the same schema.
+      [...kinds, { kind: 'translations-LOCALE', schema: translationSchema }].map(({ kind, schema }) => [
+        kind,
+        toJsonSchema(schema),
+      ]),
     )
     await expectGolden(
       'settings',

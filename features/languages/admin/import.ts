@@ -18,10 +18,10 @@ import { hidden, table } from '#http/core/ui/components.ts'
 import { type Content, field, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { attempt, readFormWithFiles } from '#http/core/ui/forms/submission.ts'
-import { t } from '#http/core/ui/i18n/admin.ts'
+import { nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { listPath, nameLanguage } from './languages.ts'
+import { listPath } from './languages.ts'
 
 const fileSizeBytesMax = 32 * 1024 * 1024
 /** How many changes, and how many bad rows, the preview lists. */

@@ -11,7 +11,7 @@ import { addLink, pageHead } from '#http/core/ui/admin-lists.ts'
 import { buttonLink, introText, textLink, warningNotice } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section, untitledSection } from '#http/core/ui/forms/fields.ts'
-import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
+import { msg, nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { findLanguage } from '#http/core/ui/i18n/languages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { localeInput } from '#http/shop/content/admin/locale-input.ts'
@@ -20,11 +20,6 @@ import { showPreview } from '#http/shop/theme/admin/preview.ts'
 
 /** The path of the list of languages. */
 export const listPath = '/admin/languages'
-
-/** Returns a language's name in the language of the admin, such as "French (Belgium)". */
-export function nameLanguage(locale: string): string {
-  return new Intl.DisplayNames(getAdminLanguage(), { type: 'language' }).of(locale) ?? locale
-}
 
 function legalWarning(shop: AppContext, locale: string): Html | '' {
   const pages = listUntranslatedLegalPages(shop, locale).join(', ')

@@ -34,10 +34,10 @@ import {
 } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { attempt, correctFields } from '#http/core/ui/forms/submission.ts'
-import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
+import { getAdminLanguage, msg, nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { markdownToHtml } from '#http/core/ui/markdown.ts'
-import { languageWarnings, listPath, nameLanguage } from './languages.ts'
+import { languageWarnings, listPath } from './languages.ts'
 
 const stateLabels: Record<State, string> = {
   missing: msg('Untranslated'),

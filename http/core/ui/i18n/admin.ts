@@ -93,3 +93,8 @@ export function tHtml(
 export function linkTo(href: string): Tag {
   return (content) => html`<a href="${href}">${content}</a>`
 }
+
+/** Returns a language's name in the language of the admin, such as "French (Belgium)" for `fr-BE`. */
+export function nameLanguage(locale: string): string {
+  return new Intl.DisplayNames(getAdminLanguage(), { type: 'language' }).of(locale) ?? locale
+}

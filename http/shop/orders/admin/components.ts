@@ -14,7 +14,7 @@ import {
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
-import { msg, t, getAdminLanguage } from '#http/core/ui/i18n/admin.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
 import { parseRevision, formatRevision } from '#http/shop/orders/serializers.ts'
@@ -340,9 +340,4 @@ export function stepForm(shop: AppContext, order: OrderRecord, status: string, .
 export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
   const text = t('The cluster has no reachable primary right now, so this information may be out of date.')
   return stale ? notice(text) : ''
-}
-
-/** Returns the name of a customer's language in the language of the admin, such as "French". */
-export function nameLanguage(locale: string): string {
-  return new Intl.DisplayNames(getAdminLanguage(), { type: 'language' }).of(locale) ?? locale
 }

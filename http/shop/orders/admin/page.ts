@@ -23,7 +23,7 @@ import {
   type Content,
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
-import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
+import { linkTo, msg, nameLanguage, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { buyerLines, vatIdWarning } from '#http/shop/addresses/billing.ts'
@@ -60,7 +60,6 @@ import {
   addressHtml,
   statusBadge,
   formatOrderNumber,
-  nameLanguage,
   orderHref,
   describeFailure,
   explainNotPacked,

@@ -3,6 +3,7 @@
 import { gunzipSync } from 'node:zlib'
 import { expect, test, vi } from 'vitest'
 import type { AppContext } from '#http/core/context.ts'
+import { untranslated } from '#http/core/ui/i18n/translator.ts'
 import { FeedSegments } from '#http/shop/catalog/feed/segments.ts'
 import type { NodeApi } from '#node/api.ts'
 import { backorderSetting } from '#node/shop/stock/backorders.ts'
@@ -221,7 +222,9 @@ test('feed segments that don’t fit the cache’s memory limit are rendered aga
   const { app, renders } = await startSegmentedShop()
   const segments = new FeedSegments(30_000)
   const read = () =>
-    Array.fromAsync(segments.read({ node: app.node as NodeApi, shopUrl: app.url } as AppContext))
+    Array.fromAsync(
+      segments.read({ node: app.node as NodeApi, shopUrl: app.url, i18n: untranslated } as AppContext),
+    )
   const first = await read()
   const all = renders.mock.calls.length
   renders.mockClear()
@@ -236,7 +239,7 @@ test('the feed cache holds uncompressed texts only in spare memory, and drops th
   const segments = new FeedSegments(sizeBytesMax)
   const measureKeptBytes = async (): Promise<number> => {
     const chunks = await Array.fromAsync(
-      segments.read({ node: app.node as NodeApi, shopUrl: app.url } as AppContext),
+      segments.read({ node: app.node as NodeApi, shopUrl: app.url, i18n: untranslated } as AppContext),
     )
     const kept = chunks.filter((chunk) => Object.is(segments.getText(chunk), segments.getText(chunk)))
     return kept.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)

@@ -194,7 +194,8 @@ test('the dashboard shows open orders, best sellers and problems, also without a
   const { app, clerk, orders } = await setUp('Ada', 'Grace')
   const { text } = await clerk.get('/admin')
   for (const seen of ['To do', 'Ada', '$519.96', '2 orders', 'Brass Lamp']) expect(text).toContain(seen)
-  expect(text).not.toMatch(/cluster|Needs attention|Served by/)
+  // The checklist's step for backups links to `/cluster`, but no text on the page speaks of the cluster.
+  expect(text).not.toMatch(/(?<!href="\/)cluster|Needs attention|Served by/)
   await clerk.post(`/admin/orders/${orders[0]?.id}`, { status: 'cancelled', key: 'k' })
   await vi.waitFor(async () => expect((await clerk.get('/admin')).text).toContain('$259.98'), 10_000)
   app.node.orders.summary = () => Promise.reject(new SoukError('no-primary', 'no voter'))

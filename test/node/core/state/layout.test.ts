@@ -51,7 +51,7 @@ const totals = defineModule({
 
 function openShopWithTotals() {
   const modules = [...application.modules, totals] as const
-  const extended = defineApplication({ featureLevel: 1, modules })
+  const extended = defineApplication({ featureLevel: application.commands.featureLevel, modules })
   return openStores({ memory: {} }, { ...options(), application: extended })
 }
 

@@ -1,6 +1,7 @@
 /** An erasure reaches the personal data of every optional module. */
 
 import { expect, test } from 'vitest'
+import { languagesModule } from '#features/languages/node/module.ts'
 import { essentialModules } from '#node/modules.ts'
 import { application } from '#server/modules.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
@@ -48,7 +49,8 @@ async function listModulesWithText(cluster: SimulatedCluster): Promise<string[]>
 }
 
 test('the erasure test below covers every optional module', () => {
-  const optional = application.modules.slice(essentialModules.length)
+  // The module `languages` only reads the merchant's translations, and stores nothing.
+  const optional = application.modules.slice(essentialModules.length).filter((one) => one !== languagesModule)
   expect(optional.map(({ name }) => name)).toEqual(Object.keys(writers))
 })
 

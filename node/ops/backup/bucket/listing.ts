@@ -111,6 +111,24 @@ type Range = {
   readonly isWanted?: (segment: Stored<'log'>) => boolean
 }
 
+/** Returns the strings that the keys of a range's segments sort between. */
+function formatBounds(id: TimelineId, { from, through = endIndex }: Range) {
+  const folder = formatFolder(id, 'log')
+  return { after: folder + formatIndex(from), before: folder + formatIndex(through + 1) }
+}
+
+/**
+ * Yields the objects of a range and some objects around it, by listing at most two key prefixes. For example,
+ * indexes 1,950 through 2,049 are within 19xx and 20xx. S3 has no parameter for the end of a listing, and
+ * some servers ignore `after`, but every server supports prefixes.
+ */
+async function* listPrefixes(bucket: Bucket, id: TimelineId, range: Range): AsyncGenerator<ListedObject> {
+  const { after, before } = formatBounds(id, range)
+  const { length } = String((range.through ?? endIndex) - range.from)
+  for (const prefix of new Set([after.slice(0, -length), before.slice(0, -length)]))
+    yield* bucket.list(prefix, { after })
+}
+
 /**
  * Yields the segments of a range in any order, including the deleted ones.
  * @throws `storage-failed`
@@ -118,19 +136,15 @@ type Range = {
 export async function* listSegments(
   bucket: Bucket,
   id: TimelineId,
-  { from, through = endIndex, isWanted = () => true }: Range,
+  range: Range,
 ): AsyncGenerator<Stored<'log'>> {
-  const [after, before] = [from, through + 1].map((index) => formatFolder(id, 'log') + formatIndex(index))
-  // List the range by at most two key prefixes, and filter the result here. For example, indexes 1,950
-  // through 2,049 are within 19xx and 20xx. S3 has no parameter for the end of a listing, and some servers
-  // ignore `after`, but every server supports prefixes.
-  const { length } = String(through - from)
-  for (const prefix of new Set([after!.slice(0, -length), before!.slice(0, -length)]))
-    for await (const listed of bucket.list(prefix, { after: after! })) {
-      const parsed = listed.key > after! && listed.key < before! ? await parseObject(bucket, listed) : null
-      const segment = parsed?.object as Stored<'log'> | undefined
-      if (segment && isWanted(segment)) yield segment
-    }
+  const { after, before } = formatBounds(id, range)
+  const { isWanted = () => true } = range
+  for await (const listed of listPrefixes(bucket, id, range)) {
+    const parsed = listed.key > after && listed.key < before ? await parseObject(bucket, listed) : null
+    const segment = parsed?.object as Stored<'log'> | undefined
+    if (segment && isWanted(segment)) yield segment
+  }
 }
 
 /** Returns the segments of a range in log order, with the earlier segments that may reach into the range. */
@@ -148,6 +162,33 @@ async function listLog(bucket: Bucket, id: TimelineId, range: Range): Promise<St
     log = sortByKey(log.concat(await take(earlier, objectsPerPage + 2 * step)))
   }
   return log
+}
+
+/**
+ * Returns the segments that contain one of the ascending `indexes`, including the deleted ones.
+ *
+ * A search for one index takes up to a dozen requests. So wherever the segments between several indexes fit
+ * into one page, that page replaces their searches. This is the case in a quiet shop, and wherever retention
+ * has deleted the log. A segment that begins before the page also contains the index at the page's start.
+ */
+async function listContaining(bucket: Bucket, id: TimelineId, indexes: readonly LogIndex[]) {
+  const found: Stored<'log'>[][] = []
+  const searched = indexes.slice(0, 1)
+  const listAfterFirst = async (group: readonly LogIndex[]): Promise<void> => {
+    if (group.length <= 2) return void searched.push(...group.slice(1))
+    const range = { from: group[0]! + 1, through: group.at(-1) }
+    const page = await take(listPrefixes(bucket, id, range), objectsPerPage)
+    if (page.length < objectsPerPage) return void found.push((await parseTimeline(bucket, id, page)).log)
+    const middle = group.length >> 1
+    await listAfterFirst(group.slice(0, middle + 1))
+    await listAfterFirst(group.slice(middle))
+  }
+  await listAfterFirst(indexes)
+  const search = (index: LogIndex) => listLog(bucket, id, { from: index, through: index })
+  found.push(...(await mapConcurrently(searched, concurrentRequestsMax, search)))
+  return found
+    .flat()
+    .filter(({ from, through }) => indexes.some((index) => from <= index && index <= through))
 }
 
 /**
@@ -208,11 +249,8 @@ async function listTimeline(bucket: Bucket, id: TimelineId, scope: ListingScope)
   const starts = (await splitHistories(bucket, timeline))
     .flatMap(({ generations }) => generations.map(({ index }) => index))
     .filter((index) => index > oldestIndex && index <= listedAfter)
-  const branches = await mapConcurrently(new Set(starts), concurrentRequestsMax, async (index) => {
-    const segments = await listLog(bucket, id, { from: index, through: index })
-    return segments.filter((segment) => segment.through >= index && isWanted(segment))
-  })
-  return { ...timeline, log: sortByKey(timeline.log.concat(...branches)) }
+  const branches = await listContaining(bucket, id, [...new Set(starts)].sort(ascending((index) => index)))
+  return { ...timeline, log: sortByKey(timeline.log.concat(branches.filter(isWanted))) }
 }
 
 /** Returns the names of the subfolders that are named after a cluster. */

@@ -3,9 +3,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { formatFolder, type TimelineId } from '#node/ops/backup/bucket/keys.ts'
+import { createKey, formatFolder, formatStem, type TimelineId } from '#node/ops/backup/bucket/keys.ts'
 import { extendLog, listBucket, listChangesAfter } from '#node/ops/backup/bucket/listing.ts'
 import { deleteSegments } from '#node/ops/backup/bucket/log-pruning.ts'
+import { encodeBlock, encodeObject } from '#node/ops/backup/bucket/objects.ts'
 import { isRefused, type Bucket } from '#node/ops/backup/bucket/port.ts'
 import { findReach } from '#node/ops/backup/bucket/retention.ts'
 import { listHistories } from '#node/ops/backup/history/histories.ts'
@@ -25,6 +26,7 @@ import {
 import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { clusterId, temporaryDirectory } from '#test/fixtures/stores.ts'
 import type { SimBucket } from '#test/sim/machines/bucket.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 import { bootFromBucket, listKeys, sellAndCopy, startShop } from './bucket-shop.ts'
 
 const id: TimelineId = { origin: clusterId, cluster: clusterId }
@@ -55,6 +57,20 @@ function add(server: S3StandIn, key: string, { isDeleted = false } = {}): string
 /** Adds a segment for each index from `from` through `through`. */
 function addLog(server: S3StandIn, from: number, through: number, state = { isDeleted: false }): void {
   for (let index = from; index <= through; index += 1) add(server, createSegmentKey(id, index), state)
+}
+
+/**
+ * Adds backups at the indexes 1 and 50,000, the log around the second backup, and a history record with a Raft
+ * term at each of the `starts`.
+ */
+function addTerms(server: S3StandIn, starts: readonly number[]): void {
+  const generations = starts.map((index) => ({ id: String(index).padStart(16, '0'), index }))
+  const bytes = encodeObject([encodeBlock([{ generations, rivals: [] }])])
+  const fields = { index: starts.at(-1)!, startedAtMs: 1 }
+  const stem = formatStem({ ...id, writtenBy: generations }, 'history', fields)
+  server.write(createKey(stem, bytes, seededRandom(1)), bytes)
+  for (const index of [1, 50_000]) add(server, createManifestKey(id, index))
+  addLog(server, 49_900, 50_010)
 }
 
 /** Returns how many entries of listings the server has sent for `work`. */
@@ -112,6 +128,36 @@ describe.for([
     add(server, createManifestKey(id, 10_000))
     const [timeline] = (await listBucket(bucket)).timelines
     expect(findReach(timeline!, { index: 10_000, atMs: 0 }).index).toBe(10_502)
+  })
+
+  test('a listing takes no more requests after many elections whose segments retention has deleted', async () => {
+    const countPages = async (termCount: number): Promise<number> => {
+      const { server, bucket } = await connect(options)
+      addTerms(
+        server,
+        Array.from({ length: termCount }, (_, term) => 40_000 + 50 * term),
+      )
+      addLog(server, 40_000, 40_100, { isDeleted: true })
+      await listBucket(bucket)
+      return server.pageCount
+    }
+    expect(await countPages(100)).toBeLessThanOrEqual(await countPages(3))
+  })
+
+  test('listing finds the segment at the start of every Raft term, where segments are many and where they are few', async () => {
+    const { server, bucket } = await connect(options)
+    const sparse = [5_000, 6_000, 6_001, 7_000, 8_000, 9_000]
+    const dense = [20_010, 20_600, 21_200, 21_800]
+    addTerms(server, [...sparse, ...dense])
+    add(server, createSegmentKey(id, 3_000, 6_000))
+    add(server, createSegmentKey(id, 6_001, 6_001))
+    add(server, createSegmentKey(id, 6_500, 8_500))
+    add(server, createSegmentKey(id, 8_600, 8_700))
+    add(server, createSegmentKey(id, 8_900, 9_000))
+    addLog(server, 20_000, 22_000)
+    const [timeline] = (await listBucket(bucket)).timelines
+    const earlier = timeline!.log.map(({ from }) => from).filter((from) => from < 49_900)
+    expect(earlier).toEqual([3_000, 6_001, 6_500, 8_900, ...dense])
   })
 
   test('a range of the log is listed without the segments long after it', async () => {

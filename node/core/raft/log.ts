@@ -15,6 +15,9 @@ const compactionStep = 1024
 /** The batch size for scanning the log at startup. */
 export const scanBytesMax = 1024 * 1024
 
+/** Takes the slot of an evicted entry until the next compaction, so that the entry's data can be freed. */
+const evicted = {} as LogEntry
+
 /** Estimates the memory size of an entry, assuming mostly ASCII data. */
 export function entrySizeBytes(entry: LogEntry): number {
   return entry.data.length + entryOverheadBytes
@@ -148,6 +151,7 @@ export class RaftLog {
       const entry = this.#tail[this.#head]
       assert(entry !== undefined, 'the tail holds every entry from its first on')
       this.#tailBytes -= entrySizeBytes(entry)
+      this.#tail[this.#head] = evicted
       this.#head += 1
       this.#tailFirst += 1
     }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'vitest'
 import { entrySizeBytes, RaftLog, tailEntriesMax } from '#node/core/raft/log.ts'
 import type { LogEntry } from '#node/core/raft/types.ts'
+import { isFreed } from '#test/fixtures/garbage.ts'
 import { cases, seed as firstSeed } from '#test/harness/settings.ts'
 import { MemoryLog } from './member.ts'
 import { randomFrom } from './simulation.ts'
@@ -101,6 +102,20 @@ test('durable, committed entries beyond the cache limit are evicted and read fro
   assert.deepEqual(reads, [], 'the newest entries come from memory')
   assert.equal(model.log.entries(1, 5, Infinity).length, 5)
   assert.deepEqual(reads, [1])
+})
+
+test('an evicted entry is freed at once, even if few entries have been evicted', async () => {
+  const log = new RaftLog(new MemoryLog())
+  const data = 'x'.repeat(1024 * 1024)
+  const [first] = Array.from({ length: 20 }, (_, at) => {
+    const entry: LogEntry = { index: at + 1, term: 1, kind: 'command', data }
+    log.append(entry)
+    return new WeakRef(entry)
+  })
+  log.persisted(20, 1)
+  log.shrink(20)
+  assert.ok(await isFreed(first!))
+  assert.equal(log.termAt(20), 1)
 })
 
 test('a report that an entry is on disk is ignored if the entry has since been truncated', () => {

@@ -34,11 +34,17 @@ export const sensitiveChanges = defineSlot<{ readonly report: (change: Sensitive
 
 const marked = new WeakSet<Context>()
 
-/** Returns the async context that collects the record writes made during the current request. */
-const getWrites = defineService(({ node }) => {
-  const writes = new AsyncLocalStorage<Write[]>()
-  node.records.written.on((write) => void writes.getStore()?.push(write))
-  return writes
+/**
+ * Collects the record writes of a request. `writes` is null once the request has ended, because a timer or a
+ * job that the request has started keeps the request's async context, and would keep the writes in memory.
+ */
+type Collector = { writes: Write[] | null }
+
+/** Returns the async context that holds the collector of the current request. */
+const getCollectors = defineService(({ node }) => {
+  const collectors = new AsyncLocalStorage<Collector>()
+  node.records.written.on((write) => void collectors.getStore()?.writes?.push(write))
+  return collectors
 })
 
 /**
@@ -68,13 +74,15 @@ export async function reportingChanges<Result>(visit: Visit, run: () => Result):
   else if (context.req.method === 'GET') return await run()
   const peopleBefore = shop.people.list()
   const writes: Write[] = []
+  const collector: Collector = { writes }
   let hasSucceeded = false
   try {
-    const result = await getWrites(shop).run(writes, run)
+    const result = await getCollectors(shop).run(collector, run)
     const isSaved = !isSensitive && result instanceof Response && result.status === 303
     hasSucceeded = isSaved || context.req.path.startsWith('/api/')
     return result
   } finally {
+    collector.writes = null
     // Decide whether the request changed anything. If it wrote to `node.records`, check whether those writes
     // contain changes. Other changes, such as a new join token, are not visible here, so assume that a
     // successful request made one. An API request has succeeded if it did not throw. A form that called

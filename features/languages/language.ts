@@ -134,23 +134,23 @@ const getSearches = defineService(() => new Map<string, AppContext['node']['sear
 
 function createContext(shop: AppContext, locale: string): AppContext {
   const dictionary = getDictionary(shop, locale)
+  const isPublished = (): boolean => listPublished(shop).includes(locale)
   const translator: Translator = {
     translate: (text, context) => dictionary.find(text, context) ?? text,
-    toPath: (href) =>
-      isLocalized(shop, href) === true && listPublished(shop).includes(locale)
-        ? toPrefix(locale) + href
-        : href,
+    toPath: (href) => (isLocalized(shop, href) === true && isPublished() ? toPrefix(locale) + href : href),
   }
   const createSearch = () =>
     shop.node.search.createTranslated(locale, {
       translate: translator.translate,
       revision: () => dictionary.revision(),
+      isPublished,
     })
   const node = {
     ...shop.node,
     // Create the search only when it is needed, because it loads the whole catalog. An e-mail needs none.
+    // The order pages of an unpublished language use the search of the shop's own language.
     get search() {
-      return getSearches(shop).getOrInsertComputed(locale, createSearch)
+      return isPublished() ? getSearches(shop).getOrInsertComputed(locale, createSearch) : shop.node.search
     },
   }
   return withI18n({

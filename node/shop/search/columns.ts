@@ -4,6 +4,7 @@ import { titleKey } from '#node/shop/catalog/normalize.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
 import { sumBy } from '#util/lists.ts'
+import { LruMap } from '#util/lru.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
 import type { Cacheable, Part, TakePart } from './cache/parts.ts'
 import {
@@ -36,6 +37,11 @@ const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, 
  */
 const newNamesMax = 100_000
 
+/** Creates the cache of the JSON of recently listed products, by row id. The JSON is never translated. */
+export function createTextCache(): LruMap<number, string> {
+  return new LruMap(textsLengthMax)
+}
+
 /**
  * Runs one loading step: calls `read` repeatedly until it reaches the end, the step's limits are reached, or
  * `isTimeUp` returns true. Returns whether rows may be left.
@@ -63,6 +69,8 @@ export function statusCode(status: Product['status'] | undefined): number {
  * source of truth, and only dirty rows are reloaded.
  */
 export class ProductColumns implements Cacheable {
+  /** Tells these columns from those of the node's other languages. */
+  readonly id: number
   readonly #connection: Connection
   readonly #products: ProductSource
   /** The database that the columns follow. Installing a snapshot replaces it. */
@@ -99,9 +107,7 @@ export class ProductColumns implements Cacheable {
   tagNames = new StringPool()
   #namesMax = 0
   #handle: string[] = []
-  /** Caches the JSON of recently listed products. An empty string means not cached. */
-  #texts: string[] = []
-  #textsLength = 0
+  readonly #texts: LruMap<number, string>
   readonly orders = {
     title: new SortedIndex({
       getKey: (id) => this.title[id] ?? '',
@@ -118,11 +124,19 @@ export class ProductColumns implements Cacheable {
    */
   #isTimeUp = (): boolean => false
 
-  constructor(connection: Connection, products: ProductSource, availability: AvailabilityTable) {
+  constructor(
+    id: number,
+    connection: Connection,
+    products: ProductSource,
+    availability: AvailabilityTable,
+    texts: LruMap<number, string>,
+  ) {
+    this.id = id
+    this.#texts = texts
     this.soldOut = new SoldOutColumn(connection, availability)
     this.#connection = connection
     this.#products = products
-    products.written.on((id) => this.#dirtyIds?.add(id))
+    products.written.on((rowId) => this.#dirtyIds?.add(rowId))
   }
 
   /** Creates an empty sorted index over the given key. */
@@ -177,6 +191,15 @@ export class ProductColumns implements Cacheable {
     for (const pool of [this.categories, this.vendors, this.tagNames]) yield* pool.restore(take<string[]>())
     yield* this.variants.restore(take)
     yield* this.#check()
+  }
+
+  /** Frees the memory of the loaded products. The next use loads them again. Call it only between loads. */
+  unload(): void {
+    this.#clear()
+    this.soldOut.clear()
+    this.#database = this.#dirtyIds = null
+    // Invalidate all cached results, because the next load assigns new numeric codes.
+    this.#products.invalidate()
   }
 
   /** Returns one more than the highest row id in the database. */
@@ -256,14 +279,10 @@ export class ProductColumns implements Cacheable {
    * reaches `lengthMax` characters.
    */
   getTexts(ids: readonly number[], lengthMax: number): string[] {
-    if (this.#textsLength > textsLengthMax) {
-      this.#texts.fill('')
-      this.#textsLength = 0
-    }
     const texts: string[] = []
     let length = 0
     for (const id of ids) {
-      const text = this.#texts[id] === '' ? this.#loadText(id) : (this.#texts[id] ?? '')
+      const text = this.#texts.get(id) ?? this.#loadText(id)
       texts.push(text)
       length += text.length
       if (length >= lengthMax) break
@@ -274,8 +293,7 @@ export class ProductColumns implements Cacheable {
   #loadText(id: number): string {
     const row = this.#connection.one<{ json: string }>('SELECT json FROM products WHERE id = ?', id)
     const text = row === undefined ? '' : expandProductJson(row.json)
-    this.#textsLength += text.length
-    this.#texts[id] = text
+    this.#texts.set(id, text, 100 + text.length)
     return text
   }
 
@@ -297,8 +315,7 @@ export class ProductColumns implements Cacheable {
     this.title = []
     this.tags = new ListColumn()
     this.#handle = []
-    this.#texts = []
-    this.#textsLength = 0
+    this.#texts.clear()
     this.variants = new VariantColumns()
     this.categories = new StringPool()
     this.vendors = new StringPool()
@@ -311,8 +328,7 @@ export class ProductColumns implements Cacheable {
    * all rows instead, which is faster.
    */
   *#check(): Generator<void, void> {
-    this.#texts = this.title.map(() => '')
-    this.#textsLength = 0
+    this.#texts.clear()
     const end = Math.max(this.end, findRowsEnd(this.#connection))
     for (let first = 0; first < end; first += checkedStepRows) {
       const count = Math.min(checkedStepRows, end - first)
@@ -357,9 +373,9 @@ export class ProductColumns implements Cacheable {
     for (const id of loaded) {
       this.status[id] = 0
       this.#fingerprints.delete(id)
-      this.#textsLength -= this.#texts[id]?.length ?? 0
-      this.#texts[id] = ''
     }
+    // Include the rows that these columns never loaded, because another language may have cached them.
+    for (const id of dirtyIds) this.#texts.delete(id)
     this.loadedRows += dirtyIds.length
     for (const row of rows) this.#set(row)
     for (const order of Object.values(this.orders)) order.insert(rows.map(({ id }) => id))
@@ -397,7 +413,6 @@ export class ProductColumns implements Cacheable {
       this.status[this.end] = 0
       this.title.push('')
       this.#handle.push('')
-      this.#texts.push('')
     }
   }
 }

@@ -5,6 +5,7 @@ import type { ProductColumns } from './columns.ts'
 import { filtersKey, filterBits, computeFilterMisses, selectFound, selectIds } from './filters.ts'
 import type { FacetCount, PriceBand, ProductFacets, ProductQuery, VariantFacets } from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
+import { ResultCache } from './result-cache.ts'
 import { TopK, compareTexts } from './sorting.ts'
 import type { StringPool } from './string-pool.ts'
 import { computeVariantFacets } from './variant-facets.ts'
@@ -28,14 +29,21 @@ const cacheEntriesMax = 256
  */
 type Found = { readonly misses: Uint8Array; readonly ids: Int32Array }
 
+type FacetCache = ResultCache<ProductFacets | VariantFacets>
+
+/** Creates the cache of computed facets. */
+export function createFacetCache(): FacetCache {
+  return new ResultCache(cacheEntriesMax)
+}
+
 /** Computes and caches the facets of product queries. */
 export class ProductFacetCounts {
   readonly #columns: ProductColumns
   readonly #ranking: ProductRanking
-  readonly #cache = new Map<string, ProductFacets | VariantFacets>()
-  #changeCount = -1
+  readonly #cache: FacetCache
 
-  constructor(columns: ProductColumns, ranking: ProductRanking) {
+  constructor(columns: ProductColumns, ranking: ProductRanking, cache: FacetCache) {
+    this.#cache = cache
     this.#columns = columns
     this.#ranking = ranking
   }
@@ -63,12 +71,8 @@ export class ProductFacetCounts {
     stockVersion: number | null,
     compute: () => T,
   ): T {
-    if (this.#changeCount !== this.#columns.changeCount || this.#cache.size >= cacheEntriesMax) {
-      this.#cache.clear()
-      this.#changeCount = this.#columns.changeCount
-    }
     const key = JSON.stringify([stockVersion, this.#ranking.getKey(query), filtersKey(this.#columns, query)])
-    return this.#cache.getOrInsertComputed(key, compute) as T
+    return this.#cache.get(this.#columns, key, compute) as T
   }
 
   /** Returns the categories of active products, sorted by name. */

@@ -4,6 +4,7 @@ import { filtersKey, selectIds } from './filters.ts'
 import type { ProductPage, ProductQuery, ProductScope, ProductSort } from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
 import { findRelated, type RelatedQuery } from './related.ts'
+import { ResultCache } from './result-cache.ts'
 import { TopK, compareTexts } from './sorting.ts'
 import { narrowsVariants } from './variant-filter.ts'
 
@@ -15,6 +16,11 @@ export const pageLengthMax = 4 * 1024 * 1024
 const cacheSizeBytesMax = 8 * 1024 * 1024
 /** Estimated overhead of a cache entry, so that empty results count toward the capacity. */
 const emptyListSizeBytes = 1_000
+
+/** Creates the cache of each query's full result, which serves the requests for the query's later pages. */
+export function createListCache(): ResultCache<Int32Array> {
+  return new ResultCache(cacheSizeBytesMax, (ids, key) => emptyListSizeBytes + key.length + ids.byteLength)
+}
 
 /**
  * The sorted index and the direction that each sort order uses. Relevance and manual order have no index:
@@ -94,12 +100,10 @@ function selectFirst(
 export class ProductLists {
   readonly #columns: ProductColumns
   readonly #ranking: ProductRanking
-  /** Caches each query's full result for requests of its later pages, until the catalog changes. */
-  readonly #lists = new Map<string, Int32Array>()
-  #cacheSizeBytes = 0
-  #changeCount = -1
+  readonly #lists: ResultCache<Int32Array>
 
-  constructor(columns: ProductColumns, ranking: ProductRanking) {
+  constructor(columns: ProductColumns, ranking: ProductRanking, lists: ResultCache<Int32Array>) {
+    this.#lists = lists
     this.#columns = columns
     this.#ranking = ranking
   }
@@ -184,16 +188,9 @@ export class ProductLists {
   #list(query: ProductQuery, order: keyof ProductColumns['orders']): Int32Array {
     const columns = this.#columns
     columns.refresh()
-    if (this.#changeCount !== columns.changeCount || this.#cacheSizeBytes > cacheSizeBytesMax) {
-      this.#lists.clear()
-      this.#cacheSizeBytes = 0
-      this.#changeCount = columns.changeCount
-    }
     const key = JSON.stringify([order, this.#ranking.getKey(query), filtersKey(columns, query)])
-    return this.#lists.getOrInsertComputed(key, () => {
-      const ids = selectIds(columns.orders[order].ids, this.#ranking.filter(query)).slice()
-      this.#cacheSizeBytes += emptyListSizeBytes + key.length + ids.byteLength
-      return ids
-    })
+    return this.#lists.get(columns, key, () =>
+      selectIds(columns.orders[order].ids, this.#ranking.filter(query)).slice(),
+    )
   }
 }

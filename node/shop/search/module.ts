@@ -4,16 +4,16 @@ import { settingsModule } from '#node/shop/settings/module.ts'
 import { stockModule } from '#node/shop/stock/module.ts'
 import type { CacheStorage } from './cache/file.ts'
 import { type SearchRows, SearchService } from './search.ts'
-import { createStructures } from './structures.ts'
+import { createStructuresFactory } from './structures.ts'
 
 /** Product lists, facets and full-text search, from each node's memory. */
 export const searchModule = defineModule({
   name: 'search',
   needs: [settingsModule, catalogModule, stockModule],
-  rows: ({ connection }, { products, availability }): SearchRows => ({
-    ...createStructures(connection, products, availability),
-    createSearchStructures: (source) => createStructures(connection, source, availability),
-  }),
+  rows: ({ connection }, { products, availability }): SearchRows => {
+    const createSearchStructures = createStructuresFactory(connection, availability)
+    return { ...createSearchStructures(products), createSearchStructures }
+  },
   create: (core, { settings }, { cacheStorage }: { readonly cacheStorage: CacheStorage }) => ({
     search: new SearchService(core, settings, cacheStorage),
   }),

@@ -1,12 +1,12 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { variantsMax, type Variant } from '#node/shop/catalog/variant.ts'
-import { LruMap } from '#util/lru.ts'
 import type { ProductColumns } from './columns.ts'
 import { computeFilterMisses, filtersKey } from './filters.ts'
 import type { TextIndex } from './index/text-index.ts'
 import { VariantMatcher } from './matched-variant.ts'
 import type { ProductPage, ProductQuery } from './product-query.ts'
+import { ResultCache } from './result-cache.ts'
 import type { Synonyms } from './synonyms.ts'
 import { TextSearch, type Ranking } from './text-search.ts'
 import { Thesaurus } from './thesaurus.ts'
@@ -14,6 +14,11 @@ import { VariantFilter, narrowsVariants } from './variant-filter.ts'
 
 /** Maximum search results cached until the catalog changes. Each takes two bytes per product. */
 const rankingsMax = 32
+
+/** Creates the cache of search results. */
+export function createRankingCache(): ResultCache<Ranking> {
+  return new ResultCache(rankingsMax)
+}
 
 /** Sorts the cheapest variants first, and of those the ones with an image. */
 function compareOffers(a: Variant, b: Variant): number {
@@ -26,8 +31,7 @@ export class ProductRanking {
   readonly #columns: ProductColumns
   readonly #index: TextIndex
   readonly #translate: (text: string) => string
-  readonly #rankings = new LruMap<string, Ranking>(rankingsMax)
-  #changeCount = -1
+  readonly #rankings: ResultCache<Ranking>
   /**
    * Caches the latest result of `filter`, because a page's product list and its facets need the same result.
    */
@@ -39,12 +43,14 @@ export class ProductRanking {
     connection: Connection,
     columns: ProductColumns,
     index: TextIndex,
+    rankings: ResultCache<Ranking>,
     translate = (text: string) => text,
   ) {
     this.#translate = translate
     this.#connection = connection
     this.#columns = columns
     this.#index = index
+    this.#rankings = rankings
   }
 
   /** Replaces the synonyms. The caller must call `ProductTable.invalidate` to discard cached results. */
@@ -68,14 +74,8 @@ export class ProductRanking {
   search({ q, nearest = false }: Pick<ProductQuery, 'q' | 'nearest'>): Ranking | null {
     const typed = q?.trim() ?? ''
     if (typed === '') return null
-    if (this.#changeCount !== this.#columns.changeCount) {
-      this.#rankings.clear()
-      this.#changeCount = this.#columns.changeCount
-    }
     const key = this.getKey({ q: typed, nearest })
-    const ranking = this.#rankings.get(key) ?? this.#rank(typed, nearest)
-    this.#rankings.set(key, ranking)
-    return ranking
+    return this.#rankings.get(this.#columns, key, () => this.#rank(typed, nearest))
   }
 
   /**

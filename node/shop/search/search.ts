@@ -43,6 +43,8 @@ export class SearchService {
   readonly #rows: Pick<StockRows, 'products' | 'availability'> & SearchStructures
   readonly #loader: ProductLoader
   #fullLoads = 0
+  /** Whether the structures were freed, because their language is no longer published. */
+  #isUnloaded = false
   /**
    * The version under which results may be cached. It is null (not cacheable) while the text index is
    * overdue, because results then change with every step of indexing.
@@ -117,8 +119,8 @@ export class SearchService {
     // Load changed products in the background. Otherwise the first list request after an import would block
     // the event loop while it loads them all.
     every(clock, prepareListsIntervalMs, () => {
-      if (this.#loader.load() === null && isTranslated)
-        origin.reportOutdated(rows.productColumns.findRowsEnd())
+      if (isTranslated) this.#followLanguage(origin)
+      else void this.#loader.load()
     })
     const loadSynonyms = (): void => {
       rows.ranking.setSynonyms(settings.read(synonyms).value)
@@ -129,12 +131,26 @@ export class SearchService {
     settings.onChange(loadSynonyms)
   }
 
+  /** Keeps the structures of a published language up to date, and frees those of any other language. */
+  #followLanguage(products: TranslatedProducts): void {
+    const { productColumns, textIndex } = this.#rows
+    const isPublished = products.isPublished()
+    if (this.#isUnloaded && !isPublished) return
+    this.#isUnloaded = false
+    if (this.#loader.load() !== null) return
+    if (isPublished) return products.reportOutdated(productColumns.findRowsEnd())
+    productColumns.unload()
+    textIndex.unload()
+    this.#isUnloaded = true
+  }
+
   /**
    * Loads the whole catalog into memory, after the node starts or installs a snapshot. Every product list
    * waits for the load, so the node reports itself as not ready until it is done. Loading the products of an
    * import does not affect readiness, because all nodes would become unready at the same time.
    */
   #loadAll(): void {
+    this.#isUnloaded = false
     void this.#loader.load()
     const loading = this.#loader.loadingLists()
     if (loading === null) return
@@ -153,8 +169,9 @@ export class SearchService {
   }
 
   /**
-   * Creates a search over the same products in another language. It has structures of its own, which stay in
-   * memory until the node stops, so create only one search for each language.
+   * Creates a search over the same products in another language. It has structures of its own, which are in
+   * memory while the language is published. The search itself stays until the node stops, so create only one
+   * for each language.
    */
   createTranslated(locale: string, translations: Translations): SearchService {
     const products = new TranslatedProducts(this.#core.shop.products, translations)
@@ -175,6 +192,7 @@ export class SearchService {
    * only briefly for the text index.
    */
   preparingLists(q = '', nearest = false): Promise<void> | null {
+    if (this.#isUnloaded) this.#loadAll()
     if (q.trim() === '') return this.#loader.loadingLists()
     return nearest ? this.#loader.loadBriefly() : this.#loader.load()
   }

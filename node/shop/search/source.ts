@@ -18,6 +18,8 @@ export type Translations = {
   readonly translate: (text: string) => string
   /** Returns a number that changes whenever a translation does. */
   readonly revision: () => number
+  /** Returns whether shoppers can choose the language. Otherwise its search frees its memory. */
+  readonly isPublished: () => boolean
 }
 
 /**
@@ -30,6 +32,7 @@ export type Translations = {
 export class TranslatedProducts implements ProductSource {
   readonly written = new Emitter<[id: number]>()
   readonly translate: Translations['translate']
+  readonly isPublished: Translations['isPublished']
   readonly #table: ProductTable
   readonly #translations: Translations
   #revision: number
@@ -40,6 +43,7 @@ export class TranslatedProducts implements ProductSource {
     this.#table = table
     this.#translations = translations
     this.translate = translations.translate
+    this.isPublished = translations.isPublished
     this.#revision = translations.revision()
     table.written.on((id) => this.written.emit(id))
   }

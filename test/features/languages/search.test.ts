@@ -1,4 +1,7 @@
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Connection } from '#node/core/sqlite/connection.ts'
+import { TextIndex } from '#node/shop/search/index/text-index.ts'
+import { isFreed } from '#test/fixtures/garbage.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
 import { asAdmin, fetchFrom, startShop } from '#test/fixtures/shop.ts'
 
@@ -62,4 +65,42 @@ test('a search in another language finds a new product by its original title', a
   await find('language=fr&q=pomme')
   await put('kite', 'Kite')
   expect(await find('language=fr&q=kite')).toEqual(['kite'])
+})
+
+test('all languages share the cached JSON of a listed product', async () => {
+  const { find } = await setUp()
+  await find('language=fr&q=pomme')
+  await find('sort=title')
+  const read = vi.spyOn(Connection.prototype, 'one')
+  onTestFinished(() => read.mockRestore())
+  await find('language=fr&sort=title')
+  expect(read.mock.calls.filter(([sql]) => sql.includes('json FROM products WHERE id'))).toEqual([])
+})
+
+test('a list in each language shows a product that has changed since another language listed it', async () => {
+  const { put, list } = await setUp()
+  const readTitle = async (query: string) => (await list(`${query}&q=kite`))['items']![0]!['title']
+  for (const [title, first, second] of [
+    ['Kite 1', 'language=fr', ''],
+    ['Kite 2', '', 'language=fr'],
+    ['Kite 3', 'language=fr', ''],
+  ] as const) {
+    await put('kite', title)
+    expect([await readTitle(first), await readTitle(second)]).toEqual([title, title])
+  }
+})
+
+test('a removed language frees its search index, and builds a current one when it is published again', async () => {
+  const { app, put, find } = await setUp()
+  const setLanguage = vi.spyOn(TextIndex.prototype, 'setLanguage')
+  onTestFinished(() => setLanguage.mockRestore())
+  await find('language=fr&q=pomme')
+  const terms = new WeakRef((setLanguage.mock.contexts[0] as TextIndex).dictionary)
+  await setLanguages(app, {})
+  await expect.poll(() => isFreed(terms), { timeout: 10_000 }).toBe(true)
+  await put('kite', 'Kite')
+  await translate(app, 'fr', { Kite: 'Aile', Apple: 'Reinette' })
+  await setLanguages(app, { fr: true })
+  expect(await find('language=fr&sort=title')).toEqual(['kite', 'horse', 'apple'])
+  expect(await find('language=fr&q=reinettes')).toEqual(['apple'])
 })

@@ -125,6 +125,11 @@ export class TextIndex implements Cacheable {
     this.#job = this.#takeParts(take)
   }
 
+  /** Frees the memory of the index. The next use builds the index again. */
+  unload(): void {
+    this.#clear()
+  }
+
   /**
    * Whether indexing has been running for too long for storefront searches to wait for it. It stays true
    * until the index is up to date.

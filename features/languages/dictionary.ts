@@ -16,6 +16,11 @@ export { toEntryId }
 
 /** The size of the cache of each dictionary, in characters. */
 const cacheLengthMax = 4_000_000
+/**
+ * Longer texts are not cached. A page has many short texts, such as the titles in a list, but only a few long
+ * texts, which would evict the short ones.
+ */
+const cachedSourceLengthMax = 200
 
 /** The schema of a stored entry. */
 export const entrySchema = z.object({
@@ -55,6 +60,8 @@ export class Dictionary {
       countMax: 500_000,
       detailFields: ['source', 'translation'],
       secretFields: [],
+      // `find` has a more compact cache, so keep only the few entries that were read last.
+      cacheLengthMax: 100_000,
       // Only a text about payment is audited in full. `writeEntries` summarizes the others.
       toAudited: ({ context, place, translation }) => ({
         subject: `${locale}: ${place}`,
@@ -80,7 +87,8 @@ export class Dictionary {
     let translation = this.#cache.get(key)
     if (translation === undefined) {
       translation = this.#records.find(this.kind, toEntryId(source, context))?.value.translation ?? ''
-      this.#cache.set(key, translation, 100 + key.length + translation.length)
+      if (source.length <= cachedSourceLengthMax)
+        this.#cache.set(key, translation, 100 + key.length + translation.length)
     }
     return translation || null
   }

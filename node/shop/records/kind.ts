@@ -28,6 +28,7 @@ export type Codec<Value> = {
   readonly isHousekeeping?: boolean | undefined
   readonly detailFields?: readonly string[]
   readonly countMax?: number
+  readonly cacheLengthMax?: number
   readonly plural?: string
   readonly urlPrefix?: string | undefined
   /**
@@ -70,6 +71,8 @@ type Definition<Value, Detail, Fields> = {
   /** The field that identifies a record. A write may change it. */
   readonly idField: TextField<Value>
   readonly countMax: number
+  /** The size of each node's cache of parsed records, in characters. The default is in `replica.ts`. */
+  readonly cacheLengthMax?: number
   /** The fields whose values are left out of the audit log, which only says that they have changed. */
   readonly secretFields: SecretFields<Field<NoInfer<Fields>>>
   /**

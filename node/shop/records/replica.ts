@@ -13,10 +13,10 @@ import { parseReadable } from './readable.ts'
 import type { RecordsTable, NamingRecord } from './records-table.ts'
 
 /**
- * The size of the cache of parsed records, per kind, in characters of JSON. Summaries (records without their
+ * The default size of the cache of parsed records, per kind, in characters of JSON. Summaries (records without their
  * large fields) are cached separately and do not count.
  */
-const cacheLengthMax = 8_000_000
+const defaultCacheLengthMax = 8_000_000
 
 /** A row as this release reads it. `value` is undefined if the row is absent or invalid. */
 export type Entry<Value> = Stored<Value | undefined> & {
@@ -53,7 +53,7 @@ function parseRow({ json, details }: Pick<RecordRow, 'json' | 'details'>): unkno
 export class Replica<Value> {
   readonly #codec: Codec<Value> & { readonly summarySchema?: z.ZodType }
   readonly #context: ReplicaContext
-  readonly #entries = new LruMap<string, { entry: Entry<Value>; version: number }>(cacheLengthMax)
+  readonly #entries: LruMap<string, { entry: Entry<Value>; version: number }>
   #summaries = new Map<string, Stored<unknown>>()
   #list: Stored<readonly unknown[]> = { value: [], revision: 0 }
   readonly #readEntry: (id: string) => Entry<Value>
@@ -63,6 +63,7 @@ export class Replica<Value> {
   constructor(codec: Codec<Value>, context: ReplicaContext) {
     this.#codec = codec
     this.#context = context
+    this.#entries = new LruMap(codec.cacheLengthMax ?? defaultCacheLengthMax)
     const { table, version } = context
     this.#readEntry = trackReads({
       version,

@@ -160,8 +160,12 @@ class CsvImport {
   #readCopy(handle: Handle, rows: Rows): ProductCopy | null {
     const { line } = rows[0]
     const before = this.#options.current(handle)
-    // Report no lost values, because only the texts of a translation are used.
+    // Report only shortened texts, because no other value of a translation is used.
     const ignore = (): void => undefined
+    const warnOfCut: Warn = (code, cut) => {
+      const message = withValues('In translations: {warning}', { warning: nested(cut) })
+      if (code === 'shortened') this.#tally.warnings.add(code, message, { handle, line })
+    }
     try {
       for (const row of rows) {
         const reason = checkRow(this.#file, row)
@@ -172,7 +176,7 @@ class CsvImport {
       return {
         rows,
         product,
-        fields: toPatch(product, before, { line, warn: ignore, deletesVariants: false }),
+        fields: toPatch(product, before, { line, warn: warnOfCut, deletesVariants: false }),
       }
     } catch (error) {
       if (!(error instanceof LineError)) throw error

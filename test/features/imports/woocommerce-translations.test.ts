@@ -85,6 +85,13 @@ test('of two translations of one text, the first is stored and the second is rep
   expect(find('light')).toBe('léger')
 })
 
+test('a translated title that is too long is cut with a warning', async () => {
+  const { load, find } = await start()
+  const report = await load(header + toRows('A', 'Jug', 'C'.repeat(501)))
+  expect(listWarnings(report)).toContain('In translations: Titles were cut to 500 characters. jug')
+  expect(find('Jug')).toBe('C'.repeat(500))
+})
+
 test('only a product that the import updates replaces an existing translation', async () => {
   const { app, load, find } = await start()
   await translate(app, 'fr', { Jug: 'Pichet' })

@@ -1,24 +1,32 @@
 /** Translates the title of an order's line, which joins the titles of a product and a variant. */
 
+/** How many pieces between separators an option's value may have, and still be found in a title. */
+const valuePiecesMax = 8
+
 /**
  * Translates a title such as "Shirt – M / Blue" (see `fullTitle`) from the translations of its parts.
  *
  * The parts are found in the title itself, and not in the catalog, because the product may have been edited
  * or deleted since the order was placed. A part may itself contain a separator, as the color "Black / White"
  * does. So the longest beginning that has a translation is translated first, and then the rest in the same
- * way.
- *
- * @param separator Where the first part may end. A product's title ends only at a dash.
+ * way. The number of lookups is linear in the number of separators.
  */
-export function translateLineTitle(
-  translate: (text: string) => string,
-  title: string,
-  separator = / – /g,
-): string {
-  const beginnings = [...title.matchAll(separator).map(({ index }) => title.slice(0, index)), title]
-  const first = beginnings.findLast((text) => translate(text) !== text) ?? beginnings[0]!
-  if (first === title) return translate(title)
-  const restStart = first.length + ' – '.length
-  const rest = translateLineTitle(translate, title.slice(restStart), / [–/] /g)
-  return translate(first) + title.slice(first.length, restStart) + rest
+export function translateLineTitle(translate: (text: string) => string, title: string): string {
+  /** Returns where the first `count` separators from `start` on begin. The title's end counts as one. */
+  const findEnds = (separator: RegExp, start: number, count: number): number[] => {
+    const matches = title.slice(start).matchAll(separator).take(count)
+    return [...matches.map(({ index }) => start + index), title.length].slice(0, count)
+  }
+  let translated = ''
+  for (let start = 0, part = 0; start < title.length; part += 1) {
+    // The first part is the product's title, which ends only at a dash. The second part may be a variant's
+    // own title, which can have any number of separators.
+    const ends = findEnds(part === 0 ? / – /g : / [–/] /g, start, part < 2 ? Infinity : valuePiecesMax)
+    const read = (end: number): string => title.slice(start, end)
+    const end = ends.findLast((one) => translate(read(one)) !== read(one)) ?? ends[0]!
+    const next = end + ' – '.length
+    translated += translate(read(end)) + title.slice(end, next)
+    start = next
+  }
+  return translated
 }

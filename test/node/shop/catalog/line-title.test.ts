@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { translateLineTitle } from '#node/shop/catalog/line-title.ts'
 
 const dictionary = new Map([
@@ -19,4 +19,11 @@ test.each([
   ['', ''],
 ])('the line title "%s" is translated as "%s"', (title, translated) => {
   expect(translateLineTitle((text) => dictionary.get(text) ?? text, title)).toBe(translated)
+})
+
+test('a title with many separators takes only a few lookups for each', () => {
+  const translate = vi.fn<(text: string) => string>((text) => dictionary.get(text) ?? text)
+  const [title, translated] = ['Red', 'Rouge'].map((value) => `Scarf – ${Array(500).fill(value).join(' / ')}`)
+  expect(translateLineTitle(translate, title!)).toBe(translated)
+  expect(translate.mock.calls.length).toBeLessThan(500 * 20)
 })

@@ -6,6 +6,7 @@ import type { ClusterTime } from '#util/clock.ts'
 import { assert } from '#util/errors.ts'
 import type { NodeName, UserId } from '#util/ids.ts'
 import { trackValue } from '#util/read-set.ts'
+import { TimeSlice } from '#util/timing.ts'
 import { essentialModules, type EssentialModules } from './modules.ts'
 
 // Re-export the modules' types that `http/core` needs, because `http/core` must not import the modules.
@@ -51,6 +52,10 @@ export function createApi({ parts, services }: ClusterNode<EssentialModules>) {
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     /** The clocks for everything that expires. They do not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,
+    /** Returns whether the cluster has reached a feature level, so that no node runs an older release. */
+    supports: (feature: { readonly level: number }) => parts.log.supports(feature),
+    /** Creates a `TimeSlice`, with which a long loop takes turns with the node's other work. */
+    createTimeSlice: (stepsMax: number) => new TimeSlice(parts.clock, stepsMax),
     /**
      * Returns whether this shop is a copy: a restored cluster that runs beside the live shop, such as for
      * testing. A copy sends nothing to the outside, and must not be mistaken for the live shop.

@@ -63,7 +63,7 @@ function checkLanguage(shop: AppContext, locale: string, isPublished: boolean): 
   if (shop.routes.some(({ spec }) => spec.path.split('/')[1] === segment))
     return withValues('the shop already has a page at /{segment}', { segment })
   // A node with an older release has no pages in the language, and would drop the language of an order.
-  if (isPublished && !shop.node.users.supportsLocales())
+  if (isPublished && !shop.node.supports({ level: 2 }))
     return 'a language can be published only after the upgrade is finalized'
   const pages = isPublished ? listUntranslatedLegalPages(shop, locale) : []
   if (pages.length === 0) return null

@@ -5,7 +5,6 @@
  * while staff are translating, and every loop over them yields to the event loop.
  */
 
-import { setImmediate } from 'node:timers/promises'
 import type { Permission } from '#http/core/auth/roles.ts'
 import { type AppContext, defineService } from '#http/core/context.ts'
 import { type MerchantText } from '#http/core/languages.ts'
@@ -18,8 +17,8 @@ import { isAboutPayment, toEntryId } from './dictionary.ts'
 import { getDictionary } from './language.ts'
 import { listProductTexts, listShopTexts } from './texts.ts'
 
-/** How long a loop runs before it yields to the event loop. */
-const sliceMs = 5
+/** The most texts or products that a loop reads before it yields to the event loop. */
+const stepsPerSlice = 2_000
 /** How long an index stays in memory. */
 const indexTtlMs = 5 * minuteMs
 
@@ -82,25 +81,17 @@ export type Filter = {
   readonly q?: string | undefined
 }
 
-/** Yields the items, and lets other work run every few milliseconds. */
-async function* pace<Item>(items: Iterable<Item>): AsyncGenerator<Item> {
-  let startMs = performance.now()
-  for (const item of items) {
-    yield item
-    if (performance.now() - startMs < sliceMs) continue
-    await setImmediate()
-    startMs = performance.now()
-  }
-}
-
-const getIndexes = defineService(() => new Map<string, { revision: string; index: unknown }>())
+const getIndexes = defineService(
+  () => new Map<string, { revision: string; index: unknown; expiry: NodeJS.Timeout }>(),
+)
 
 /** Returns the index with this name, and builds it again if its revision has changed or it has expired. */
 function getIndex<Index>(shop: AppContext, name: string, revision: string, build: () => Index): Index {
   const indexes = getIndexes(shop)
   if (indexes.get(name)?.revision !== revision) {
-    indexes.set(name, { revision, index: build() })
-    setTimeout(() => indexes.delete(name), indexTtlMs).unref()
+    clearTimeout(indexes.get(name)?.expiry)
+    const expiry = setTimeout(() => indexes.delete(name), indexTtlMs).unref()
+    indexes.set(name, { revision, index: build(), expiry })
   }
   return indexes.get(name)!.index as Index
 }
@@ -108,8 +99,11 @@ function getIndex<Index>(shop: AppContext, name: string, revision: string, build
 /** Returns the first place of each distinct text of the products, by the text's id. */
 async function indexProducts({ node }: AppContext): Promise<Map<string, string>> {
   const places = new Map<string, string>()
-  for await (const product of pace(node.catalog.allProducts()))
+  const slice = node.createTimeSlice(stepsPerSlice)
+  for (const product of node.catalog.allProducts()) {
+    await slice.step()
     for (const { source, place } of listProductTexts(product)) places.getOrInsert(toEntryId(source), place)
+  }
   return places
 }
 
@@ -117,7 +111,9 @@ async function indexProducts({ node }: AppContext): Promise<Map<string, string>>
 async function indexEntries(shop: AppContext, locale: string) {
   const places = new Map<string, string>()
   const newest = new Map<string, string>()
-  for await (const { id, place } of pace(shop.node.records.scan(getDictionary(shop, locale).kind))) {
+  const slice = shop.node.createTimeSlice(stepsPerSlice)
+  for (const { id, place } of shop.node.records.scan(getDictionary(shop, locale).kind)) {
+    await slice.step()
     places.set(id, place)
     newest.set(place, id)
   }
@@ -137,7 +133,9 @@ function getPermission({ place, context = '' }: Original): Permission {
  */
 async function indexOthers(shop: AppContext): Promise<Map<string, Original>> {
   const texts = new Map<string, Original>()
-  for await (const text of pace(listShopTexts(shop))) {
+  const slice = shop.node.createTimeSlice(stepsPerSlice)
+  for (const text of listShopTexts(shop)) {
+    await slice.step()
     const id = toEntryId(text.source, text.context)
     const isForCatalog = getPermission(texts.getOrInsert(id, text)) === 'catalog:write'
     if (isForCatalog && getPermission(text) !== 'catalog:write') texts.set(id, text)
@@ -212,11 +210,20 @@ export async function readProgress(shop: AppContext, locale: string) {
       }
     },
     /** Yields the id, place and state of every text, and then those of the unused entries. */
-    *list(): Generator<readonly [id: string, place: string, state: State]> {
-      for (const [id, { place }] of others) yield [id, place, getState(id, place)]
-      for (const [id, place] of products) if (!others.has(id)) yield [id, place, getState(id, place)]
-      for (const [id, place] of entries.places)
+    async *list(): AsyncGenerator<readonly [id: string, place: string, state: State]> {
+      const slice = shop.node.createTimeSlice(stepsPerSlice)
+      for (const [id, { place }] of others) {
+        await slice.step()
+        yield [id, place, getState(id, place)]
+      }
+      for (const [id, place] of products) {
+        await slice.step()
+        if (!others.has(id)) yield [id, place, getState(id, place)]
+      }
+      for (const [id, place] of entries.places) {
+        await slice.step()
         if (getState(id, place) === 'unused') yield [id, place, 'unused']
+      }
     },
   }
 }
@@ -231,7 +238,7 @@ export async function* filterTexts(progress: Progress, { state: wanted, kind, q 
       part?.toLowerCase().includes(q!.toLowerCase()),
     )
   let position = 0
-  for await (const [id, place, state] of pace(progress.list())) {
+  for await (const [id, place, state] of progress.list()) {
     position += 1
     if (kind && kinds.find((one) => placesByKind[one].test(place)) !== kind) continue
     if (q && !hasQuery(progress.find(id))) continue

@@ -78,7 +78,7 @@ export function inRequestLanguage(shop: AppContext, context: Context): AppContex
  * older release would drop the locale.
  */
 export function getLocaleToStore({ inOwnLanguage, i18n, node }: AppContext): string | undefined {
-  return inOwnLanguage && node.users.supportsLocales() ? i18n.locale : undefined
+  return inOwnLanguage && node.supports({ level: 2 }) ? i18n.locale : undefined
 }
 
 /** A text that the merchant or an extension wrote, and that shoppers read. */

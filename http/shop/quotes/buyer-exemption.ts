@@ -24,7 +24,8 @@ export function toOrderExemption(
   { node }: AppContext,
   { reason: euSale, ...texts }: z.output<typeof buyerExemptionSchema>,
 ): OrderExemption {
-  if ((euSale ?? texts.proof) !== undefined && !node.quotes.supportsEuSales())
+  // 1.0.0-rc.3 would leave such a sale out of its documents and reports.
+  if ((euSale ?? texts.proof) !== undefined && !node.supports({ level: 2 }))
     throw new SoukError('conflict', 'tax-free sales in the EU need the upgrade to be finalized')
   return { reason: 'other', euSale, note: texts.note ?? '', proof: texts.proof }
 }

@@ -273,11 +273,6 @@ export class UserService {
     return await this.endSessions(setEmail, { user, previousHash, email, locale })
   }
 
-  /** Returns whether every node can store the language of a shopper's request. */
-  supportsLocales(): boolean {
-    return this.#context.log.supports({ level: 2 })
-  }
-
   /**
    * Records a password reset request as an event, which causes the reset link to be mailed. Idempotent per
    * `id`. `client` identifies the requester, for the rate limits on outgoing e-mail.

@@ -89,14 +89,6 @@ export class QuoteService {
     return this.#checkoutSettings()
   }
 
-  /**
-   * Returns whether orders may be tax-free sales to companies in the EU. They may not until the upgrade from
-   * 1.0.0-rc.3 is finalized, because that release would leave them out of its documents and reports.
-   */
-  supportsEuSales(): boolean {
-    return this.#context.log.supports({ level: 2 })
-  }
-
   /** Returns the settings with the imported tax rates. */
   taxRules(): TaxRules {
     this.#checkoutSettings()

@@ -40,19 +40,39 @@ const fields = {
 const notices = {
   invalid: {
     en: 'This VAT ID is not registered for trade within the EU, so VAT is charged. Please check it.',
-    de: 'Diese USt-IdNr. ist nicht für den EU-Handel registriert, daher fällt Umsatzsteuer an. Bitte prüfen Sie sie.',
+    de:
+      'Diese USt-IdNr. ' +
+      'ist nicht für den EU-Handel registriert, daher fällt Umsatzsteuer an. Bitte prüfen Sie sie.',
     es: 'Este NIF-IVA no está registrado para operar en la UE, por lo que se cobra el IVA. Compruébalo.',
-    fr: 'Ce numéro de TVA n’est pas enregistré pour les échanges dans l’UE : la TVA est donc facturée. Veuillez le vérifier.',
-    it: 'Questa partita IVA non è registrata per gli scambi nell’UE, quindi l’IVA viene applicata. Controllala.',
-    nl: 'Dit btw-nummer is niet geregistreerd voor handel binnen de EU, dus we rekenen btw. Controleer het nummer.',
+    fr:
+      'Ce numéro de TVA n’est pas enregistré pour les échanges dans l’UE : la TVA est donc facturée. ' +
+      'Veuillez le vérifier.',
+    it:
+      'Questa partita IVA non è registrata per gli scambi nell’UE, quindi l’IVA viene applicata. ' +
+      'Controllala.',
+    nl:
+      'Dit btw-nummer is niet geregistreerd voor handel binnen de EU, dus we rekenen btw. ' +
+      'Controleer het nummer.',
   },
   unavailable: {
-    en: 'We can’t check your VAT ID right now, so VAT is charged. To order without VAT, try again in a few minutes.',
-    de: 'Wir können Ihre USt-IdNr. gerade nicht prüfen, daher fällt Umsatzsteuer an. Um steuerfrei zu bestellen, versuchen Sie es in einigen Minuten erneut.',
-    es: 'Ahora no podemos comprobar tu NIF-IVA, por lo que se cobra el IVA. Para comprar sin IVA, inténtalo de nuevo en unos minutos.',
-    fr: 'Nous ne pouvons pas vérifier votre numéro de TVA pour le moment : la TVA est donc facturée. Pour commander hors taxe, réessayez dans quelques minutes.',
-    it: 'Al momento non possiamo verificare la tua partita IVA, quindi l’IVA viene applicata. Per ordinare senza IVA, riprova tra qualche minuto.',
-    nl: 'We kunnen je btw-nummer nu niet controleren, dus we rekenen btw. Probeer het over een paar minuten opnieuw om zonder btw te bestellen.',
+    en:
+      'We can’t check your VAT ID right now, so VAT is charged. ' +
+      'To order without VAT, try again in a few minutes.',
+    de:
+      'Wir können Ihre USt-IdNr. ' +
+      'gerade nicht prüfen, daher fällt Umsatzsteuer an. Um steuerfrei zu bestellen, versuchen Sie es in einigen Minuten erneut.',
+    es:
+      'Ahora no podemos comprobar tu NIF-IVA, por lo que se cobra el IVA. ' +
+      'Para comprar sin IVA, inténtalo de nuevo en unos minutos.',
+    fr:
+      'Nous ne pouvons pas vérifier votre numéro de TVA pour le moment : la TVA est donc facturée. ' +
+      'Pour commander hors taxe, réessayez dans quelques minutes.',
+    it:
+      'Al momento non possiamo verificare la tua partita IVA, quindi l’IVA viene applicata. ' +
+      'Per ordinare senza IVA, riprova tra qualche minuto.',
+    nl:
+      'We kunnen je btw-nummer nu niet controleren, dus we rekenen btw. ' +
+      'Probeer het over een paar minuten opnieuw om zonder btw te bestellen.',
   },
   mixed: {
     en: 'To order without VAT, order goods and services separately.',

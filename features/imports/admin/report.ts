@@ -75,17 +75,14 @@ export function warningTable({ warnings = [] }: Pick<ImportReport, 'warnings'>, 
 
 function untaxedHtml({ variantsUntaxed: count }: ImportReport, isDryRun: boolean): Html | '' {
   if (count === undefined) return ''
-  const values = { count, a: linkTo('/admin/products?untaxed=true') }
-  const text = isDryRun
-    ? tHtml(
-        'This file makes {count, plural, one {# variant} other {# variants}} untaxed. To change that afterward, open the <a>products with untaxed variants</a> and choose <strong>Charge tax</strong>.',
-        values,
-      )
-    : tHtml(
-        'This file made {count, plural, one {# variant} other {# variants}} untaxed. To change that, open the <a>products with untaxed variants</a> and choose <strong>Charge tax</strong>.',
-        values,
-      )
-  return warningNotice(text)
+  const effect = isDryRun
+    ? t('This file makes {count, plural, one {# variant} other {# variants}} untaxed.', { count })
+    : t('This file made {count, plural, one {# variant} other {# variants}} untaxed.', { count })
+  const advice = tHtml(
+    'To change that later, choose <strong>Charge tax</strong> for the <a>products with untaxed variants</a>.',
+    { a: linkTo('/admin/products?untaxed=true') },
+  )
+  return warningNotice(html`${effect} ${advice}`)
 }
 
 /**

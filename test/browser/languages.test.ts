@@ -8,6 +8,7 @@ import { listenLocally } from '#test/fixtures/listen.ts'
 import { stockedShop } from '#test/fixtures/shop.ts'
 import { ada } from '#test/fixtures/shopper.ts'
 import { needs } from '#test/harness/requirements.ts'
+import { publishTheme } from '#test/http/shop/theme/client.ts'
 import { password } from '#test/http/staff.ts'
 import { chromium, fillIn, launchBrowser, newPage, openShop } from './browser.ts'
 
@@ -106,4 +107,17 @@ test('while no node responds, a French URL shows the French waiting page', needs
   await server.close()
   await page.goto(`${url}/fr/cart`, { timeout: 20_000 })
   expect(await page.textContent('h1')).toBe(getBuiltInMessages('fr')['frame.waitingTitle'])
+})
+
+test('the links to the languages stay side by side above a centered logo', needs(chromium), async () => {
+  const { app } = await stockedShop()
+  await setLanguages(app, { fr: true })
+  await publishTheme(app, { logoPosition: 'center' })
+  const { port } = await listenLocally(app.app)
+  const page = await newPage(await startBrowser(), { viewport: { width: 1_280, height: 800 } })
+  await page.goto(`http://127.0.0.1:${port}/`)
+  const english = (await page.locator('.logo-center .languages [lang=en]').boundingBox())!
+  const french = (await page.locator('.logo-center .languages [lang=fr]').boundingBox())!
+  expect(english.x).toBeGreaterThan(1_000)
+  expect(french.x - (english.x + english.width)).toBeLessThan(30)
 })

@@ -31,6 +31,16 @@ describe('the order list', () => {
     )
   })
 
+  test('starts the tabs of open orders with the oldest order, and the other tabs with the newest', async () => {
+    const { clerk } = await setUp('Ada')
+    const readLink = async (query: string, label: string) => {
+      const { text } = await clerk.get(`/admin/orders?${query}`)
+      return new RegExp(`href="([^"]*)"[^>]*>\\s*<span>${label}<`).exec(text)?.[1]?.replaceAll('&amp;', '&')
+    }
+    expect(await readLink('status=&open=to-ship&sort=oldest', 'All')).toBe('/admin/orders?status=')
+    expect(await readLink('status=', 'To ship')).toBe('/admin/orders?status=&open=to-ship&sort=oldest')
+  })
+
   test('shows customer, items and total, and remembers the last filter', async () => {
     const { clerk } = await setUp('Ada', 'Grace')
     const first = await clerk.get('/admin/orders')

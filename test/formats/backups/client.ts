@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 import { adminToken, fetchFrom, type Json, type TestRequest } from '#test/fixtures/shop.ts'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { photo } from '#test/sim/machines/image-hosts.ts'
@@ -24,7 +25,7 @@ export let shop: Shop
 export async function call(route: string, json?: unknown, more: TestRequest = {}): Promise<Json> {
   const [method = '', path = ''] = route.split(' ')
   const replaces =
-    /^PUT admin\/(synonyms|back|payment|mail|shop|pages|legal|home|snippets|checkout|invoice|alerts)/
+    /^PUT admin\/(synonyms|back|payment|mail|shop|pages|legal|home|snippets|checkout|invoice|alerts|lang)/
   const headers = { 'idempotency-key': randomUUID(), ...(replaces.test(route) && { 'if-match': '*' }) }
   const response = await fetchFrom(shop.app, `/api/${path}`, {
     method,
@@ -40,6 +41,18 @@ export async function call(route: string, json?: unknown, more: TestRequest = {}
 /** Imports a file of any kind. */
 export function importCsv(body: string, query = ''): Promise<Json> {
   return call(`POST admin/import${query}`, undefined, { type: 'text/csv', body })
+}
+
+/**
+ * Waits until the shop has sent its e-mails. Call it before the shop closes, because a simulated node can't
+ * interrupt the rendering of an e-mail, which would then read the closed database.
+ */
+export async function finishMail(): Promise<void> {
+  await shop.skip(5_000)
+  await until('the e-mails are sent', async () => {
+    const queues: readonly Json[] = (await call('GET admin/mail'))['queues']!
+    return queues.every(({ waiting }) => Number(waiting) === 0)
+  })
 }
 
 /** Starts the shop as `openShopAt` does, with Stripe, PayPal, a mail server and a host of images. */

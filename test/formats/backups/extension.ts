@@ -29,6 +29,7 @@ function setup(souk: Souk): void {
 }
 
 function setUpClub(souk: Souk): void {
+  souk.texts({ locker: 'Locker 7' })
   souk.lineFields({ initials: { type: 'text', isOptional: true, label: 'Initials' } })
   souk.checkoutFields({
     member: { type: 'text', isOptional: true, label: 'Member' },
@@ -57,7 +58,7 @@ function setUpClub(souk: Souk): void {
 
 /**
  * `guides` keeps records with every type of field, and handles an event. `club`, from 1.0.0-rc.3 on, has
- * fields, a quote hook, personal records and e-mail.
+ * fields, a quote hook, personal records and e-mail. From 1.0.0-rc.4 on, `club` also declares a text.
  */
 export const extensions: readonly Extension[] = [
   { apiVersion: 1, name: 'guides', setup },

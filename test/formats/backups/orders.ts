@@ -1,5 +1,6 @@
 /** The orders of the recorded shop, and all that can happen to them. */
 
+import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { buyerContact } from '#test/fixtures/invoices.ts'
 import { signEvent as signPayPalEvent } from '#test/fixtures/paypal/account.ts'
@@ -15,14 +16,23 @@ export const usd = (amount: number) => ({ amount, currency: 'USD' })
 /** One unit of an order's first line. */
 export const one = [{ line: 0, quantity: 1 }]
 
-/** Orders as a new guest, unless `as` is given. `staff` sends a request about the order. */
-export async function order(items: Record<string, number>, more: object = {}, as?: { token: string }) {
+/**
+ * Orders as a new guest unless `as` is given, and in the shop's own language unless `language` is given.
+ * `staff` sends a request about the order.
+ */
+export async function order(
+  items: Record<string, number>,
+  more: object = {},
+  as?: { token: string },
+  language?: string,
+) {
   const shopper = as ?? { token: (await guest(shop.app)).token }
   for (const [sku, quantity] of Object.entries(items))
     await call('POST cart/items', { sku, quantity }, shopper)
   const contact = { ...buyerContact, email: `buyer-${randomUUID().slice(0, 4)}@example.org` }
   const request = { hash: '*', contact, shippingMethod: 'DHL', paymentMethod: 'bank-transfer', ...more }
-  const placed = await call('POST orders', request, { ...shopper, from: '203.0.113.7' })
+  const query = language === undefined ? '' : `?language=${language}`
+  const placed = await call(`POST orders${query}`, request, { ...shopper, from: '203.0.113.7' })
   const staff = (route: string, json?: object) =>
     call(route.replace(/ |$/, ` admin/orders/${placed['id']}`), json)
   const pay = () => staff('PATCH', { status: 'paid', reference: 'bank' })
@@ -246,4 +256,45 @@ export async function changeOrders(): Promise<void> {
   const credited = await order({ TEA: 3 })
   await credited.staff('POST /credits', { reference: 'fewer', lines: one })
   await credited.pay()
+}
+
+/** Leaves a return of which one unit has arrived, one is waived and one is awaited, and an exchange. */
+export async function awaitReturns(): Promise<void> {
+  const { staff, pay } = await order({ LAMP: 4 })
+  await pay()
+  await staff('PATCH', { status: 'shipped' })
+  await staff('POST /refunds', { reference: 'a', lines: [{ line: 0, quantity: 3 }], awaitsReturn: true })
+  await staff('POST /returns/receive', { reference: 'b', lines: one, restock: true })
+  await staff('POST /returns/waive', { reference: 'c', lines: one })
+  await staff('POST /exchanges', { returns: one, lines: [{ sku: 'TEA', quantity: 1 }] })
+  assert.equal((await staff('GET'))['awaitedReturns']!.length, 2)
+}
+
+/** Sells goods and a service without VAT to a company in Austria, and credits a part of the goods. */
+export async function sellToEuCompany(): Promise<void> {
+  const address = { country: 'AT', postalCode: '1010', city: 'Wien' }
+  const contact = { ...buyerContact, ...address, company: 'Lampen GmbH', vatId: 'ATU13585627' }
+  const sales = [
+    { reason: 'intra-community', sku: 'LAMP', shippingMethod: 'DHL' },
+    { reason: 'reverse-charge', sku: 'COURSE' },
+  ]
+  for (const { reason, sku, shippingMethod } of sales) {
+    const taxExemption = { reason, proof: 'VIES consultation WAPIAAAA' }
+    const lines = [{ sku, quantity: 2 }]
+    const { id } = await call('POST admin/orders', { lines, contact, shippingMethod, taxExemption })
+    await call(`PATCH admin/orders/${id}`, { status: 'paid', reference: 'bank' })
+    await call(`POST admin/orders/${id}/refunds`, { reference: 'a', lines: one })
+  }
+}
+
+/** Ships an order with payment on delivery, and then a second parcel that collects what an edit has added. */
+export async function collectWithLaterParcel(): Promise<void> {
+  const { staff, edit } = await order({ TEA: 2 }, { paymentMethod: 'on-delivery' })
+  await staff('POST /shipments', { reference: 'a', lines: one })
+  await edit([
+    { line: 0, sku: 'TEA', quantity: 2 },
+    { sku: 'LAMP', quantity: 1 },
+  ])
+  assert.notEqual((await staff('GET'))['amountToCollect']!['amount'], 0)
+  await staff('POST /shipments', { reference: 'b' })
 }

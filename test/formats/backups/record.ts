@@ -28,7 +28,7 @@ const adminPaths =
   staff-settings keys shop pages legal theme theme/draft home snippets redirects checkout-settings discounts
   review stripe export?format=csv shipments/pick-list gateways mailing-list
   subscribers subscribers?status=pending subscribers?status=unsubscribed subscribers/export alerts/settings
-  redirects/export`.split(/\s+/)
+  redirects/export languages`.split(/\s+/)
 const publicPaths = 'products?q=light categories collections home legal payment-methods shipping-countries'
 
 function checkCoverage(file: Uint8Array): void {
@@ -46,7 +46,9 @@ function checkCoverage(file: Uint8Array): void {
   assert.deepEqual([...absent], transientKeys, 'keys of `meta` without a value')
   const listGolden = (name: string): string[] =>
     readFileSync(new URL(`../golden/${name}.txt`, import.meta.url), 'utf8').match(/^\S+/gm) ?? []
-  const empties = new Set(listGolden('records')).difference(new Set(list('SELECT kind FROM records')))
+  // Each language has a kind of its own, such as `translations-fr`.
+  const kinds = list('SELECT kind FROM records').map((kind) => kind.replace(/^(translations-).*/, '$1LOCALE'))
+  const empties = new Set(listGolden('records')).difference(new Set(kinds))
   assert.deepEqual([...empties], [], 'kinds without a record')
   const stored = new Set(list(`SELECT id FROM records WHERE kind = 'settings'`))
   const unset = new Set(listGolden('settings')).difference(stored)
@@ -76,13 +78,14 @@ async function readBooks(fetch: Fetch): Promise<Exchange[]> {
     for (const part of ['notes', 'stripe', 'gateways']) await get(`orders/${id}/${part}`)
   // A PDF takes long to render, and depends only on its document, so one of each sort suffices.
   const invoices: readonly Json[] = (await get('invoices?limit=100'))['items']!
-  const sorts = Map.groupBy(invoices, ({ kind, buyer, erasure, exemption }) =>
-    [kind, buyer?.['country'], buyer?.['vatId'], erasure, exemption?.['reason']].join(),
+  const sorts = Map.groupBy(invoices, ({ kind, buyer, erasure, exemption, locale }) =>
+    [kind, buyer?.['country'], buyer?.['vatId'], erasure, exemption?.['reason'], locale].join(),
   )
   for (const [invoice] of sorts.values()) await get(`invoices/${invoice!['number']}/pdf`)
   for (const month of ['2026-01', '2026-02'])
     for (const path of ['month-end?', 'month-end/export?', 'month-end/export?table=taxes&'])
       await get(`${path}month=${month}`)
+  await get('month-end/export?table=eu-sales&month=2026-02')
   await get('month-end?year=2026')
   return exchanges
 }
@@ -100,11 +103,22 @@ async function readTheRest(fetch: Fetch, privateReads: readonly ApiRequest[]): P
   for (const path of publicPaths.split(' ')) await send({ route: `GET /api/${path}`, token: '' })
   for (const request of privateReads) await send(request)
   for (const { id } of (await get('customers'))['items']!) await get(`customers/${id}`)
+  // Leave out Souk's own messages and the counts that include them, because they change with every release.
+  for (const filter of [
+    'kind=products',
+    'kind=pages',
+    'kind=checkout',
+    'q=prends',
+    'q=casier',
+    'q=sociétaire',
+  ])
+    Reflect.deleteProperty(await get(`languages/fr/texts?${filter}`), 'counts')
   await get('events?limit=100')
   for (const filter of [
     'open=on-hold',
     'open=shipped-unpaid',
     'open=unresolved',
+    'open=awaiting-return',
     'payment=paid',
     'q=licht',
     'q=mia@example.org',

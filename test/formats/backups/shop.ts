@@ -14,14 +14,18 @@ import { Shopper } from '#test/fixtures/shopper.ts'
 import { seller, transfer } from '#test/http/shop/invoices/documents.ts'
 import { SoftwarePasskey, hire, password, readToken } from '#test/http/staff.ts'
 import { dayMs, minuteMs } from '#util/durations.ts'
-import { call, importCsv, open, privateReads, shop, stripe, type Shop } from './client.ts'
+import { call, finishMail, importCsv, open, privateReads, shop, stripe, type Shop } from './client.ts'
+import { addLanguages, sellInFrench } from './languages.ts'
 import {
+  awaitReturns,
   changeOrders,
+  collectWithLaterParcel,
   correctOrders,
   one,
   order,
   payOnline,
   sell,
+  sellToEuCompany,
   sellWithPayPal,
   sellWithStripe,
   usd,
@@ -308,6 +312,7 @@ async function runJanuary(): Promise<Buffer> {
   const file = await takeBackup(january.app.host)
   // The restore loses this order, and Stripe keeps its payment.
   await payOnline()
+  await finishMail()
   return file
 }
 
@@ -329,6 +334,8 @@ export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
   await (await order({ LAMP: 1, TEA: 1, 'SHIRT-S': 1 }, { discountCode: 'GIFT' })).pay()
   await runMailingList()
   await serveClub()
+  for (const step of [addLanguages, sellInFrench, awaitReturns, sellToEuCompany, collectWithLaterParcel])
+    await step()
   // The audit log needs more entries to fill a row of `audit_ranges`.
   const { connections } = february.app.host.stores
   const entries = connections.shop.numbers('SELECT count(*) FROM audit_log')[0]!
@@ -355,5 +362,7 @@ export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
   await (await order({ LAMP: 1 })).pay()
   await inspect(february)
   await importImage('vase')
-  return { file: await takeBackup(february.app.host), privateReads }
+  const file = await takeBackup(february.app.host)
+  await finishMail()
+  return { file, privateReads }
 }

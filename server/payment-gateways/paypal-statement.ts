@@ -1,7 +1,7 @@
 /**
  * Works out which refunds and disputes a PayPal payment has. PayPal's order lists real refunds, the holds of
  * disputes and their settlements all as refunds. Only a dispute or an event that names such an item reveals
- * what it is. See docs/internals/real-services.md for the sources.
+ * what it is. See docs/internals/stand-ins.md for the sources.
  */
 
 import type { GatewayDispute, GatewayHost, GatewayPayment, Turn } from '#node/shop/payments/gateway.ts'

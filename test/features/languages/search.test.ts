@@ -1,5 +1,4 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { Connection } from '#node/core/sqlite/connection.ts'
 import { TextIndex } from '#node/shop/search/index/text-index.ts'
 import { isFreed } from '#test/fixtures/garbage.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
@@ -68,13 +67,14 @@ test('a search in another language finds a new product by its original title', a
 })
 
 test('all languages share the cached JSON of a listed product', async () => {
-  const { find } = await setUp()
-  await find('language=fr&q=pomme')
+  const { app, find } = await setUp()
+  await find('language=fr&q=banane')
+  const read = vi.spyOn(app.host.parts.shop['connection'], 'one')
+  const countReads = () => read.mock.calls.filter(([sql]) => sql.endsWith('products WHERE id = ?')).length
   await find('sort=title')
-  const read = vi.spyOn(Connection.prototype, 'one')
-  onTestFinished(() => read.mockRestore())
+  expect(countReads()).toBe(2)
   await find('language=fr&sort=title')
-  expect(read.mock.calls.filter(([sql]) => sql.includes('json FROM products WHERE id'))).toEqual([])
+  expect(countReads()).toBe(2)
 })
 
 test('a list in each language shows a product that has changed since another language listed it', async () => {

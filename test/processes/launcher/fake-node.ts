@@ -73,6 +73,9 @@ async function handle(request: IncomingMessage, response: ServerResponse): Promi
   if (!authorized(request)) return void response.writeHead(401).end()
   if (path === '/api/admin/imports') return void response.end('{}')
   if (path.startsWith('/api/admin/products')) return void response.end('{"items":[]}')
+  // The launcher adds no French to a shop that has a second language already.
+  if (path === '/api/languages') return void response.end('{"items":[{"locale":"en"},{"locale":"de"}]}')
+  if (path === '/api/admin/languages') return void response.end('{"languages":[{"locale":"de"}]}')
   if (path === '/api/admin/import') {
     let body = ''
     for await (const chunk of request) body += String(chunk)

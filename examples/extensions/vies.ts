@@ -41,8 +41,8 @@ const notices = {
   invalid: {
     en: 'This VAT ID is not registered for trade within the EU, so VAT is charged. Please check it.',
     de:
-      'Diese USt-IdNr. ' +
-      'ist nicht für den EU-Handel registriert, daher fällt Umsatzsteuer an. Bitte prüfen Sie sie.',
+      'Diese USt-IdNr. ist nicht für den EU-Handel registriert, daher fällt Umsatzsteuer an. ' +
+      'Bitte prüfen Sie sie.',
     es: 'Este NIF-IVA no está registrado para operar en la UE, por lo que se cobra el IVA. Compruébalo.',
     fr:
       'Ce numéro de TVA n’est pas enregistré pour les échanges dans l’UE : la TVA est donc facturée. ' +
@@ -59,8 +59,8 @@ const notices = {
       'We can’t check your VAT ID right now, so VAT is charged. ' +
       'To order without VAT, try again in a few minutes.',
     de:
-      'Wir können Ihre USt-IdNr. ' +
-      'gerade nicht prüfen, daher fällt Umsatzsteuer an. Um steuerfrei zu bestellen, versuchen Sie es in einigen Minuten erneut.',
+      'Wir können Ihre USt-IdNr. gerade nicht prüfen, daher fällt Umsatzsteuer an. ' +
+      'Um steuerfrei zu bestellen, versuchen Sie es in einigen Minuten erneut.',
     es:
       'Ahora no podemos comprobar tu NIF-IVA, por lo que se cobra el IVA. ' +
       'Para comprar sin IVA, inténtalo de nuevo en unos minutos.',

@@ -1,7 +1,15 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '#bench/cluster.ts'
 import { defineScenario } from '#bench/scenario.ts'
 import { addLamp, checkCart, createGuests, createOrder, type Guest } from '#bench/shop.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
+
+/**
+ * The time between two kills. A voter that loses two primaries within ten election timeouts suspects its own
+ * link, and waits 200 to 400 ms before it campaigns (`node/core/raft/election.ts`). This scenario measures a
+ * single failure, so it must leave at least that much time.
+ */
+const betweenKillsMs = 15_000
 
 async function isHealthy(cluster: Cluster): Promise<boolean> {
   const views = await cluster.views()
@@ -54,7 +62,8 @@ export const failover = defineScenario({
     pausedCartMs: { name: 'unresponsive: until its cart is served', unit: 'ms', value: { max: 1_500 } },
   },
   run: async ({ openShops, alternate }) =>
-    await alternate(await openShops(3), 3, async ({ cluster }) => {
+    await alternate(await openShops(3), 3, async ({ cluster }, round) => {
+      if (round > 0) await sleep(betweenKillsMs)
       const [pausedOrderMs, pausedCartMs] = await failPrimary(cluster, 'SIGSTOP')
       const [killedOrderMs, killedCartMs] = await failPrimary(cluster, 'SIGKILL')
       return { killedOrderMs, killedCartMs, pausedOrderMs, pausedCartMs }

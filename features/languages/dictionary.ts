@@ -60,7 +60,7 @@ export class Dictionary {
       countMax: 500_000,
       detailFields: ['source', 'translation'],
       secretFields: [],
-      // `find` has a more compact cache, so keep only the few entries that were read last.
+      // Keep the cache of parsed records small, because `find` caches the translations more compactly.
       cacheLengthMax: 100_000,
       // Only a text about payment is audited in full. `writeEntries` summarizes the others.
       toAudited: ({ context, place, translation }) => ({

@@ -160,7 +160,7 @@ class CsvImport {
   #readCopy(handle: Handle, rows: Rows): ProductCopy | null {
     const { line } = rows[0]
     const before = this.#options.current(handle)
-    // Report only shortened texts, because no other value of a translation is used.
+    // Only the texts of a translated row are used, so warn only when a text is cut.
     const ignore = (): void => undefined
     const warnOfCut: Warn = (code, cut) => {
       const message = withValues('In translations: {warning}', { warning: nested(cut) })

@@ -15,7 +15,7 @@ const compactionStep = 1024
 /** The batch size for scanning the log at startup. */
 export const scanBytesMax = 1024 * 1024
 
-/** Takes the slot of an evicted entry until the next compaction, so that the entry's data can be freed. */
+/** Replaces an evicted entry in the array, so that the entry is freed. This placeholder is never read. */
 const evicted = {} as LogEntry
 
 /** Estimates the memory size of an entry, assuming mostly ASCII data. */

@@ -1,6 +1,6 @@
 /** Translates the title of an order's line, which joins the titles of a product and a variant. */
 
-/** How many pieces between separators an option's value may have, and still be found in a title. */
+/** The most pieces that an option's value may have to be translated as a whole. "Black / White" has two. */
 const valuePiecesMax = 8
 
 /**
@@ -12,7 +12,7 @@ const valuePiecesMax = 8
  * way. The number of lookups is linear in the number of separators.
  */
 export function translateLineTitle(translate: (text: string) => string, title: string): string {
-  /** Returns where the first `count` separators from `start` on begin. The title's end counts as one. */
+  /** Returns up to `count` positions where a part from `start` may end: at a separator or the title's end. */
   const findEnds = (separator: RegExp, start: number, count: number): number[] => {
     const matches = title.slice(start).matchAll(separator).take(count)
     return [...matches.map(({ index }) => start + index), title.length].slice(0, count)

@@ -13,8 +13,8 @@ import { parseReadable } from './readable.ts'
 import type { RecordsTable, NamingRecord } from './records-table.ts'
 
 /**
- * The default size of the cache of parsed records, per kind, in characters of JSON. Summaries (records without their
- * large fields) are cached separately and do not count.
+ * The default size of the cache of parsed records, per kind, in characters of JSON. Summaries (records
+ * without their large fields) are cached separately and do not count.
  */
 const defaultCacheLengthMax = 8_000_000
 

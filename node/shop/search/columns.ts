@@ -69,7 +69,7 @@ export function statusCode(status: Product['status'] | undefined): number {
  * source of truth, and only dirty rows are reloaded.
  */
 export class ProductColumns implements Cacheable {
-  /** Tells these columns from those of the node's other languages. */
+  /** Identifies these columns in the caches that all languages share. */
   readonly id: number
   readonly #connection: Connection
   readonly #products: ProductSource
@@ -193,7 +193,7 @@ export class ProductColumns implements Cacheable {
     yield* this.#check()
   }
 
-  /** Frees the memory of the loaded products. The next use loads them again. Call it only between loads. */
+  /** Frees the loaded products, which the next use loads again. Don't call it while a load is running. */
   unload(): void {
     this.#clear()
     this.soldOut.clear()
@@ -374,7 +374,7 @@ export class ProductColumns implements Cacheable {
       this.status[id] = 0
       this.#fingerprints.delete(id)
     }
-    // Include the rows that these columns never loaded, because another language may have cached them.
+    // Drop the JSON of every dirty row, even if it is not in `loaded`. Another language may have cached it.
     for (const id of dirtyIds) this.#texts.delete(id)
     this.loadedRows += dirtyIds.length
     for (const row of rows) this.#set(row)

@@ -18,7 +18,7 @@ export type Translations = {
   readonly translate: (text: string) => string
   /** Returns a number that changes whenever a translation does. */
   readonly revision: () => number
-  /** Returns whether shoppers can choose the language. Otherwise its search frees its memory. */
+  /** Returns whether shoppers can choose the language. If they can't, its columns and index are freed. */
   readonly isPublished: () => boolean
 }
 

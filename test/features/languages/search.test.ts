@@ -77,7 +77,7 @@ test('all languages share the cached JSON of a listed product', async () => {
   expect(countReads()).toBe(2)
 })
 
-test('a list in each language shows a product that has changed since another language listed it', async () => {
+test('a changed product is current in every language, whichever language lists it first', async () => {
   const { put, list } = await setUp()
   const readTitle = async (query: string) => (await list(`${query}&q=kite`))['items']![0]!['title']
   for (const [title, first, second] of [

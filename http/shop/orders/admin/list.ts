@@ -115,7 +115,7 @@ function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null):
     const isCurrent = tabParams.every((param) => tabFilter[param] === list[param])
     const countBadge = count === 0 || isNarrowed ? '' : html` ${badge(formatCount(count))}`
     const text = html`<span>${t(label)}</span>${countBadge}`
-    // Staff work off open orders from the oldest, but look for recent orders in the other tabs.
+    // Staff handle the oldest open order first. In the other tabs, they look for recent orders.
     const sort = 'open' in list ? 'oldest' : ''
     return {
       href: listHref(filter, { ...noTab, ...list, sort }),

@@ -167,9 +167,10 @@ async function listLog(bucket: Bucket, id: TimelineId, range: Range): Promise<St
 /**
  * Returns the segments that contain one of the ascending `indexes`, including the deleted ones.
  *
- * A search for one index takes up to a dozen requests. So wherever the segments between several indexes fit
- * into one page, that page replaces their searches. This is the case in a quiet shop, and wherever retention
- * has deleted the log. A segment that begins before the page also contains the index at the page's start.
+ * Searching backward from one index takes up to a dozen requests. So this function lists the whole range of a
+ * group of indexes instead, if the range fits into one page. Otherwise it halves the group. A range fits in a
+ * quiet shop, and wherever retention has deleted the log. A segment that reaches into the range from before
+ * also contains the group's first index, which is covered by the previous group or by a backward search.
  */
 async function listContaining(bucket: Bucket, id: TimelineId, indexes: readonly LogIndex[]) {
   const found: Stored<'log'>[][] = []

@@ -130,7 +130,7 @@ describe.for([
     expect(findReach(timeline!, { index: 10_000, atMs: 0 }).index).toBe(10_502)
   })
 
-  test('a listing takes no more requests after many elections whose segments retention has deleted', async () => {
+  test('the number of requests does not grow with the Raft terms whose log has been deleted', async () => {
     const countPages = async (termCount: number): Promise<number> => {
       const { server, bucket } = await connect(options)
       addTerms(
@@ -144,7 +144,7 @@ describe.for([
     expect(await countPages(100)).toBeLessThanOrEqual(await countPages(3))
   })
 
-  test('listing finds the segment at the start of every Raft term, where segments are many and where they are few', async () => {
+  test('listing finds the segment at the start of every Raft term, in both busy and quiet periods', async () => {
     const { server, bucket } = await connect(options)
     const sparse = [5_000, 6_000, 6_001, 7_000, 8_000, 9_000]
     const dense = [20_010, 20_600, 21_200, 21_800]

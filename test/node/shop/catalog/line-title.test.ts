@@ -21,7 +21,7 @@ test.each([
   expect(translateLineTitle((text) => dictionary.get(text) ?? text, title)).toBe(translated)
 })
 
-test('a title with many separators takes only a few lookups for each', () => {
+test('translating a title takes only a few lookups per separator', () => {
   const translate = vi.fn<(text: string) => string>((text) => dictionary.get(text) ?? text)
   const [title, translated] = ['Red', 'Rouge'].map((value) => `Scarf – ${Array(500).fill(value).join(' / ')}`)
   expect(translateLineTitle(translate, title!)).toBe(translated)

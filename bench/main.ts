@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { UsageError } from '#server/flags/command-line.ts'
 import { buildBundle } from '#test/fixtures/bundle.ts'
 import type { Build } from './cluster.ts'
+import { runEndurance } from './endurance/run.ts'
 import { runLarge, type LargeOptions } from './large/run.ts'
 import { parseOptions, usage, type Options } from './options.ts'
 import { evaluate, renderTable, replaceTable, type Row } from './report.ts'
@@ -54,10 +55,17 @@ async function measureLarge(large: LargeOptions, options: Options): Promise<stri
   ]
 }
 
+async function measureEndurance(options: Options): Promise<string[]> {
+  const { text, missed } = await runEndurance(head.root, options.isQuick)
+  publish('endurance', `${text}\n\n<sub>${describeRun()}</sub>`, options)
+  return options.isQuick ? [] : missed.map((figure) => `endurance missed an aim: ${figure}`)
+}
+
 /** Runs the chosen scenarios, and returns a line for each failure and missed aim. */
 async function measureAll(options: Options): Promise<string[]> {
   if (process.platform !== 'linux') throw new UsageError('the benchmarks read /proc, so they need Linux')
   if (options.large !== undefined) return await measureLarge(options.large, options)
+  if (options.names.includes('endurance')) return await measureEndurance(options)
   const base = options.against === null ? null : findBase(options.against)
   const toBuild = ({ root }: Tree): Build => ({
     root,

@@ -23,12 +23,15 @@ const names = [...scenarios.keys()]
 /** The help text of `npm run bench`. */
 export const usage = `usage: npm run bench -- [--against COMMIT] [SCENARIO…]
        npm run bench -- large
+       npm run bench -- endurance
 
 Measures this tree, and updates the tables in bench/README.md, README.md and the capacity guide.
 Scenarios (default all): ${names.join(', ')}
 
 large measures only this tree, on a shop with a million orders.
 Its phases: ${Object.keys(phases).join(', ')}
+
+endurance measures only this tree, through 13 simulated weeks.
 
 ${formatFlagHelp(flags).join('\n')}
 
@@ -94,7 +97,10 @@ export function parseOptions(args: readonly string[]): Options | null {
     (flag) => values[flag] !== undefined,
   )
   if (misplaced !== undefined) throw new UsageError(`--${misplaced} is only valid with large`)
-  const unknown = positionals.find((name) => !names.includes(name))
+  const isEndurance = positionals.includes('endurance')
+  if (isEndurance && (positionals.length > 1 || values.against !== undefined || values.checkout === true))
+    throw new UsageError('endurance runs alone, without --against and --checkout')
+  const unknown = positionals.find((name) => !isEndurance && !names.includes(name))
   if (unknown !== undefined)
     throw new UsageError(`unknown scenario ${unknown}; there are ${names.join(', ')}`)
   const { against = null, checkout = false, quick = false } = values
@@ -102,7 +108,9 @@ export function parseOptions(args: readonly string[]): Options | null {
   return {
     against,
     usesCheckout: checkout,
-    names: names.filter((name) => positionals.length === 0 || positionals.includes(name)),
+    names: isEndurance
+      ? positionals
+      : names.filter((name) => positionals.length === 0 || positionals.includes(name)),
     isQuick: quick,
     writesReport: !quick && !checkout && against === null && values['print-only'] !== true,
   }

@@ -21,18 +21,24 @@ export type Receivers = {
   readonly webhookUrl: string
   readonly mails: Map<string, Mail>
   readonly webhooks: Set<unknown>
+  /** While `isDown` is true, the SMTP server closes every connection on which it gets a byte. */
+  readonly mailServer: { isDown: boolean }
 }
 
-async function listen(server: Server, cleanup: AsyncDisposableStack): Promise<number> {
+/** Makes a server listen on a free port of 127.0.0.1, and returns the port. `cleanup` closes the server. */
+export async function listen(server: Server, cleanup: AsyncDisposableStack): Promise<number> {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   cleanup.defer(() => void server.close())
   return (server.address() as AddressInfo).port
 }
 
 /** Returns a TCP proxy that delays all bytes by half a round trip. */
-function createDistantProxy(port: number): Server {
+function createDistantProxy(port: number, target = { isDown: false }): Server {
   const forward = (from: Socket, to: Socket): void => {
-    from.on('data', (bytes) => setTimeout(() => to.writable && to.write(bytes), roundTripMs / 2))
+    from.on('data', (bytes) => {
+      if (target.isDown) from.destroy()
+      else setTimeout(() => to.writable && to.write(bytes), roundTripMs / 2)
+    })
     from.on('close', () => setTimeout(() => to.end(), roundTripMs / 2))
     from.on('error', () => to.destroy())
   }
@@ -65,15 +71,19 @@ export async function startReceivers(cleanup: AsyncDisposableStack): Promise<Rec
   cleanup.use(setInterval(collect, collectIntervalMs))
   const webhooks = new Set<unknown>()
   const http = createHttpServer((request, response) => {
+    // The real date would tell nodes with shifted clocks that their clocks are wrong.
+    response.sendDate = false
     webhooks.add(request.headers['webhook-id'])
     request.resume().on('end', () => response.end())
   })
-  const smtpPort = await listen(createDistantProxy(smtp.port), cleanup)
+  const mailServer = { isDown: false }
+  const smtpPort = await listen(createDistantProxy(smtp.port, mailServer), cleanup)
   const webhookPort = await listen(createDistantProxy(await listen(http, cleanup)), cleanup)
   return {
     smtpUrl: `smtp://shop:${smtp.password}@127.0.0.1:${smtpPort}`,
     webhookUrl: `http://127.0.0.1:${webhookPort}/`,
     mails,
     webhooks,
+    mailServer,
   }
 }

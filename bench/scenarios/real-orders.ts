@@ -36,13 +36,17 @@ export function isDelivered({ mails, webhooks }: Shop, count: number, ofOrder = 
   )
 }
 
-/** Orders a guest's cart at the node `url`, as the buyer with a number. Staff record the payment, and ship. */
+/**
+ * Orders a guest's cart at the node `url`, as the buyer with a number. Staff record the payment, and ship.
+ * Returns the order's id.
+ */
 export async function orderPayAndShip(cluster: Cluster, guest: Guest, url: string, buyer: number) {
   const { body } = await cluster.http.expect(201, url, '/api/orders', createOrder(guest, buyer))
   const { id, total } = JSON.parse(body) as { id: string; total: { amount: number } }
   const payment = { reference: id, amount: { amount: total.amount, currency: 'USD' } }
   await callAdmin(cluster, 'POST', `orders/${id}/payments`, payment, url)
   await callAdmin(cluster, 'POST', `orders/${id}/shipments`, { reference: id, tracking: id }, url)
+  return id
 }
 
 /** Creates guests with filled carts, and forgets the deliveries of the last round. */

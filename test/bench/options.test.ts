@@ -39,6 +39,11 @@ test('the `large` benchmark needs no base commit, and writes the report only aft
     expect(parse(`large ${flag}`)?.writesReport).toBe(false)
 })
 
+test('the `endurance` benchmark runs only if it is named', () => {
+  expect(parse('endurance')).toMatchObject({ names: ['endurance'], writesReport: true })
+  expect(parse('')?.names).not.toContain('endurance')
+})
+
 test('--help needs no other argument', () => {
   expect(parse('--help')).toBeNull()
 })
@@ -48,6 +53,7 @@ test.each([
   ['--against', /--against.* missing/],
   ['--against HEAD carts', /unknown scenario carts; there are real-orders, one-node, rush, visit/],
   ['large visit', /large runs alone/],
+  ['endurance visit', /endurance runs alone/],
   ['large --phases removal', /removal needs join/],
   ['large --orders many', /--orders must be a whole number/],
   ['--against HEAD --profile', /--profile is only valid with large/],

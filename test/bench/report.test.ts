@@ -102,7 +102,7 @@ describe('bench/README.md', () => {
 
   test('has a table for each scenario, and no other', () => {
     const names = [...document.matchAll(/<!-- bench: ([\w-]+) -->/g)].map(([, name]) => name)
-    expect(names).toEqual(['summary', ...scenarios.keys(), 'large'])
+    expect(names).toEqual(['summary', ...scenarios.keys(), 'large', 'endurance'])
   })
 
   test.each([...scenarios.keys()])('changes only in the table for %s when that table is replaced', (name) => {

@@ -119,7 +119,7 @@ function afterListsPrepared(shop: AppContext, { search }: Route, handler: Handle
     const read = (name: string): string | undefined => context.req.queries(name)?.join()
     const q = search === undefined ? '' : read('q')
     const isNearest =
-      search === 'either' ? flagSchema.optional().safeParse(read('nearest')).data : search === 'nearest'
+      search === 'either' ? flagSchema.safeParse(read('nearest') ?? '0').data : search === 'nearest'
     const prepare = (): Promise<void> | null =>
       inRequestLanguage(shop, context).node.search.preparingLists(q, isNearest)
     const preparing = prepare()

@@ -80,6 +80,9 @@ export const shopperFieldsSchema = z.record(
   ]),
 ) as z.ZodType<ShopperFields>
 
+/** Created only once, because the OpenAPI library never frees a schema that is derived from `emailField`. */
+const comparableEmailSchema = emailField.transform(toComparableEmail)
+
 /**
  * Returns two schemas for a field: one that checks only its type, for reads, and one that also checks its
  * limits, for writes.
@@ -100,7 +103,7 @@ function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
       return [z.number(), (isWhole ? z.int() : z.number()).min(min).max(max)]
     }
     case 'email':
-      return [z.string(), emailField.transform(toComparableEmail)]
+      return [z.string(), comparableEmailSchema]
     case 'day':
       return [z.iso.date(), z.iso.date()]
     case 'choice':

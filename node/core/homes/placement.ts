@@ -28,7 +28,8 @@ function rendezvousScore(user: UserId, member: PlacementMember, hashes?: Map<Mem
   if (member.capacity <= 0) return 0
   const unit = hashes?.get(member.id) ?? unitHash(user, member.id)
   hashes?.set(member.id, unit)
-  return -effectiveCapacity(member) / Math.log(unit)
+  // For a tiny capacity, the quotient would be rounded to 0, which stands for no capacity.
+  return Math.max(-effectiveCapacity(member) / Math.log(unit), Number.MIN_VALUE)
 }
 
 /**

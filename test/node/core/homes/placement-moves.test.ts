@@ -72,3 +72,8 @@ test('a member with capacity 0 is in no user’s replica set, and every other me
     }),
   )
 })
+
+test('a member with the smallest possible capacity is in a replica set that has room for it', () => {
+  const members = [{ id: 'member56' as MemberId, capacity: Number.MIN_VALUE, zone: undefined }]
+  expect(serverSet('g20000-00050377f277467f4400ae9a' as UserId, members, 3)).toEqual(['member56'])
+})

@@ -201,7 +201,9 @@ function computeAmounts(totals: Totals, values: readonly number[], shipping: rea
   const names = new Map(totals.taxes.map(({ rate, parts }) => [rate, parts]))
   const amounts = toAmounts(totals, computeTaxes(taxable, totals.pricesIncludeTax, names))
   const rounded = amounts[totals.taxes.findIndex(({ rate }) => rate === totals.taxRounding?.rate)]
-  if (rounded !== undefined && rounded.at(-1) !== 0) rounded[0]! += totals.taxRounding!.amount
+  // An edit or a credit can leave so little at this rate that the correction would make its tax negative.
+  if (rounded !== undefined && rounded.at(-1) !== 0)
+    rounded[0] = Math.max(0, rounded[0]! + totals.taxRounding!.amount)
   return amounts
 }
 

@@ -51,6 +51,7 @@ export function toBookedOrder({
     discount: quote?.discount ?? 0,
     shipping: (quote?.shipping ?? []).reduce((sum, { amount }) => sum + amount, 0),
     taxes: quote?.taxes ?? [{ rate: '0', net: total, tax: 0 }],
+    taxRounding: quote?.taxRounding,
     total,
     history,
   }

@@ -67,7 +67,20 @@ test('the checker reports nothing for consistent orders, stock, discount codes a
   expect(checkBooks(goodBooks, documents)).toEqual([])
 })
 
+/** Returns books with one order whose tax is too high by `excess`, of which it states `amount` as rounding. */
+function withExcessTax(excess: number, amount: number): Books {
+  const amounts = { taxes: at19(3_200, 608 + excess), total: 3_808 + excess }
+  const order = { ...createOrder('open', 'placed', []), ...amounts, taxRounding: { rate: '19', amount } }
+  return { orders: [order], stock: [], codes: [], documents: [] }
+}
+
+test('the checker accepts a tax that differs from its rate by the stated correction', () => {
+  expect(checkBooks(withExcessTax(2, 2), [])).toEqual([])
+})
+
 test.each<[string, Partial<Books>]>([
+  ['has 610 as 19% of 3200', withExcessTax(2, 0)],
+  ['corrects the rounding of its tax by 6', withExcessTax(6, 6)],
   ['costs 3808, its parts 3809', { orders: orders.with(0, { ...orders[0]!, shipping: 501 }) }],
   ['A is oversold', { stock: [{ variant: 'A', quantity: -1, supplied: 4 }] }],
   ['is for 1, and 2 orders hold it', { codes: [{ code: 'TEN', uses: 2, usesMax: 1 }] }],

@@ -51,6 +51,8 @@ export type BookedOrder = {
   readonly discount: number
   readonly shipping: number
   readonly taxes: readonly BookedTax[]
+  /** The part of one rate's tax that corrects the rounding of related orders. */
+  readonly taxRounding?: { readonly rate: string; readonly amount: number } | undefined
   readonly total: number
   readonly history: readonly BookedEntry[]
 }
@@ -161,8 +163,11 @@ function computeBalance(order: BookedOrder): Balance {
   return balance
 }
 
+/** The largest correction of the tax's rounding that one exchange or edit may make, in minor units. */
+const correctionMax = 5
+
 function* checkTotal(order: BookedOrder): Generator<string> {
-  const { id, lines, discount, shipping, taxes, total, pricesIncludeTax } = order
+  const { id, lines, discount, shipping, taxes, taxRounding, total, pricesIncludeTax } = order
   const prices = sum(lines.map(({ quantity, unitPrice }) => quantity * unitPrice)) - discount + shipping
   const parts = prices + (pricesIncludeTax ? 0 : sum(taxes.map(({ tax }) => tax)))
   if (total !== parts || total !== sumGross(taxes))
@@ -170,9 +175,13 @@ function* checkTotal(order: BookedOrder): Generator<string> {
   // Each charge rounds its own tax, and an exchange takes over that of its return.
   const roundings =
     1 + order.history.filter(({ keepsLines }) => keepsLines).length + Number(!!order.exchangeFor)
-  for (const { rate, net, tax } of taxes)
-    if (Math.abs(tax - (net * Number(rate)) / 100) > roundings)
-      yield `order ${id} has ${tax} as ${rate}% of ${net}`
+  for (const { rate, net, tax } of taxes) {
+    const correction = taxRounding?.rate === rate ? taxRounding.amount : 0
+    if (Math.abs(correction) > correctionMax * roundings)
+      yield `order ${id} corrects the rounding of its tax by ${correction}`
+    const expected = net === 0 ? 0 : Math.max(0, (net * Number(rate)) / 100 + correction)
+    if (Math.abs(tax - expected) > roundings) yield `order ${id} has ${tax} as ${rate}% of ${net}`
+  }
 }
 
 function countTaken(balances: readonly Balance[], variant: string): number {

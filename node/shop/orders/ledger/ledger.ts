@@ -312,8 +312,10 @@ export function getCashLedger(order: LedgerOrder, ledger = getLedger(order)): Le
  */
 export function toPaymentState(ledger: Ledger): OrderPayment | undefined {
   const { status, paid, refunded, credited, writtenOff, balance, zeroPayments } = ledger
-  if (balance < 0 || zeroPayments > (isSale(status) ? 1 : 0)) return 'refund-due'
-  if (zeroPayments > 0) return 'paid'
+  if (balance < 0) return 'refund-due'
+  // A payment of 0 settles a free order only while the order owes nothing, which a chargeback can change.
+  if (balance === 0 && zeroPayments > 0)
+    return zeroPayments > (isSale(status) ? 1 : 0) ? 'refund-due' : 'paid'
   if (writtenOff > 0 && balance === 0) return 'written-off'
   if (paid < refunded && !isSale(status)) return 'repayment-due'
   if (paid <= refunded)

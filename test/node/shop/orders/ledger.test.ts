@@ -11,6 +11,7 @@ import {
   getQuote,
   listCredits,
   listShippedLines,
+  toPaymentState,
 } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -302,4 +303,11 @@ test('if an erased customer’s contact is corrected, it is still erased once a 
   expect(order.record.contact).toBeUndefined()
   expect(voter.shop.accounts.erasedIndex()).toEqual(voter.index)
   expect(correct('DE').result.ok).toBe(false)
+})
+
+test('a free order with a payment of 0 is no longer paid after a chargeback', () => {
+  const { record } = new PricedOrder(createStateMachine(), vases)
+  const settled = { ...getLedger(record), status: 'shipped', balance: 0, zeroPayments: 1 } as const
+  expect(toPaymentState(settled)).toBe('paid')
+  expect(toPaymentState({ ...settled, refunded: 500, balance: 500 })).toBeUndefined()
 })

@@ -141,7 +141,11 @@ function recordChange(
   const { seller } = tables.pricing.settings().value
   const isRevived = isSale(status) && !isSale(before.status)
   const isSettled = status === 'paid' || (status === 'shipped' && isPaidOrShipped(changed))
+  // A free order without a parcel is closed without an invoice. It needs an invoice if it later gets a price,
+  // for example because an exchange takes a share of its discount code.
+  const isNoLongerFree = status === 'shipped' && before.total === 0 && changed.total > 0
   const isBillable =
+    isNoLongerFree ||
     ((isShipment(changed.history.at(-1)!) || isRevived) && hasShipment(changed)) ||
     (isSettled && status !== before.status)
   const due = listDueDocuments(tables, changed, isBillable && seller !== null)

@@ -5,9 +5,11 @@ import { monthReport } from '#node/shop/invoices/month-report.ts'
 import { getWidestRange, toPeriod } from '#node/shop/invoices/periods.ts'
 import { balancePageReport } from '#node/shop/orders/balances/balance-page-report.ts'
 import { balanceReport } from '#node/shop/orders/balances/balance-report.ts'
+import { storeChange, withRepricing } from '#node/shop/orders/changes/apply-change.ts'
 import { getAmountDue, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { computeTotals } from '#node/shop/quotes/totals.ts'
 import { buyerContact, exportingSettings } from '#test/fixtures/invoices.ts'
 import { indexAllOrders, runReport } from '#test/fixtures/reports.ts'
 import {
@@ -297,14 +299,38 @@ test('thousands of open orders are each counted and listed once, and canceled or
   expect(rest.next).toBeNull()
 })
 
-test('a free order without a parcel gets no invoice, and is not reported as missing one', () => {
+/** Returns a shop with one free order that needs no parcel, so that the order is closed at once. */
+function placeFreeOrder(): TestStateMachine {
   const voter = createStateMachine()
   voter.change(replace('guide', { variants: [{ ...variant('guide', 0), requiresShipping: false }] }))
   voter.shop.transaction(({ pricing }) => pricing.putSettings(exportingSettings, voter.index))
   voter.place({ lines: [intentLine('guide', 1, 0)], tags: [tag('w.1')], contact: buyerContact })
+  return voter
+}
+
+test('a free order without a parcel gets no invoice, and is not reported as missing one', () => {
+  const voter = placeFreeOrder()
   expect(voter.shop.orders.get(orderId(1))!.status).toBe('shipped')
   expect(voter.shop.invoices.listNumbers(orderId(1))).toEqual([])
   expect(runReport(voter.shop, balanceReport, always).uninvoiced.orders).toBe(0)
+})
+
+test('a free order without a parcel gets an invoice when it is repriced and is no longer free', () => {
+  const voter = placeFreeOrder()
+  const free = voter.shop.orders.get(orderId(1))!
+  const totals = computeTotals({
+    pricesIncludeTax: true,
+    lines: [{ unitPrice: 30, quantity: 1, rate: '19' }],
+  })
+  const position = { index: voter.index + 1, atMs: Date.parse(free.createdAt) }
+  const repriced = withRepricing(
+    free,
+    [{ ...free, quote: { ...free.quote!, ...totals }, total: 30 }],
+    position.atMs,
+  )
+  voter.shop.transaction((tables) => storeChange(tables, free, repriced, position))
+  const invoices = voter.shop.invoices.listNumbers(free.id).map((number) => voter.shop.invoices.get(number))
+  expect(invoices).toMatchObject([{ kind: 'invoice', total: 30 }])
 })
 
 test('toPeriod maps an instant to a period in the same month, in every time zone', () => {

@@ -307,15 +307,21 @@ export function getCashLedger(order: LedgerOrder, ledger = getLedger(order)): Le
 }
 
 /**
+ * Returns whether a payment of 0 settles a free order. That ends if the shop pays out more than it has
+ * received, for example if a payment by mistake is both refunded and charged back.
+ */
+export function isPaidWithZero({ zeroPayments, paid, refunded }: Ledger): boolean {
+  return zeroPayments > 0 && paid >= refunded
+}
+
+/**
  * Returns the payment state that a ledger implies, or undefined if the shop holds no money and has refunded
  * none.
  */
 export function toPaymentState(ledger: Ledger): OrderPayment | undefined {
   const { status, paid, refunded, credited, writtenOff, balance, zeroPayments } = ledger
   if (balance < 0) return 'refund-due'
-  // A payment of 0 settles a free order only while the order owes nothing, which a chargeback can change.
-  if (balance === 0 && zeroPayments > 0)
-    return zeroPayments > (isSale(status) ? 1 : 0) ? 'refund-due' : 'paid'
+  if (isPaidWithZero(ledger)) return zeroPayments > (isSale(status) ? 1 : 0) ? 'refund-due' : 'paid'
   if (writtenOff > 0 && balance === 0) return 'written-off'
   if (paid < refunded && !isSale(status)) return 'repayment-due'
   if (paid <= refunded)

@@ -42,6 +42,7 @@ import {
   isOpenStatus,
   isSale,
   isUndoneExchange,
+  isPaidWithZero,
   toPaymentState,
   type Ledger,
   type LedgerOrder,
@@ -253,10 +254,10 @@ function planWholeRefund(order: OrderRecord, ledger: Ledger): Plan {
 /** Returns the amount and credit of a refund, or why it is not allowed. It ignores the limit on changes. */
 export function planRefund(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const ledger = getExpectedLedger(order)
-  const { paid, refunded, balance, writtenOff, zeroPayments } = ledger
+  const { paid, refunded, balance, writtenOff } = ledger
   const max = Math.max(0, paid - refunded)
   const isWhole = change.amount === undefined && !namesGoods(change)
-  if ((max === 0 && !(isWhole && zeroPayments > 0)) || (change.amount ?? 0) > max)
+  if ((max === 0 && !(isWhole && isPaidWithZero(ledger))) || (change.amount ?? 0) > max)
     return {
       problem: withValues('at most {max} minor units can be refunded: what was paid and not yet refunded', {
         max,

@@ -11,9 +11,8 @@ import {
   getQuote,
   listCredits,
   listShippedLines,
-  toPaymentState,
 } from '#node/shop/orders/ledger/ledger.ts'
-import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { getOrderAtRevision, planRefund, withHistory } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { computeRemainder } from '#node/shop/quotes/credits.ts'
 import { allocateTaxes, type TotalsInput } from '#node/shop/quotes/totals.ts'
@@ -305,9 +304,33 @@ test('if an erased customer’s contact is corrected, it is still erased once a 
   expect(correct('DE').result.ok).toBe(false)
 })
 
-test('a free order with a payment of 0 is no longer paid after a chargeback', () => {
-  const { record } = new PricedOrder(createStateMachine(), vases)
-  const settled = { ...getLedger(record), status: 'shipped', balance: 0, zeroPayments: 1 } as const
-  expect(toPaymentState(settled)).toBe('paid')
-  expect(toPaymentState({ ...settled, refunded: 500, balance: 500 })).toBeUndefined()
+/** Returns a shipped free order with a payment of 0. A payment by mistake was refunded, and also charged back. */
+function chargeBackFreeOrder(): OrderRecord {
+  const lines = [{ unitPrice: 0, quantity: 1, rate: '19' }]
+  const { record } = new PricedOrder(createStateMachine(), { pricesIncludeTax: true, lines })
+  const made = { at: record.createdAt, by: 'admin' } as const
+  return withHistory(record, [
+    ...record.history,
+    { ...made, status: 'paid', amount: 0 },
+    { ...made, status: 'shipped', lines: [{ line: 0, quantity: 1 }] },
+    { ...made, status: 'paid', amount: 500 },
+    { ...made, status: 'refunded', amount: 500 },
+    { ...made, status: 'refunded', amount: 500, isChargeback: true },
+  ])
+}
+
+test('a free order that owes money after a chargeback is not paid', () => {
+  const order = chargeBackFreeOrder()
+  expect(getLedger(order)).toMatchObject({ status: 'shipped', balance: 500, zeroPayments: 1 })
+  expect(order.payment).toBeUndefined()
+})
+
+test('a free order that owes money after a chargeback can’t be refunded', () => {
+  expect(planRefund({ to: 'refunded' }, chargeBackFreeOrder())).toHaveProperty('problem')
+})
+
+test('a free order shows that its debt from a chargeback was written off', () => {
+  const order = chargeBackFreeOrder()
+  const entry = { status: 'written-off', at: order.createdAt, by: 'admin', amount: 500 } as const
+  expect(withHistory(order, [...order.history, entry]).payment).toBe('written-off')
 })

@@ -105,7 +105,7 @@ async function bootSnapshot(shop: CopiedShop, machines: 'same' | 'other'): Promi
 }
 
 /** The provider copies the three disks one after the other, while the shop sells. */
-async function bootSnapshotsOfDifferentMoments(shop: CopiedShop): Promise<void> {
+async function bootSnapshotsOfDifferentMoments(shop: CopiedShop, machines: 'same' | 'other'): Promise<void> {
   const { live, random } = shop
   const disks: Disk[] = []
   const first = random.below(3)
@@ -116,7 +116,7 @@ async function bootSnapshotsOfDifferentMoments(shop: CopiedShop): Promise<void> 
   }
   await shop.waitForCopy()
   if (random.chance(0.5)) shop.offline.add(live)
-  shop.boot(live, disks, random.pick(['same', 'other'] as const))
+  shop.boot(live, disks, machines)
   await live.runFor(3_000)
   const pending = await shop.expectHold(live)
   shop.offline.delete(live)
@@ -320,7 +320,9 @@ export const copyFaults = {
   'move of all hosts': moveShop,
   'snapshot on the same machines': (shop) => bootSnapshot(shop, 'same'),
   'snapshot on other machines': (shop) => bootSnapshot(shop, 'other'),
-  'snapshots of three different moments': bootSnapshotsOfDifferentMoments,
+  'snapshots of three different moments': (shop) => bootSnapshotsOfDifferentMoments(shop, 'same'),
+  'snapshots of three different moments on other machines': (shop) =>
+    bootSnapshotsOfDifferentMoments(shop, 'other'),
   'snapshot whose bucket responds late': bootSnapshotBeforeBucket,
   'snapshot that sells while its bucket is down': sellFromSnapshot,
   'snapshot with memory': resumeFromMemory,

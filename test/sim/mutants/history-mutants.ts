@@ -40,7 +40,8 @@ export const historyMutants: readonly Mutant[] = [
   })),
   {
     name: 'a node that resumes from a memory snapshot does not check the backup bucket for later changes again',
-    scenario: after('snapshot with memory'),
+    // The restart makes the node check the bucket once. A new shop has not made that check.
+    scenario: after('restart of all hosts', 'snapshot with memory'),
     violation: noHold,
     apply: () => {
       const checked = new WeakSet<Hold>()

@@ -4,6 +4,7 @@
  */
 
 import { crc32 } from 'node:zlib'
+import { controlAddress } from '#node/shop/mail/classify.ts'
 import { compareWithMailbox } from '#test/chaos/checkers/mail.ts'
 import { noteStuck, readPlacedOrders } from '#test/chaos/final.ts'
 import { until, type ChaosCluster } from '#test/chaos/harness/cluster.ts'
@@ -15,10 +16,13 @@ const confirmationSubject = /^Subject: Order (\S+) confirmed\r$/m
 
 /**
  * Returns whether the server defers an address until all others have their confirmations. It does so for a
- * quarter.
+ * quarter of the customers.
+ *
+ * The server never defers the address with which Souk probes it. Otherwise Souk would conclude that the server
+ * refuses everybody, and would retry only one e-mail at a time, with up to 200 seconds between them.
  */
 function isDeferred(address: string): boolean {
-  return crc32(address) % 4 === 0
+  return address !== controlAddress && crc32(address) % 4 === 0
 }
 
 /** Runs the SMTP server, and records the confirmations that it gets. */

@@ -79,7 +79,16 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
 )
 
 const order = (a: string | number, b: string | number): number => (a < b ? -1 : a > b ? 1 : 0)
-const price = (one: Product): number => Math.min(...one.variants.map((each) => each.price.amount))
+
+/** Returns the prices of the variants that pass the query's price filters. */
+function listMatchingPrices(
+  { variants }: Product,
+  { minPrice = 0, maxPrice = Infinity }: ProductQuery,
+): number[] {
+  return variants
+    .map(({ price }) => price.amount)
+    .filter((amount) => amount >= minPrice && amount <= maxPrice)
+}
 
 /** The reference implementation, computed from the stored products and their creation versions. */
 function queryModel({ shop, connections }: OpenedStores, query: ProductQuery): string[] {
@@ -87,6 +96,9 @@ function queryModel({ shop, connections }: OpenedStores, query: ProductQuery): s
     'SELECT handle, created_version AS created FROM products',
   )
   const created = new Map(rows.map((row) => [row.handle, row.created]))
+  // A product is sorted by its cheapest matching variant. For example, with `minPrice: 2`, a product whose
+  // variants cost 1 and 3 is sorted as if it cost 3.
+  const price = (one: Product): number => Math.min(...listMatchingPrices(one, query))
   const keys = {
     title: (one: Product) => titleKey(one.title),
     price,
@@ -104,11 +116,7 @@ function queryModel({ shop, connections }: OpenedStores, query: ProductQuery): s
     .filter((one) => query.category === undefined || one.category === query.category)
     .filter((one) => query.vendor === undefined || one.vendor === query.vendor)
     .filter((one) => query.tag === undefined || one.tags.includes(query.tag))
-    .filter((one) =>
-      one.variants.some(
-        ({ price: { amount } }) => amount >= (query.minPrice ?? 0) && amount <= (query.maxPrice ?? Infinity),
-      ),
-    )
+    .filter((one) => listMatchingPrices(one, query).length > 0)
     .sort((a, b) => sign * (order(key(a), key(b)) || order(a.handle, b.handle)))
     .map((one) => JSON.stringify(one))
 }

@@ -46,6 +46,16 @@ export function isOnHold(host: Host): boolean {
   return host.api.cluster.view().condition.troubles[0]?.kind === 'on-hold'
 }
 
+/**
+ * Returns how many sides a cluster is partitioned into, or 1 if all of its running nodes reach each other.
+ * Snapshots of different moments can partition a cluster, because nodes refuse a peer whose data went back in
+ * time.
+ */
+function countSides(cluster: SimulatedCluster): number {
+  const sides = cluster.up.map(({ id, parts }) => [id, ...parts.failureDetector.livePeers()].sort().join())
+  return new Set(sides).size
+}
+
 /** A shop, its bucket, and what its shoppers have been told. */
 export class CopiedShop {
   readonly random: SeededRandom
@@ -216,8 +226,8 @@ export class CopiedShop {
   /**
    * Waits until a cluster is on hold, and watches it for as long as its operator takes to react. Call it
    * before the cluster can have sent anything. Returns the order that a shopper has left pending.
-   * @throws If the cluster does not go on hold, leaves the hold, closes its carts, or sends more than one
-   * alert.
+   * @throws If the cluster does not go on hold, leaves the hold, closes its carts, or sends anything but
+   * one alert. Each side of a partition may send its own alert (see node/ops/alerts/README.md).
    */
   async expectHold(cluster: SimulatedCluster): Promise<OrderId> {
     const { mails } = cluster.network.mailServer
@@ -240,7 +250,7 @@ export class CopiedShop {
       throw new Error(`an order during the hold is ${order?.status ?? 'refused'}`)
     // A restart can repeat an e-mail under the same Message-ID, which mail programs show once.
     const sent = [...new Map(mails.slice(mailCount).map((mail) => [mail.messageId, mail.subject])).values()]
-    if (sent.length > 1 || sent.some((subject) => !subject.includes('on hold')))
+    if (sent.length > countSides(cluster) || sent.some((subject) => !subject.includes('on hold')))
       throw new Error(`a shop on hold has sent: ${sent.join('; ')}`)
     if (this.#writeCounts.get(cluster) !== writeCount)
       throw new Error('a shop on hold has written to the bucket')

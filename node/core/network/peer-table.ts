@@ -214,8 +214,12 @@ export class PeerTable implements LinkHost<PeerConnection> {
     connection.opened.reject(reason)
     if (!left.some((other) => other.open) && this.#connected.delete(peer))
       this.#handlers?.peerDisconnected(peer)
-    if (connection.relay === null && this.directConnections(peer).length === 0)
-      this.#options.onGone(peer, connection.rejection !== null)
+    if (connection.relay !== null || this.directConnections(peer).length > 0) return
+    // Close the connections that this peer has relayed, without waiting for the next check of the links. A
+    // primary would otherwise keep counting the members behind this relay toward its lease, although they may
+    // already be electing another primary.
+    for (const relayed of this.#all()) if (relayed.relay === peer) relayed.close('the relay is gone')
+    this.#options.onGone(peer, connection.rejection !== null)
   }
 
   proof(to: MemberId): Proof {

@@ -92,6 +92,25 @@ test('a direct link that recovers is used at once, so requests succeed even if t
   expect(await fixture.settle(response)).toEqual({})
 })
 
+test('a node that loses its connection to a relay reports the members behind that relay as disconnected at once', async () => {
+  const fixture = new SimulatedFixture(1)
+  const [one, relay, other] = (await mesh(fixture, 3)) as [TestNode, TestNode, TestNode]
+  const { network, scheduler } = fixture
+  const { table } = network.node(one.id)!
+  network.cutLink(one.id, other.id, 'reject')
+  network.cutLink(other.id, one.id, 'reject')
+  await fixture.until(
+    () => table.openLink(other.id, 'main')?.connection.relay === relay.id,
+    'a circuit is open',
+  )
+  network.cutLink(one.id, relay.id, 'reject')
+  network.cutLink(relay.id, one.id, 'reject')
+  await fixture.until(() => table.directConnections(relay.id).length === 0, 'the relay is gone')
+  // This is far less than the time until the next periodic check of the links.
+  await scheduler.runFor(1)
+  expect(one.transport.connected()).toEqual([])
+})
+
 test('if two members have two connections, keepalives stop the one that only sends on the older connection from having to ping', async () => {
   const fixture = new SimulatedFixture(1)
   const sender = await fixture.node()

@@ -18,6 +18,7 @@ export const textContexts = [
   'home',
   'page',
   'theme',
+  'promotion',
   'shipping',
   'tax',
   'extension',

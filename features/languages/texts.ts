@@ -16,6 +16,7 @@ import {
   listCollectionTexts,
   listLookTexts,
   listPageTexts,
+  listPromotionTexts,
   type Original,
 } from './node/texts.ts'
 
@@ -50,6 +51,7 @@ const catalogContexts = new Set(['product', 'category', 'tag', 'option', 'collec
 /** Returns the permission that editing the originals of a context needs. Translating them needs it too. */
 export function getPermission(context: string): Permission {
   if (isAboutPayment(context)) return 'system'
+  if (context === 'promotion') return 'discounts:write'
   const isForCatalog = catalogContexts.has(context) || isValueContext(context) || isCatalogText(context)
   return isForCatalog ? 'catalog:write' : 'settings:write'
 }
@@ -59,10 +61,11 @@ export function getPermission(context: string): Permission {
  * that appears in several places is yielded for each. `shop` must be the context of the shop's own language.
  */
 export function* listShopTexts(shop: AppContext): Generator<ShopText> {
-  const { content, collections, quotes, settings } = shop.node
+  const { content, collections, discounts, quotes, settings } = shop.node
   const { brand, theme } = shop.branding
   for (const { name } of content.pages) yield* listPageTexts(name, content.findPage(name) ?? {})
   yield* listCheckoutTexts(quotes.settings().value, settings.read(paymentSetting).value)
+  yield* listPromotionTexts(discounts.listPromotions())
   yield* listLookTexts('brand', brand)
   yield* listLookTexts('theme', theme)
   for (const collection of collections.all) yield* listCollectionTexts(collection.handle, collection)

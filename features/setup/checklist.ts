@@ -68,7 +68,7 @@ const formatList = (items: readonly string[]): string => new Intl.ListFormat(get
 function checkSample(_shop: AppContext, sample: SampleCounts): string | null {
   const names: { readonly [part in (typeof partsExceptRates)[number]]: string } = {
     products: t('{count, plural, one {# product} other {# products}}', { count: sample.products }),
-    discounts: t('{count, plural, one {# discount code} other {# discount codes}}', {
+    discounts: t('{count, plural, one {# discount} other {# discounts}}', {
       count: sample.discounts,
     }),
     collections: t('{count, plural, one {# collection} other {# collections}}', {

@@ -1,4 +1,4 @@
-/** The collections and the home page of the sample shop. */
+/** The collections, the promotion and the home page of the sample shop. */
 
 import type { ClusterClient } from '#cli/client.ts'
 
@@ -46,6 +46,16 @@ export const sampleCollections = {
   },
 }
 
+/** The code of the sample's promotion. */
+export const samplePromotionCode = 'KITCHEN-5'
+const samplePromotion = {
+  automatic: true,
+  title: '15% off from 5 kitchen items',
+  value: { type: 'percent', percent: '15' },
+  quantityMin: 5,
+  collections: ['kitchen'],
+}
+
 /** The sample shop's home page, as a request body for the admin API. */
 export const sampleHome = {
   heading: 'Made by hand, made to last',
@@ -56,7 +66,7 @@ export const sampleHome = {
 }
 
 /**
- * Adds the collections and the home page. Repeating it changes nothing.
+ * Adds the collections, the promotion for one of them, and the home page. Repeating it changes nothing.
  * @throws CliError
  */
 export async function addSampleCollections(client: ClusterClient): Promise<void> {
@@ -64,5 +74,6 @@ export async function addSampleCollections(client: ClusterClient): Promise<void>
     await client.write(`/api/admin/${path}`, { method: 'PUT', headers: {}, body: JSON.stringify(body) })
   for (const [handle, collection] of Object.entries(sampleCollections))
     await put(`collections/${handle}`, collection)
+  await put(`discounts/${samplePromotionCode}`, samplePromotion)
   await put('home', sampleHome)
 }

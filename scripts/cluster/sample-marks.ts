@@ -5,7 +5,7 @@
 
 import { parse } from 'csv-parse/sync'
 import type { ClusterClient } from '#cli/client.ts'
-import { sampleCollections } from './sample-collections.ts'
+import { sampleCollections, samplePromotionCode } from './sample-collections.ts'
 import { readSampleCatalog, sampleCode, sampleName } from './sample-shop.ts'
 
 async function mark(client: ClusterClient, selection: object): Promise<void> {
@@ -19,7 +19,7 @@ export async function markSampleProducts(client: ClusterClient): Promise<void> {
 }
 
 /**
- * Marks the discount code, collections and settings of the sample shop as sample data.
+ * Marks the discounts, collections and settings of the sample shop as sample data.
  *
  * Checkout and payment settings are marked only if they contain `sampleName`. If an earlier launch was
  * interrupted, the merchant may have entered their own settings since.
@@ -31,7 +31,7 @@ export async function markSampleSettings(client: ClusterClient): Promise<void> {
       sampleName,
     )
   await mark(client, {
-    discounts: [sampleCode],
+    discounts: [sampleCode, samplePromotionCode],
     collections: Object.keys(sampleCollections),
     settings: [
       'home',

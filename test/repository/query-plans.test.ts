@@ -84,6 +84,7 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
     { open: 'awaiting-return' },
     { number: 'S-1' },
     { q: '1' },
+    { discount: 'A' },
     { oldest: true },
   ]
   for (const one of filters)

@@ -124,8 +124,10 @@ function readCategory({ columns, values }: Reading, row: Row): string | undefine
 
 function readFields(reading: Reading, head: Row): FileProduct['fields'] {
   const { columns, values } = reading
-  if (parseBoolean(head.text(columns.giftCard) ?? '') === true)
-    values.warn('unsupported', 'Gift cards are ordinary products in Souk: an order issues no code.')
+  const isGiftCard = parseBoolean(head.text(columns.giftCard) ?? '') === true
+  if (isGiftCard)
+    values.warn('unsupported', 'Gift cards are imported as drafts, because Souk can’t deliver them.')
+  const status = readStatus(reading, head)
   const tags = head.text(columns.tags)?.split(',')
   return {
     title: head.text(columns.title),
@@ -133,7 +135,7 @@ function readFields(reading: Reading, head: Row): FileProduct['fields'] {
     vendor: head.text(columns.vendor),
     category: readCategory(reading, head),
     tags: tags?.map((tag) => tag.trim()).filter(Boolean),
-    status: readStatus(reading, head),
+    status: isGiftCard && status !== 'archived' ? 'draft' : status,
     seoTitle: head.verbatim(columns.seoTitle),
     seoDescription: head.verbatim(columns.seoDescription),
   }

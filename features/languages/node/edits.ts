@@ -7,6 +7,7 @@ import type { Command, Observer } from '#node/core/log/commands.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { observeProductRenames } from '#node/shop/catalog/renames.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
+import { automaticSetting } from '#node/shop/discounts/discounts-table.ts'
 import { settingsKind, type RecordsWrite } from '#node/shop/records/commands.ts'
 import { changesMax } from '#node/shop/records/messages.ts'
 import type { LogIndex } from '#util/ids.ts'
@@ -20,6 +21,7 @@ import {
   listCollectionTexts,
   listLookTexts,
   listPageTexts,
+  listPromotionTexts,
   type Original,
 } from './texts.ts'
 
@@ -58,7 +60,14 @@ const listers = new Map<string, (name: string, value: object) => Original[]>([
   ['settings/brand', (_, value) => listBrandTexts(value)],
   ['settings/theme', listLookTexts],
   ['settings/checkout.settings', (_, value) => listCheckoutTexts(value)],
+  [`settings/${automaticSetting}`, (_, value) => listPromotionTexts(Object.values(value))],
   ['settings/payment-methods', (_, value) => listCheckoutTexts({}, value)],
+])
+
+/** The settings with texts that have a command of their own, by the kind of that command. */
+const writtenSettings = new Map([
+  ['checkout.configure', 'checkout.settings'],
+  ['discount.put', automaticSetting],
 ])
 
 function toKey({ context, source }: Original): string {
@@ -123,9 +132,10 @@ export class EditRecorder {
     this.#products = []
     this.#edits = []
     const { body } = command
+    const setting = writtenSettings.get(body.kind)
     const written: readonly { kind: string; id: string; previousId?: string | undefined }[] =
-      body.kind === 'checkout.configure'
-        ? [{ kind: settingsKind, id: 'checkout.settings' }]
+      setting !== undefined
+        ? [{ kind: settingsKind, id: setting }]
         : body.kind === 'records.write'
           ? (body as typeof body & RecordsWrite).changes
           : []

@@ -1,6 +1,7 @@
 /** Lists the merchant's texts in stored values, such as a page or the checkout's settings. */
 
 import type { Collection } from '#node/shop/collections/collection.ts'
+import type { Discount } from '#node/shop/discounts/discount.ts'
 import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { mapTexts } from './look.ts'
@@ -36,6 +37,11 @@ export function listCollectionTexts(
   { title, description, image }: Partial<Pick<Collection, 'title' | 'description' | 'image'>>,
 ): Original[] {
   return toTexts('collection', `collections/${handle}`, { title, description, alt: image?.alt })
+}
+
+/** Returns the titles of promotions. */
+export function listPromotionTexts(promotions: readonly Discount[]): Original[] {
+  return promotions.flatMap(({ code, title }) => toTexts('promotion', `promotions/${code}`, { title }))
 }
 
 /** Returns the texts of the brand or the theme. `name` is `brand` or `theme`. */

@@ -25,7 +25,7 @@ import { computeCredit } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import type { VariantId } from '#util/ids.ts'
 import type { Subject } from './draft.ts'
-import { countReplaced, type Part } from './parts.ts'
+import { countReplaced, findPromotion, type Part } from './parts.ts'
 import { isSameProduct } from './variants.ts'
 
 /**
@@ -67,7 +67,8 @@ export function limitCode(
 ) {
   const held = findAgreedCode(tables, base)?.id === code.id ? getCurrent(base!) : null
   const covered = new Set(held && listHeld(base!).map(({ line }) => line))
-  const agreed = new Map(held?.lines.map(({ variant, line }) => [variant, covered.has(line)]))
+  const paid = held?.lines.filter(({ isGift }) => !isGift)
+  const agreed = new Map(paid?.map(({ variant, line }) => [variant, covered.has(line)]))
   // Prefer the collections of the stored discount to the order's copy of them. Renaming a collection updates
   // only the stored discount.
   const stored = tables.discounts.get(code.code)
@@ -75,8 +76,8 @@ export function limitCode(
   const scope = { ...code, collections }
   const isCoveredNow = (variant: VariantId): boolean =>
     listExcluded(tables, scope, [{ variant }]).length === 0
-  for (const { variant, origin, taken } of held === null ? [] : parts) {
-    if (taken === 0 || agreed.has(variant)) continue
+  for (const { variant, origin, taken, isGift } of held === null ? [] : parts) {
+    if (taken === 0 || isGift || agreed.has(variant)) continue
     const old = base!.lines[origin]!
     if (isSameProduct(tables, variant, old) && isCoveredNow(variant) === isCoveredNow(old.variant))
       agreed.set(variant, covered.has(origin))
@@ -84,11 +85,15 @@ export function limitCode(
   // An excluded variant that has left the order stays excluded, because voiding its return brings it back.
   for (const id of code.excluded ?? [])
     if (parts.every(({ variant }) => variant !== id)) agreed.getOrInsert(id, false)
+  // A variant that has a promotion never gets the code as well, even if staff add the code later.
+  for (const [index, { variant, isGift }] of (base?.lines ?? []).entries())
+    if (base!.quote?.lines[index]!.promotion && !isGift) agreed.set(variant, false)
+  for (const part of parts) if (findPromotion(base, part) && !part.isGift) agreed.set(part.variant, false)
   // An export order may have had the shop's home tax deducted from its prices. Don't pass such prices to
   // `listExcluded`. They are below the catalog's prices, so it would mistake the items for sale items.
   const isComparable = base?.quote?.isHomeTaxDeducted !== true
-  const added = parts.flatMap(({ variant, unitPrice }) =>
-    agreed.has(variant) ? [] : { variant, unitPrice: isComparable ? unitPrice : undefined },
+  const added = parts.flatMap(({ variant, unitPrice, isGift }) =>
+    isGift || agreed.has(variant) ? [] : { variant, unitPrice: isComparable ? unitPrice : undefined },
   )
   const excluded = [
     ...agreed.keys().filter((variant) => !agreed.get(variant)),

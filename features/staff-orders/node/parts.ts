@@ -41,10 +41,13 @@ export type Part = Omit<Draft['lines'][number], 'line'> & {
   readonly taken: number
   readonly staying: number
   /**
-   * The discounts on the units that are taken over: `given` by the discount code, and `reduction` by staff.
+   * The discounts on the units that are taken over: `given` by the discount code, and `reduction` by a
+   * promotion or by staff.
    */
   readonly given: number
   readonly reduction: number
+  /** Set if the part is a gift that the order has, or had before its last edit. */
+  readonly isGift?: true | undefined
   /** Set if `unitPrice` is the price in the shop's country, from which an export may deduct the tax. */
   readonly isHomePrice?: true
 }
@@ -55,6 +58,11 @@ type Claim = { readonly origin: number; readonly units: number }
 const sumUnits = (claims: readonly Claim[]): number => sumBy(claims, ({ units }) => units)
 
 const unclaimed = { origin: -1, taken: 0, staying: 0, given: 0, reduction: 0 }
+
+/** Returns the code of the promotion whose reduction or gift a part takes over from `order`, if any. */
+export function findPromotion(order: OrderRecord | null, part: Part): string | undefined {
+  return part.reduction > 0 || part.isGift ? order?.quote?.lines[part.origin]?.promotion : undefined
+}
 
 /**
  * Returns how many units of each order line a draft replaces: all remaining units in an edit, or the returned
@@ -103,7 +111,12 @@ function claimUnits(
   const catalog = { variants: { get: (id: VariantId) => known.get(id) ?? null } }
   const isSame = (variant: VariantId, origin: number): boolean => order.lines[origin]!.variant === variant
   claim(({ variant, line }, origin) => line !== undefined && isSame(variant, origin))
-  claim(({ line }) => line !== undefined)
+  // Units with a promotion can become another size, but not another product, which would get the promotion.
+  claim(
+    ({ variant, line }, origin) =>
+      line !== undefined &&
+      (!order.quote?.lines[origin]!.promotion || isSameProduct(catalog, variant, order.lines[origin]!)),
+  )
   // If a variant is in several lines, such as two mugs with different engravings, first pair each draft line
   // with an order line of its own.
   claim(
@@ -155,12 +168,13 @@ function withShares(order: OrderRecord, parts: readonly Part[]): Part[] {
 }
 
 /**
- * Merges the adjacent parts of a draft line that have the same price and metadata. Units with a reduction by
- * staff are not merged. Otherwise the reduction would be spread over all units, and removing a full-price
+ * Merges the adjacent parts of a draft line that have the same price and metadata. Units with a reduction
+ * are not merged. Otherwise the reduction would be spread over all units, and removing a full-price
  * unit would remove some of it.
  */
 function join(parts: readonly Part[]): Part[] {
-  const describe = ({ unitPrice, metadata }: Part): string => JSON.stringify([unitPrice, metadata])
+  const describe = ({ unitPrice, metadata, isGift }: Part): string =>
+    JSON.stringify([unitPrice, metadata, isGift])
   const joined: Part[] = []
   for (const part of parts) {
     const last = joined.at(-1)
@@ -254,14 +268,14 @@ function claimDropped(tables: OrderRows, draft: Draft, order: OrderRecord, claim
 }
 
 /**
- * Returns whether an edit removes a line's metadata or a reduction by staff. The old line must then stay
+ * Returns whether an edit removes a gift, a line's metadata or a reduction. The old line must then stay
  * stored, so that a later edit can restore them.
  */
 export function dropsTerms(order: OrderRecord, parts: readonly Part[]): boolean {
   const { lines, quote } = getCurrent(order)
-  return lines.some(({ line, quantity, metadata }, index) => {
+  return lines.some(({ line, quantity, metadata, isGift }, index) => {
     const taken = sumBy(parts, (part) => (part.origin === line ? part.taken : 0))
-    return quote.lines[index]!.reduction ? taken < quantity : taken === 0 && metadata !== undefined
+    return quote.lines[index]!.reduction || isGift ? taken < quantity : taken === 0 && metadata !== undefined
   })
 }
 
@@ -279,21 +293,27 @@ export function listParts(
 ): Part[] {
   if (order === null) return draft.lines.map((wanted, row) => ({ ...wanted, ...unclaimed, row }))
   const shipped = countReturnable(order)
-  const earlier = [...listRemoved(order), ...listReturned(tables, order)]
+  const earlier = [...listRemoved(order), ...listReturned(tables, order)].filter(({ isGift }) => !isGift)
   const continued = new Set<number>()
   const claimsByRow = claimUnits(tables, draft, order, countReplaced(draft, order))
   const dropped = claimDropped(tables, draft, order, claimsByRow)
   const parts = claimsByRow.flatMap((claims, row) => {
     const wanted = draft.lines[row]!
-    const toPart = (origin: number, quantity: number): Part => {
-      const old = order.lines[origin]
+    const toPart = (origin: number, quantity: number, isAdded = false): Part => {
+      // A gift is a single unit. Units that are added to its line cost the catalog's price.
+      const old = isAdded && order.lines[origin]?.isGift ? undefined : order.lines[origin]
       // A variant that the customer had before gets the price that it had then. So changing back to the first
       // size restores the first price, whatever the catalog says now.
       const agreed =
         [old, ...earlier].find((line) => line?.variant === wanted.variant)?.unitPrice ??
         (old && priceOtherVariant(tables, wanted.variant, old))
-      const { variant, unitPrice = agreed, metadata = order.lineMetadata?.[origin] ?? undefined } = wanted
-      return { ...unclaimed, row, origin, variant, quantity, unitPrice, metadata }
+      const {
+        variant,
+        unitPrice = old?.isGift ? 0 : agreed,
+        metadata = order.lineMetadata?.[origin] ?? undefined,
+      } = wanted
+      const isGift = unitPrice === 0 ? old?.isGift : undefined
+      return { ...unclaimed, row, origin, variant, quantity, unitPrice, metadata, isGift }
     }
     const claimed = claims.flatMap(({ origin, units }) => {
       const part = toPart(origin, units)
@@ -312,7 +332,7 @@ export function listParts(
       reduction,
     }))
     const all = [...claims, ...dropped[row]!]
-    const added = toPart(all.at(-1)?.origin ?? wanted.line ?? -1, wanted.quantity - sumUnits(all))
+    const added = toPart(all.at(-1)?.origin ?? wanted.line ?? -1, wanted.quantity - sumUnits(all), true)
     return [...claimed, ...restored, added].filter(({ quantity }) => quantity > 0)
   })
   const rows = Array.from(Map.groupBy(withShares(order, parts), ({ row }) => row).values(), (own) =>

@@ -125,11 +125,13 @@ function checkCodeChange(
 
 function checkLines(
   tables: OrderRows,
-  { base }: Subject,
+  { draft, base }: Subject,
   { lines, parts, items }: PricedDraft,
   units: DraftPlan['units'],
 ) {
   if (lines.length === 0) return { problem: 'an order needs at least one item', path: 'lines' }
+  if (draft.edit !== undefined && !base!.exchangeFor && lines.every(({ isGift }) => isGift))
+    return { problem: 'a gift can’t ship alone; cancel the order instead', path: 'lines' }
   if (items.lines.length > orderLinesMax)
     return {
       problem: withValues('an order has at most {count} lines', { count: orderLinesMax }),
@@ -172,6 +174,7 @@ const refusalMessages: Record<DiscountRefusal['reason'], string> = {
   'already-used': 'the customer has used the code already',
   'no-eligible-items': 'the code covers none of these items',
   'email-required': 'the code needs the email address of the customer',
+  automatic: 'a promotion applies only at the checkout; enter lower prices instead',
 }
 
 /**
@@ -198,7 +201,8 @@ function findDiscount(
   const agreed = earlier?.findLast((one) => one?.id === stored.id)
   const discount = agreed
     ? { ...stored, ...agreed, isEnabled: true, endsAt: null, subtotalMin: null }
-    : stored
+    : discounts.findCode(code)
+  if ('reason' in discount) return discount
   const refusal = checkConditions(discount, sumPrices(priceDraft(tables, subject, undefined)), at)
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount
   const customer = toCustomer(tables, subject)
@@ -214,7 +218,9 @@ function findDiscount(
 function checkCoverage(subject: Subject, { items, lines }: PricedDraft): 'no-eligible-items' | null {
   const { id, excluded } = items.quote.discountCode ?? {}
   if (excluded === undefined || id === getEdited(subject)?.quote?.discountCode?.id) return null
-  return lines.every(({ variant }) => excluded.includes(variant)) ? 'no-eligible-items' : null
+  return lines.every(({ variant, isGift }) => isGift || excluded.includes(variant))
+    ? 'no-eligible-items'
+    : null
 }
 
 type Settlement = Omit<DraftPlan, 'units'>
@@ -290,7 +296,7 @@ function settleExchange(
 ): Settlement {
   const { lines = [] } = exchange!
   const plan = lines.some(({ quantity }) => quantity > 0)
-    ? planTransition({ to: 'credited', lines, isReturn: true }, order)
+    ? planTransition({ to: 'credited', lines, isReturn: true, keepsGifts: true }, order)
     : { problem: 'select the items that come back', path: 'lines' }
   if ('problem' in plan)
     return settleAlone(priced, { ...plan, path: plan.path?.replace(/^lines/, 'returns') ?? 'returns' })

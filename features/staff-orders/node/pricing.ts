@@ -28,7 +28,7 @@ import { omitUndefined } from '#util/id-schemas.ts'
 import { sum, sumBy } from '#util/lists.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
 import type { Subject } from './draft.ts'
-import { dropsTerms, listParts, type Part } from './parts.ts'
+import { dropsTerms, findPromotion, listParts, type Part } from './parts.ts'
 
 /** A draft with its prices. */
 export type PricedDraft = Pick<QuoteResult, 'shippingOptions' | 'shippingProblem'> & {
@@ -92,10 +92,10 @@ function quoteDraft(
 ) {
   const { draft, base, contact: destination } = subject
   const { pricing, variants } = tables
-  const lines = parts.map(({ variant, quantity, unitPrice, isHomePrice }) => {
+  const lines = parts.map(({ variant, quantity, unitPrice, isHomePrice, isGift }) => {
     const listed = variants.get(variant)?.price ?? 0
     const isPriceFinal = unitPrice !== undefined && !isHomePrice
-    return { variant, quantity, unitPrice: unitPrice ?? listed, isPriceFinal }
+    return { variant, quantity, unitPrice: unitPrice ?? listed, isPriceFinal, isGift }
   })
   const placed = base?.quote?.shippingMethod ?? undefined
   const { shippingMethod = placed?.name } = draft
@@ -155,14 +155,18 @@ function describeLines(
   })
   return planFulfillment(tables, added).lines.map(
     ({ backordered: late = 0, requiresShipping, ...line }, index) => {
-      const { quantity, origin, taken } = parts[index]!
+      const { quantity, origin, taken, isGift } = parts[index]!
       const old = findContinued(subject, parts[index]!)
       const waiting = Math.max(0, (old?.backordered ?? 0) - Math.max(0, (kept[origin] ?? 0) - taken))
       const backordered = Math.min(quantity, late + waiting) || undefined
       return {
         ...line,
         quantity,
-        ...omitUndefined({ requiresShipping: old ? old.requiresShipping : requiresShipping, backordered }),
+        ...omitUndefined({
+          requiresShipping: old ? old.requiresShipping : requiresShipping,
+          backordered,
+          isGift,
+        }),
       }
     },
   )
@@ -265,15 +269,15 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     return { ...part, amount, rate, reduction: Math.min(amount, part.reduction) }
   })
   const { shares, beside } = divideDiscount(tables, subject, priced, { ...rated, ...totals })
-  const lines = priced.map(({ quantity, amount, rate, reduction }, index) => {
-    return {
-      quantity,
-      amount,
-      discount: shares[index]! + reduction,
-      rate,
-      ...(reduction > 0 && { reduction }),
-    }
+  const lines = priced.map((part, index) => {
+    const { quantity, amount, rate, reduction } = part
+    const terms = { reduction: reduction || undefined, promotion: findPromotion(subject.base, part) }
+    return { quantity, amount, discount: shares[index]! + reduction, rate, ...omitUndefined(terms) }
   })
+  // An edit keeps all of the order's promotions, and an exchange lists those whose lines it continues.
+  const promotions = subject.base?.quote?.promotions?.filter(
+    ({ code }) => edited !== null || lines.some(({ promotion }) => promotion === code),
+  )
   const isShippingKept = keepsShipping(tables, subject, code)
   const shipping = rated.shipping.map(({ rate, amount }) => {
     return { rate, amount: subject.draft.shippingPrice === undefined ? convert(amount, rate) : amount }
@@ -289,6 +293,7 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
     ...totals,
     discountCode: own === undefined ? null : rated.discountCode,
     ...(own === undefined && rated.discountCode !== null && { inheritedCode: rated.discountCode }),
+    ...(promotions?.length && { promotions }),
     shippingMethod: isShippingKept ? (edited!.quote?.shippingMethod ?? null) : method,
   }
   return {
@@ -411,5 +416,5 @@ export function toStoredItems({ pricing }: OrderRows, { quote, ...items }: Price
   const isSum =
     quote.discount === 0 && quote.shipping.length === 0 && quote.taxes.every(({ rate }) => rate === '0')
   const isPlain = isSum && !hasRates(pricing.settings().value) && !quote.discountCode && !quote.shippingMethod
-  return isPlain && !quote.isBuyerExempt ? items : { ...items, quote }
+  return isPlain && !quote.isBuyerExempt && !quote.promotions ? items : { ...items, quote }
 }

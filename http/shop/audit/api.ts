@@ -5,7 +5,7 @@ import { administrator } from '#http/core/routes/endpoint.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import { resolvePeriod } from '#http/core/ui/i18n/days.ts'
-import { orderFilterQuery } from '#http/shop/orders/schemas.ts'
+import { orderFilterQuery } from '#http/shop/orders/filters.ts'
 import type { AuditPage } from '#node/shop/audit/entry.ts'
 
 /** The query of the audit log. */

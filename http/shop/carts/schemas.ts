@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { moneyResponse } from '#http/core/routes/money.ts'
 import { metadataResponse, nodeResponse, responseObject } from '#http/core/routes/response-schemas.ts'
 import { variantFields, pricePerUnitField } from '#http/shop/catalog/response-schemas.ts'
-import { totalsFields, missingForFreeShippingField } from '#http/shop/quotes/schemas.ts'
+import { giftsField, totalsFields, missingForFreeShippingField } from '#http/shop/quotes/schemas.ts'
 
 const quantities = z.array(z.object({ ...variantFields, title: z.string(), quantity: z.int() }))
 /** The response schema of a shopping cart. */
@@ -33,6 +33,7 @@ export const cartResponse = responseObject('Cart', {
         .describe('The previous unit price, after an order was refused for a price change'),
     }),
   ),
+  gifts: giftsField,
   ...totalsFields,
   total: moneyResponse.describe(
     'An estimate: with the first shipping method and the tax at the shop’s location',

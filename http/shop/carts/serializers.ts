@@ -9,6 +9,7 @@ import { serializeCartQuote } from '#http/shop/quotes/serializers.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { findBackorder, omitDelayedDelivery } from './backorders.ts'
+import { listGifts, translatePromotions } from './promotions.ts'
 import { type cartResponse, priceChangesResponse } from './schemas.ts'
 
 /** Returns whether a cart item is for sale and not sold out. */
@@ -39,11 +40,19 @@ export function serializeCart(shop: AppContext, cart: CartView): z.input<typeof 
   }))
   const { user, complete, ordering, merged, catalogVersion } = cart
   const home = toVisibleAddress(shop, cart.home)
-  const estimate = serializeCartQuote(
-    omitDelayedDelivery(shop, cart, shop.node.quotes.estimate(cart)),
-    currency,
-  )
-  return { user, items, ...estimate, complete, ordering, merged, home, catalogVersion }
+  const quoted = translatePromotions(shop, omitDelayedDelivery(shop, cart, shop.node.quotes.estimate(cart)))
+  const estimate = serializeCartQuote(quoted, currency)
+  return {
+    user,
+    items,
+    gifts: listGifts(shop, quoted),
+    ...estimate,
+    complete,
+    ordering,
+    merged,
+    home,
+    catalogVersion,
+  }
 }
 
 /** Serializes the price changes for which an order or a cart change was refused. */

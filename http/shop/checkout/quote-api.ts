@@ -5,10 +5,12 @@ import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { invalidAddress } from '#http/shop/addresses/api-input.ts'
 import { isVatIdSuspect } from '#http/shop/addresses/vat-id.ts'
+import { listGifts } from '#http/shop/carts/promotions.ts'
 import { readContact } from '#http/shop/orders/order-contact.ts'
 import { describeMethod } from '#http/shop/payments/actions.ts'
 import { methodResponse } from '#http/shop/payments/store-api.ts'
 import {
+  giftsField,
   missingForFreeShippingField,
   shippingOptionResponse,
   totalsFields,
@@ -17,12 +19,14 @@ import {
 } from '#http/shop/quotes/schemas.ts'
 import { serializeCartQuote, serializeShippingOption } from '#http/shop/quotes/serializers.ts'
 import { listShippingCountries } from '#node/shop/quotes/checkout-settings.ts'
+import { unusedCodeReasonSchema } from '#node/shop/quotes/quote.ts'
 import { countryCodes } from '#util/countries.ts'
 import { toPurchase } from './payment-methods.ts'
 import { quoteBody, quoteCart, findShippingRefusal } from './quote.ts'
 
 const quoteResponse = responseObject('Quote', {
   ...totalsFields,
+  gifts: giftsField,
   missingForFreeShipping: missingForFreeShippingField,
   hash: z.string().describe('Identifies the cart and this total, for `POST /api/orders`'),
   shippingOptions: z
@@ -34,6 +38,12 @@ const quoteResponse = responseObject('Quote', {
   discountRefusal: z
     .union([discountRefusalResponse, z.null()])
     .describe('Why the code does not apply. The totals are without it'),
+  unusedCodeReason: unusedCodeReasonSchema
+    .optional()
+    .describe(
+      'Why a valid code is not used: a promotion saves at least as much, shipping would cost more than ' +
+        'the code saves, or the code saves nothing',
+    ),
   paymentMethods: z
     .array(methodResponse)
     .describe('The methods that can take this total, these items and this country'),
@@ -83,6 +93,8 @@ export const quoteRoutes = [
         shippingOptions: shippingOptions.map((option) => serializeShippingOption(option, currency)),
         shippingRefusal: findShippingRefusal(shop, quoted, contact.country),
         discountRefusal: discountRefusal && encode(discountRefusalResponse, discountRefusal, currency),
+        unusedCodeReason: quoted.unusedCodeReason,
+        gifts: listGifts(shop, quoted),
         paymentMethods: shop.node.payments
           .listMethods(purchase)
           .map((id) => describeMethod(shop, id, purchase.total)),

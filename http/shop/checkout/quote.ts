@@ -3,6 +3,7 @@ import type { Context } from 'hono'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { omitDelayedDelivery } from '#http/shop/carts/backorders.ts'
+import { translatePromotions } from '#http/shop/carts/promotions.ts'
 import { orderBody } from '#http/shop/orders/schemas.ts'
 import { quoteWithCode } from '#http/shop/quotes/codes.ts'
 import { askHooks } from '#http/shop/quotes/hooks.ts'
@@ -41,7 +42,7 @@ export async function quoteCart(
     ...toQuoteRequest(body),
     offer: answer.offer,
   })
-  return omitDelayedDelivery(shop, cart, { ...quoted, ...answer })
+  return translatePromotions(shop, omitDelayedDelivery(shop, cart, { ...quoted, ...answer }))
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   cartItemTitle,
   itemUnitPrice,
   freeShippingHint,
+  giftRows,
 } from '#http/shop/carts/storefront/components.ts'
 import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
 import { noTaxNote } from '#http/shop/catalog/storefront/price-notes.ts'
@@ -196,8 +197,9 @@ export function discountFields(checkout: PricedCheckout): Html {
   </details>`
 }
 
-/** Renders the cart's lines, at their prices for the destination. */
-export function summaryLines({ shop, cart, quoted: { quote } }: PricedCheckout): Html {
+/** Renders the cart's lines, at their prices for the destination, and its gifts. */
+export function summaryLines({ shop, cart, quoted }: PricedCheckout): Html {
+  const { quote } = quoted
   const { i18n } = shop
   const { currency } = cart
   const items = cart.items.map((item, index) => {
@@ -216,7 +218,7 @@ export function summaryLines({ shop, cart, quoted: { quote } }: PricedCheckout):
       <span class="sum">${i18n.money(item.lineTotal, currency)}</span>
     </li>`
   return html`<ul id="lines">
-    ${items.map(row)}
+    ${items.map(row)} ${giftRows(shop, quoted)}
   </ul>`
 }
 

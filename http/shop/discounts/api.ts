@@ -31,7 +31,7 @@ import { listMethodNames } from '#node/shop/quotes/shipping.ts'
 import type { Currency } from '#util/currencies.ts'
 import { hasErrorCode, SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
+import { omitUndefined, variantIdSchema } from '#util/id-schemas.ts'
 import { requireDiscount, pathCode } from './actions.ts'
 
 const codeField = z
@@ -61,7 +61,19 @@ const discountBody = z.strictObject({
         priceMax: moneyBody.optional().describe('It pays for no method that costs more'),
       })
       .describe('Without a limit, it pays only for the cheapest delivery within the shop’s country'),
+    z
+      .strictObject({ type: z.literal('multi-buy'), buy: z.int(), pay: z.int() })
+      .describe('Only for a promotion. Each full group of `buy` units costs its `pay` most expensive units'),
+    z
+      .strictObject({ type: z.literal('gift'), variant: variantIdSchema })
+      .describe('Only for a promotion. One free unit of the variant, while its stock lasts'),
   ]),
+  title: z.string().trim().nullable().default(null).describe('Only for a promotion. What shoppers read'),
+  quantityMin: z
+    .int()
+    .nullable()
+    .default(null)
+    .describe('Only for a promotion. The fewest units that it covers'),
   enabled: z.boolean().default(true),
   subtotalMin: optionalMoneyBody.describe('The smallest subtotal, before the discount'),
   startsAt: instantField,
@@ -79,7 +91,10 @@ const discountBody = z.strictObject({
   automatic: z
     .boolean()
     .default(false)
-    .describe('Whether it applies without being entered. It then has no `usesMax` or `oncePerCustomer`'),
+    .describe(
+      'Whether it is a promotion, which applies without being entered. It then has no `usesMax` or ' +
+        '`oncePerCustomer`, and a new percentage needs `subtotalMin` or `quantityMin`',
+    ),
   uses: z.int().optional().describe('Ignored, so that a response can be sent back'),
   status: z.string().optional().describe('Ignored'),
 })
@@ -95,7 +110,11 @@ const discountResponse = responseObject('Discount', {
       methods: z.array(z.string()).optional(),
       priceMax: moneyResponse.optional(),
     }),
+    z.object({ type: z.literal('multi-buy'), buy: z.int(), pay: z.int() }),
+    z.object({ type: z.literal('gift'), variant: z.string() }),
   ]),
+  title: z.string().optional(),
+  quantityMin: z.int().optional(),
   enabled: z.boolean(),
   subtotalMin: optionalMoneyResponse,
   startsAt: timeField.nullable(),
@@ -130,7 +149,7 @@ function toResult(shop: AppContext, discount: Discount, headers: HeaderList = {}
  */
 function toFields({ node }: AppContext, code: string, body: z.output<typeof discountBody>): DiscountFields {
   const { enabled, oncePerCustomer, uses: _uses, status: _status, ...rest } = body
-  const { collections, excludesReduced, automatic, ...fields } = rest
+  const { collections, excludesReduced, automatic, title, quantityMin, ...fields } = rest
   const known = listMethodNames(node.quotes.settings().value.shippingRates)
   const named = (body.value.type === 'free-shipping' && body.value.methods) || []
   const unknown = named.findIndex((name) => !known.includes(name))
@@ -141,6 +160,8 @@ function toFields({ node }: AppContext, code: string, body: z.output<typeof disc
     collections: collections === null ? undefined : [...new Set(collections)],
     excludesReduced: excludesReduced || undefined,
     isAutomatic: automatic || undefined,
+    title: title ?? undefined,
+    quantityMin: quantityMin ?? undefined,
   })
   return { ...fields, ...scope, code, isEnabled: enabled, isOncePerCustomer: oncePerCustomer }
 }
@@ -174,7 +195,7 @@ const listPath = '/api/admin/discounts'
 /** The endpoints that list, read and change discount codes. */
 export const discountRoutes = [
   administrator('discounts:read').get(listPath, {
-    summary: 'List the discount codes, by code',
+    summary: 'List the discount codes and promotions, by code',
     query: pageQuery.extend({ cursor: z.string().min(1).max(discountCodeLengthMax).optional() }),
     responses: { 200: createListSchema(discountResponse) },
     problems: ['no-primary'],
@@ -184,7 +205,7 @@ export const discountRoutes = [
     },
   }),
   administrator('discounts:write').post(listPath, {
-    summary: 'Create a discount code. Fails if the code exists',
+    summary: 'Create a discount code or a promotion. Fails if the code exists',
     body: discountBody.extend({ code: codeField }),
     responses: { 201: discountResponse },
     handler: async ({ shop, body }) => {

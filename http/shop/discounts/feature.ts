@@ -6,7 +6,7 @@ import { discountPages } from './admin.ts'
 import { discountRoutes, discountEvents } from './api.ts'
 import { discountLink } from './link.ts'
 
-/** Discount codes. */
+/** Discount codes and promotions. */
 export const discountsFeature = defineFeature({
   needs: [quotesFeature],
   routes: [discountRoutes, discountPages, discountLink],

@@ -46,7 +46,7 @@ export function forgetSavedCode(request: AppRequest): string[] {
  * make the code apply.
  */
 export function isFinalRefusal(refusal: DiscountRefusal | null | undefined): boolean {
-  return ['unknown', 'expired', 'used-up', 'already-used'].includes(refusal?.reason ?? '')
+  return ['unknown', 'expired', 'used-up', 'already-used', 'automatic'].includes(refusal?.reason ?? '')
 }
 
 /**

@@ -24,7 +24,8 @@ import { allocateTaxes, getAdjustment, type TaxLine } from '#node/shop/quotes/to
 import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
 import { sumBy } from '#util/lists.ts'
-import { toOrderQuery, type orderExportQuery } from './schemas.ts'
+import { toOrderQuery } from './filters.ts'
+import { type orderExportQuery } from './schemas.ts'
 import { serializeOrder } from './serializers.ts'
 
 /** One CSV row of the order export. `line` is undefined for an order without lines. */
@@ -171,6 +172,12 @@ const currentColumns: Columns<Row> = {
   Deducted: amountColumn(({ deducted }) => deducted),
 }
 
+/** These columns come last in both kinds of file, so that every earlier column keeps its position. */
+const promotionColumns: Columns<Row> = {
+  Promotions: ({ order }) => order.quote?.promotions?.map(({ code }) => code).join(', '),
+  'Line promotion': lineColumn(({ quote }, { index }) => quote.lines[index]!.promotion),
+}
+
 /**
  * Returns an order's items as they were when it was placed or last edited. Credits that belong to no item are
  * not subtracted here, because the `Credited` column reports them.
@@ -212,7 +219,7 @@ export async function exportOrders(
   const filter = toOrderQuery(shop, { ...query, limit: ordersPerPage })
   const first = await shop.node.orders.list(filter)
   const currency = shop.node.catalog.currency()
-  const columns = items === 'current' ? currentColumns : orderedColumns
+  const columns = { ...(items === 'current' ? currentColumns : orderedColumns), ...promotionColumns }
   const toText = (order: OrderRecord): string =>
     format === 'csv'
       ? formatRows(columns, toRows(order, currency, shop.i18n.timeZone, items === 'current'), decimalMark)

@@ -43,12 +43,14 @@ const lineFields = [
   'unitPrice',
   'requiresShipping',
   'backordered',
+  'isGift',
 ] as const
 const quoteFields = [
   'pricesIncludeTax',
   'lines',
   'subtotal',
   'discount',
+  'promotions',
   'shipping',
   'shippingMethod',
   'taxes',

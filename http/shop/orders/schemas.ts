@@ -1,37 +1,26 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { contactSchema, orderDetailsSchema } from '#crdt/order-details.ts'
-import type { AppContext } from '#http/core/context.ts'
-import { queryTextLengthMax } from '#http/core/limits.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { moneyResponse, optionalMoneyResponse } from '#http/core/routes/money.ts'
-import {
-  exportQuery,
-  pageQuery,
-  flagSchema,
-  requestObject,
-  changeHeaders,
-} from '#http/core/routes/request-schemas.ts'
+import { exportQuery, pageQuery, requestObject, changeHeaders } from '#http/core/routes/request-schemas.ts'
 import {
   timeField,
   createListSchema,
   metadataResponse,
   responseObject,
 } from '#http/core/routes/response-schemas.ts'
-import { resolvePeriod } from '#http/core/ui/i18n/days.ts'
 import { addressShape } from '#http/shop/addresses/schemas.ts'
 import { newMetadataField } from '#http/shop/carts/metadata.ts'
 import { variantFields } from '#http/shop/catalog/response-schemas.ts'
 import { choiceFields, taxesResponse, totalsFields } from '#http/shop/quotes/schemas.ts'
 import { shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import {
-  openOrdersSchema,
   orderPaymentSchema,
   orderStatusSchema,
   holdSchema,
   refusalReasonSchema,
   unpaidLimitSchema,
-  type OrderPageQuery,
   referenceLengthMax,
   trackingLengthMax,
   trackingNumbersMax,
@@ -39,79 +28,14 @@ import {
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { lowQuantityMax } from '#node/shop/stock/stock.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
-import { toStoredEmail } from '#util/email.ts'
-import { idSchema, omitUndefined } from '#util/id-schemas.ts'
-import { parseUserId, parseOrderId, type OrderId } from '#util/ids.ts'
+import { parseOrderId, type OrderId } from '#util/ids.ts'
 import { fitsTracking, parseLink } from './carriers.ts'
+import { orderFilterQuery } from './filters.ts'
 
 /** The query of a shopper's order list. */
 export const ordersQuery = pageQuery.extend({ status: orderStatusSchema.optional() })
-/** A bound of a period, for `resolvePeriod`. */
-const dayOrTimeSchema = z
-  .union([z.iso.date(), z.iso.datetime({ offset: true })], 'not an RFC 3339 date or timestamp')
-  .openapi({
-    type: 'string',
-    description: 'An RFC 3339 timestamp, or a date: its start in the shop’s time zone',
-  })
-/** The filters for orders. An order must match all that are given. */
-export const orderFilterQuery = z.object({
-  status: orderStatusSchema.optional(),
-  payment: orderPaymentSchema.optional(),
-  open: openOrdersSchema
-    .optional()
-    .describe(
-      'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. ' +
-        'An order with `holds` is only in `on-hold` and `any`. ' +
-        '`shipped-unpaid` has shipped orders with an amount due, and `unresolved` the shipped, ' +
-        'canceled and refunded ones that are disputed or overshipped, or have a repayment due or a ' +
-        'possible duplicate. `awaiting-return` has the orders with `awaitedReturns`, and `last-units` ' +
-        'the unpaid orders of shoppers that hold units of a sold-out variant, with or without `holds`',
-    ),
-  review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
-  user: idSchema(parseUserId).optional().openapi({ type: 'string' }),
-  email: z
-    .string()
-    .min(1)
-    .max(254)
-    .overwrite(toStoredEmail)
-    .optional()
-    .describe('The whole address, ignoring case'),
-  number: z.string().min(1).max(40).optional().describe('The exact order number'),
-  q: z
-    .string()
-    .min(1)
-    .max(queryTextLengthMax)
-    .optional()
-    .describe(
-      'Words that must each be part of the number, contact, note, metadata, ' +
-        'a tracking number, a title or a SKU, ignoring case and accents. ' +
-        'An order’s whole e-mail address, number or tracking number is matched only as a whole. ' +
-        '`123` lists S-000123 first. A short or empty page may still have a `next`',
-    ),
-  from: dayOrTimeSchema.optional(),
-  to: dayOrTimeSchema.optional(),
-  sort: z.enum(['newest', 'oldest']).optional().describe('Default: newest'),
-})
-/** The query of the admin's order list. */
-export const adminOrdersQuery = pageQuery.extend({ ...orderFilterQuery.shape, local: flagSchema.optional() })
 
-type OrderListParams = Omit<z.output<typeof adminOrdersQuery>, 'local'>
-
-/**
- * Converts the parameters of an order list request to an order query. Dates are days in the shop's time zone.
- */
-export function toOrderQuery(
-  { i18n, node }: AppContext,
-  { sort, review, ...query }: OrderListParams,
-): OrderPageQuery {
-  return {
-    ...omitUndefined(query),
-    ...resolvePeriod(query, i18n.timeZone),
-    ...(sort === 'oldest' ? { oldest: true } : {}),
-    ...(review === undefined ? {} : { review: true }),
-    hasProvider: node.payments.hasProvider,
-  }
-}
+const isGiftField = z.literal(true).optional().describe('A promotion has added the line for free')
 
 const contactBody = requestObject('Contact', {
   ...contactSchema.shape,
@@ -235,6 +159,7 @@ const currentResponse = currentTotalsResponse.extend({
       line: z.int().describe('An index into the order’s `lines`'),
       lineTotal: moneyResponse.describe('Before the discount'),
       discount: moneyResponse.describe('Its share of the code, and its price reductions'),
+      isGift: isGiftField,
     }),
   ),
 })
@@ -308,6 +233,7 @@ export const orderResponse = responseObject('Order', {
         .int()
         .optional()
         .describe('Units that were not in stock when ordered, and ship later. Absent if there were none'),
+      isGift: isGiftField,
     }),
   ),
   requiresShipping: z

@@ -77,7 +77,7 @@ export function serializeCurrentTotals(quote: Quote, currency: Currency) {
 function serializeCurrent(order: OrderRecord, currency: Currency): object {
   const { lines, quote } = getCurrent(order)
   return {
-    lines: lines.map(({ line, variant, sku, title, quantity, unitPrice }, index) => ({
+    lines: lines.map(({ line, variant, sku, title, quantity, unitPrice, isGift }, index) => ({
       line,
       variant,
       sku,
@@ -86,6 +86,7 @@ function serializeCurrent(order: OrderRecord, currency: Currency): object {
       unitPrice: serializeMoney(unitPrice, currency),
       lineTotal: serializeMoney(unitPrice * quantity, currency),
       discount: serializeMoney(quote.lines[index]!.discount, currency),
+      isGift,
     })),
     ...serializeCurrentTotals(withDelivery(order, quote), currency),
   }
@@ -138,6 +139,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     unshipped: unshipped[index],
     requiresShipping: line.requiresShipping,
     backordered: line.backordered,
+    isGift: line.isGift,
   }))
   const toCollect = (shipment?: number) => {
     const amount = getAmountToCollect(order, shipment)

@@ -57,13 +57,21 @@ export function discountRefusalText(i18n: I18n, refusal: DiscountRefusal, curren
 }
 
 /**
- * Returns a message that explains why a valid discount code was not used, such as a better automatic
- * discount. Returns '' if it was used.
+ * Returns a message that explains why a valid discount code was not used, such as a better promotion.
+ * Returns '' if it was used.
  */
-export function unusedCodeText(i18n: I18n, code: string, { quote, discountRefusal }: CartQuote): string {
-  const other = quote.discountCode?.code
-  if (other === code || discountRefusal !== null) return ''
-  return other === undefined
-    ? i18n.t('discount.costlier', { code })
-    : i18n.t('discount.better', { code, other })
+export function unusedCodeText(
+  i18n: I18n,
+  code: string,
+  { quote, discountRefusal, unusedCodeReason }: CartQuote,
+): string {
+  const { discountCode, promotions = [] } = quote
+  if (discountCode?.code === code || discountRefusal !== null) return ''
+  const saving = promotions.filter(({ amount }) => amount > 0)
+  const rivals = saving.length > 0 ? saving : promotions.filter(({ type }) => type === 'free-shipping')
+  // Below feature level 3, an automatic discount replaces the entered code.
+  const other =
+    discountCode?.code ?? (unusedCodeReason === 'promotion' && rivals.map(({ title }) => title).join(', '))
+  if (other) return i18n.t('discount.better', { code, other })
+  return i18n.t(unusedCodeReason === 'no-saving' ? 'discount.noSaving' : 'discount.costlier', { code })
 }

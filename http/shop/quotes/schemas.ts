@@ -3,7 +3,12 @@
 import { z } from '@hono/zod-openapi'
 import { moneyResponse, optionalMoneyResponse } from '#http/core/routes/money.ts'
 import { timeField, responseObject } from '#http/core/routes/response-schemas.ts'
-import { discountCodeLengthMax, discountRefusalSchema, normalizeCode } from '#node/shop/discounts/discount.ts'
+import {
+  appliedPromotionSchema,
+  discountCodeLengthMax,
+  discountRefusalSchema,
+  normalizeCode,
+} from '#node/shop/discounts/discount.ts'
 import { reasonSchema } from '#node/shop/quotes/exemption.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 
@@ -46,9 +51,23 @@ export const exemptionResponse = z
 export const totalsFields = {
   pricesIncludeTax: z.boolean().describe('Whether `subtotal`, `discount` and shipping include tax'),
   subtotal: moneyResponse.describe('The sum of the lines'),
-  discount: moneyResponse,
+  discount: moneyResponse.describe('What the code, the promotions and staff take off the lines'),
   discountCode: z.string().nullable(),
-  isDiscountAutomatic: z.literal(true).optional().describe('Set if `discountCode` applies by itself'),
+  isDiscountAutomatic: z
+    .literal(true)
+    .optional()
+    .describe('Set if `discountCode` is an automatic discount of a release before 1.0.0-rc.5'),
+  promotions: z
+    .array(
+      z.object({
+        code: z.string(),
+        title: z.string(),
+        type: appliedPromotionSchema.shape.type,
+        amount: moneyResponse.describe('Its part of `discount`. It is 0 for free shipping and for a gift'),
+      }),
+    )
+    .optional()
+    .describe('Absent if there are none'),
   shipping: z.union([shippingOptionResponse, z.null()]),
   taxes: taxesResponse,
   tax: moneyResponse,
@@ -59,6 +78,19 @@ export const totalsFields = {
     .describe('The lines cost less than in the catalog, because the tax of the shop’s location came off'),
   total: moneyResponse.describe('With discount, shipping and tax'),
 }
+
+/** The response field with the gifts of a cart. */
+export const giftsField = z
+  .array(
+    z.object({
+      variant: z.string(),
+      sku: z.string().nullable(),
+      title: z.string(),
+      image: z.string().nullable(),
+      promotion: z.string().describe('The title of its promotion'),
+    }),
+  )
+  .describe('The free units that an order would get while they are in stock. They are not among the items')
 
 /** The response field that says how far a cart is from free shipping. */
 export const missingForFreeShippingField = optionalMoneyResponse.describe(

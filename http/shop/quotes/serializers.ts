@@ -1,7 +1,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import { serializeMoney } from '#http/core/routes/money.ts'
 import { getReason, type OrderExemption } from '#node/shop/quotes/exemption.ts'
-import type { Quote } from '#node/shop/quotes/quote.ts'
+import { listCurrentPromotions, type Quote } from '#node/shop/quotes/quote.ts'
 import type { ShippingOption } from '#node/shop/quotes/shipping.ts'
 import type { TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
@@ -43,6 +43,11 @@ export function serializeTotals(quote: Quote, currency: Currency) {
     discount: serializeMoney(quote.discount, currency),
     discountCode: quote.discountCode?.code ?? null,
     ...(quote.discountCode?.isAutomatic && { isDiscountAutomatic: quote.discountCode.isAutomatic }),
+    ...(quote.promotions && {
+      promotions: listCurrentPromotions(quote).map(({ code, title, type, amount }) => {
+        return { code, title, type, amount: serializeMoney(amount, currency) }
+      }),
+    }),
     shipping: shippingMethod && serializeShippingOption({ ...shippingMethod, price }, currency),
     taxes: serializeTaxes(taxes, currency),
     tax: serializeMoney(

@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import { type Fact, factList } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import type { Quote } from '#node/shop/quotes/quote.ts'
+import { listCurrentPromotions, type Quote } from '#node/shop/quotes/quote.ts'
 import { getAdjustment, listNamedTaxes } from '#node/shop/quotes/totals.ts'
 import { sumBy } from '#util/lists.ts'
 
@@ -11,7 +11,7 @@ type Formats = Pick<I18n, 't' | 'money' | 'percent'> & Partial<Pick<I18n, 'trans
 type Amount = { readonly label: string; readonly value: string }
 
 /**
- * Returns the rows to show around a quote's total. `before` has the rows above the total: subtotal, discount,
+ * Returns the rows to show around a quote's total. `before` has the rows above the total: subtotal, discounts,
  * shipping and added taxes. It is empty if the total is just the sum of the lines. `included` has the taxes
  * that the prices already include.
  */
@@ -34,7 +34,12 @@ export function listTotals(
       })
       return { label, value: money(tax) }
     })
-  const added: Amount[] = []
+  const promotions = listCurrentPromotions(quote)
+  const added = promotions.map(({ code: name, title, type, amount }): Amount => {
+    const free = i18n.t(type === 'gift' ? 'totals.gift' : 'totals.freeShipping')
+    const label = title === name ? i18n.t('totals.discount', { code: name }) : title
+    return { label, value: amount === 0 ? free : `−${money(amount)}` }
+  })
   const reduction = code ? sumBy(quote.lines, (line) => line.reduction ?? 0) : quote.discount
   const given = quote.discount - reduction
   if (code && (given > 0 || (code.value.type === 'free-shipping' && quote.lines.length > 0))) {
@@ -42,7 +47,8 @@ export function listTotals(
     const value = given === 0 ? i18n.t(withoutAmount) : `−${money(given)}`
     added.push({ label: i18n.t('totals.discount', { code: code.code }), value })
   }
-  if (reduction > 0) added.push({ label: i18n.t('sheet.reduction'), value: `−${money(reduction)}` })
+  const byStaff = reduction - sumBy(promotions, ({ amount }) => amount)
+  if (byStaff > 0) added.push({ label: i18n.t('sheet.reduction'), value: `−${money(byStaff)}` })
   if (shippingMethod !== null) {
     const name = translate(shippingMethod.name, 'shipping')
     const price = sumBy(quote.shipping, ({ amount }) => amount)

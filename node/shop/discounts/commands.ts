@@ -39,20 +39,41 @@ function checkKnownFields(before: Discount | null): ApplyOutcome<never> | null {
 }
 
 /**
- * Checks the rules for automatic discounts: there are at most `automaticDiscountsMax`, and they can't limit
- * their uses. Such a limit could refuse an order whose shopper never asked for a discount. Also, every node
- * prices carts, but only voters know the number of uses.
+ * Returns whether a promotion lowers the price for every shopper. That is a sale, and the lowest price of 30
+ * days would have to count it (Directive 98/6/EC, article 6a).
  */
-function checkAutomatic({ discounts }: DiscountRows, fields: DiscountFields): ApplyOutcome<never> | null {
+function isUnconditional({ isAutomatic, value, subtotalMin, quantityMin = 1 }: DiscountFields): boolean {
+  return isAutomatic === true && value.type === 'percent' && !subtotalMin && quantityMin === 1
+}
+
+/**
+ * Checks the rules for promotions: there are at most `automaticDiscountsMax`, and they can't limit their uses.
+ * Such a limit could refuse an order whose shopper never asked for a discount. Also, every node prices carts,
+ * but only voters know the number of uses.
+ */
+function checkAutomatic(
+  { discounts, variants }: DiscountRows,
+  fields: DiscountFields,
+  before: Discount | null,
+): ApplyOutcome<never> | null {
   if (fields.isAutomatic !== true) return null
-  const reject = (message: Message) =>
-    failed('invalid-request', message, { errors: [{ path: 'automatic', message }] })
+  const reject = (message: Message, path = 'automatic') =>
+    failed('invalid-request', message, { errors: [{ path, message }] })
+  if (isUnconditional(fields) && (before === null || !isUnconditional(before)))
+    return reject(
+      'an automatic percentage needs a minimum order or quantity; to lower prices for everybody, start a sale',
+      'subtotalMin',
+    )
+  // Accept the stored gift even if its variant was deleted, so that staff can still disable the promotion.
+  const [gift, stored] = [fields.value, before?.value].map((value) => value?.type === 'gift' && value.variant)
+  if (gift && gift !== stored && variants.get(gift) === null)
+    return reject('there is no such variant', 'value.variant')
   if (fields.usesMax !== null || fields.isOncePerCustomer)
-    return reject('an automatic discount can’t limit its uses, in all or per customer')
+    return reject('a promotion can’t limit its uses, in all or per customer')
   const count = discounts.listAutomatic().filter(({ code }) => code !== fields.code).length
   return count < automaticDiscountsMax
     ? null
-    : reject(withValues('a shop can have at most {count} automatic discounts', { count }))
+    : reject(withValues('a shop can have at most {count} promotions', { count }))
 }
 
 function checkCollections({ discounts }: DiscountRows, fields: DiscountFields): ApplyOutcome<never> | null {
@@ -81,7 +102,7 @@ export const putDiscount = command('discount.put', {
     const rejection =
       checkRevision(before, revision) ??
       checkKnownFields(before) ??
-      checkAutomatic(rows, fields) ??
+      checkAutomatic(rows, fields, before) ??
       checkCollections(rows, fields)
     if (rejection !== null) return rejection
     discounts.put(fields, index)

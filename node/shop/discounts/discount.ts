@@ -37,13 +37,29 @@ const freeShippingSchema = z.object({
 export type FreeShipping = z.infer<typeof freeShippingSchema>
 
 /**
- * The value of a discount: a percentage, an amount, or free shipping. An `amount` is in minor units, and
+ * The value of a discount code: a percentage, an amount, or free shipping. An `amount` is in minor units, and
  * includes tax if prices do.
  */
-export const discountValueSchema = z.discriminatedUnion('type', [
+const codeValueSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('percent'), percent: percentSchema }),
   z.object({ type: z.literal('amount'), amount: priceAmountSchema }),
   freeShippingSchema,
+])
+
+/** The largest number of units in a promotion's condition, or in one group of a multi-buy. */
+export const promotionUnitsMax = 1_000_000
+/** Longest title of a promotion, in characters. */
+export const promotionTitleLengthMax = 100
+const unitsSchema = z.int().min(1).max(promotionUnitsMax)
+
+/**
+ * The value of any discount. Only a promotion can be a multi-buy, such as "3 for 2" with `buy` 3 and `pay` 2,
+ * or a gift, which is one unit of a variant.
+ */
+const discountValueSchema = z.discriminatedUnion('type', [
+  ...codeValueSchema.options,
+  z.object({ type: z.literal('multi-buy'), buy: unitsSchema, pay: unitsSchema }),
+  z.object({ type: z.literal('gift'), variant: variantIdSchema }),
 ])
 
 /** RFC 3339 in UTC with milliseconds, so that times compare as text. */
@@ -59,7 +75,7 @@ export const discountCollectionsMax = 50
  * them in one log entry.
  */
 export const discountsWithCollectionsMax = 1_000
-/** The most automatic discounts, including expired ones. Each is tried whenever a cart is priced. */
+/** The most promotions, including expired ones. Each is tried whenever a cart is priced. */
 export const automaticDiscountsMax = 25
 
 export const discountFieldsSchema = z.object({
@@ -81,11 +97,30 @@ export const discountFieldsSchema = z.object({
   collections: z.array(text().min(1).max(255)).min(1).max(discountCollectionsMax).optional(),
   /** Set if the discount does not apply to items that already cost less than their regular price. */
   excludesReduced: z.literal(true).optional(),
-  /** Set if the discount applies without the shopper entering a code. Its uses are then unlimited. */
+  /**
+   * Set for a promotion, which applies without the shopper entering a code. Its uses are unlimited, and its
+   * `code` only identifies the promotion for staff.
+   */
   isAutomatic: z.literal(true).optional(),
+  /** What shoppers read as the promotion's name. */
+  title: text().min(1).max(promotionTitleLengthMax).optional(),
+  /** The fewest units that the promotion must cover in the cart. */
+  quantityMin: unitsSchema.optional(),
 })
 /** The fields of a discount that staff set. */
 export type DiscountFields = z.infer<typeof discountFieldsSchema>
+
+/** Returns whether a discount has a value that a code can have. */
+export function isCode<Fields extends DiscountFields>(
+  discount: Fields,
+): discount is Fields & Pick<AppliedDiscount, 'value'> {
+  return discount.value.type !== 'multi-buy' && discount.value.type !== 'gift'
+}
+
+/** Returns the path of the first field that only a promotion can have, if any. It needs feature level 3. */
+export function findPromotionField(fields: DiscountFields): string | undefined {
+  return isCode(fields) ? (['title', 'quantityMin'] as const).find((name) => fields[name]) : 'value.type'
+}
 
 /**
  * Validates a discount's fields, and returns the errors. The state machine must not call this, because the
@@ -101,6 +136,11 @@ export function findDiscountErrors(fields: DiscountFields): FieldError[] {
   if (code !== normalizeCode(code)) add('code', 'must be in capitals, without spaces')
   if (value.type === 'percent' && value.percent === '0') add('value.percent', 'must be above 0')
   if (value.type === 'amount' && value.amount === 0) add('value.amount', 'must be above 0')
+  if (value.type === 'multi-buy' && value.pay >= value.buy)
+    add('value.pay', 'must be less than the number of items that shoppers get, as in “3 for 2”')
+  const promotionField = fields.isAutomatic ? undefined : findPromotionField(fields)
+  if (promotionField !== undefined)
+    add(promotionField, 'is only for a promotion, which applies automatically')
   if (startsAt !== null && endsAt !== null && endsAt <= startsAt) add('endsAt', 'must be after the start')
   return errors
 }
@@ -119,13 +159,17 @@ export const discountSchema = discountFieldsSchema.extend({
    */
   uses: z.int(),
 })
-/** A discount code with its conditions and use count. */
-export type Discount = z.infer<typeof discountSchema>
+/**
+ * A discount code or a promotion, with its conditions and use count. Only the promotions from `listAutomatic`
+ * have `changedAt`, which is when staff last changed the promotion at feature level 3 or later.
+ */
+export type Discount = z.infer<typeof discountSchema> & { readonly changedAt?: string }
 
 /** The part of a discount that a quote needs. */
 export const appliedDiscountSchema = discountSchema
   .pick({ id: true, code: true, value: true, collections: true, excludesReduced: true, isAutomatic: true })
   .extend({
+    value: codeValueSchema,
     /** The variants of the order that the discount does not cover. */
     excluded: z.array(variantIdSchema).optional(),
   })
@@ -138,7 +182,26 @@ export function pickApplied(discount: AppliedDiscount): AppliedDiscount {
   return { id, code, value, ...omitUndefined({ collections, excludesReduced, isAutomatic, excluded }) }
 }
 
-/** The reason why a code does not apply, with the condition that is not met. */
+/**
+ * A promotion that an order got. `title` is the code if the promotion has no title. `amount` is what the
+ * promotion took off the lines at the checkout, in minor units, which is 0 for free shipping and for a gift.
+ */
+export const appliedPromotionSchema = z.object({
+  id: z.int(),
+  code: text(),
+  title: text(),
+  type: z.enum(['percent', 'amount', 'free-shipping', 'multi-buy', 'gift']),
+  amount: z.int(),
+  /** The variant of a gift. */
+  variant: variantIdSchema.optional(),
+})
+/** A promotion that an order got. */
+export type AppliedPromotion = z.infer<typeof appliedPromotionSchema>
+
+/**
+ * The reason why a code does not apply, with the condition that is not met. With `automatic`, the code names a
+ * promotion, which nobody needs to enter.
+ */
 export const discountRefusalSchema = z.object({
   reason: z.enum([
     'unknown',
@@ -149,6 +212,7 @@ export const discountRefusalSchema = z.object({
     'already-used',
     'email-required',
     'no-eligible-items',
+    'automatic',
   ]),
   subtotalMin: z.int().optional(),
   startsAt: text().optional(),

@@ -1,26 +1,30 @@
 import { hash } from 'node:crypto'
+import { formatInstant } from '#node/core/log/outcome.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
-import type { SettingsTable } from '#node/shop/settings/settings-table.ts'
+import type { SettingRows } from '#node/shop/settings/settings-table.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
 import {
   automaticDiscountsMax,
   checkConditions,
+  isCode,
   pickApplied,
   type AppliedDiscount,
+  type AppliedPromotion,
   type Discount,
   type DiscountFields,
   type DiscountRefusal,
 } from './discount.ts'
+import type { ScopeRows } from './scope.ts'
 
 /** The events about a discount. Their subject is its code. */
 export const discountEventTypes = ['discount.created', 'discount.updated', 'discount.deleted'] as const
 
 /** The `shop.db` tables that discount commands use. */
-export type DiscountRows = AccountRows & { readonly discounts: DiscountTable }
+export type DiscountRows = AccountRows & ScopeRows & { readonly discounts: DiscountTable }
 
 /** The customer who uses a discount code. For a guest who has since logged in, `user` is the account. */
 export type Customer = { readonly user: UserId; readonly email?: string | undefined }
@@ -31,10 +35,11 @@ export type Customer = { readonly user: UserId; readonly email?: string | undefi
  */
 const hasAnySetting = 'discounts.exist'
 
-/** The row of `settings` with the automatic discounts, so that every node can price a cart with them. */
-const automaticSetting = 'discounts.automatic'
+/** The row of `settings` with the promotions, so that every node can price a cart with them. */
+export const automaticSetting = 'discounts.automatic'
 
 type Row = { id: number; revision: LogIndex; uses: number; json: string }
+type Rows = Pick<AccountRows & SettingRows, 'settings' | 'supports' | 'calendarMs'>
 type Key = Pick<Discount, 'id' | 'code'>
 
 function toDiscount({ json, ...row }: Row): Discount {
@@ -49,30 +54,26 @@ function hashEmail(email: string): string {
 export class DiscountTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof discountEventTypes>
-  readonly #settings: SettingsTable
+  readonly #rows: Rows
   #automatic: { readonly newestIndex: LogIndex; readonly discounts: readonly Discount[] } | null = null
 
-  constructor(
-    connection: Connection,
-    settings: SettingsTable,
-    appendEvent: AppendEvent<typeof discountEventTypes>,
-  ) {
+  constructor(connection: Connection, rows: Rows, appendEvent: AppendEvent<typeof discountEventTypes>) {
     this.#connection = connection
     this.#appendEvent = appendEvent
-    this.#settings = settings
+    this.#rows = rows
     connection.onReset('records', () => (this.#automatic = null))
   }
 
   /** Returns whether the shop has a code that shoppers enter. It also works on a non-voter. */
   hasAny(): boolean {
-    return this.#settings.get(hasAnySetting)?.json === 'true'
+    return this.#rows.settings.get(hasAnySetting)?.json === 'true'
   }
 
-  /** Returns the automatic discounts, sorted by code, with `uses` set to 0. It also works on a non-voter. */
+  /** Returns the promotions, sorted by code, with `uses` set to 0. It also works on a non-voter. */
   listAutomatic(): readonly Discount[] {
-    const newestIndex = this.#settings.newestIndex()
+    const newestIndex = this.#rows.settings.newestIndex()
     if (this.#automatic?.newestIndex !== newestIndex) {
-      const json = this.#settings.get(automaticSetting)?.json ?? '[]'
+      const json = this.#rows.settings.get(automaticSetting)?.json ?? '[]'
       this.#automatic = { newestIndex, discounts: JSON.parse(json) as Discount[] }
     }
     return this.#automatic.discounts
@@ -86,15 +87,17 @@ export class DiscountTable {
     const before = this.listAutomatic()
     const discount = this.get(code)
     const after = before.filter((other) => other.code !== code)
-    if (discount?.isAutomatic === true) after.push({ ...discount, uses: 0 })
+    const changed = this.#rows.supports({ level: 3 }) && { changedAt: formatInstant(this.#rows.calendarMs()) }
+    if (discount?.isAutomatic === true) after.push({ ...discount, uses: 0, ...changed })
     const json = JSON.stringify(after.toSorted(ascending(({ code }) => code)))
-    if (json !== JSON.stringify(before)) this.#settings.put({ name: automaticSetting, revision: index, json })
+    if (json !== JSON.stringify(before))
+      this.#rows.settings.put({ name: automaticSetting, revision: index, json })
     // Clear the cache explicitly. It is keyed by log index, which stays the same if one log entry changes
     // several codes.
     this.#automatic = null
     const hasAny = this.list('', automaticDiscountsMax + 1).some(({ isAutomatic }) => isAutomatic !== true)
     if (hasAny !== this.hasAny())
-      this.#settings.put({ name: hasAnySetting, revision: index, json: String(hasAny) })
+      this.#rows.settings.put({ name: hasAnySetting, revision: index, json: String(hasAny) })
   }
 
   get(code: string): Discount | null {
@@ -103,6 +106,17 @@ export class DiscountTable {
       code,
     )
     return row === undefined ? null : toDiscount(row)
+  }
+
+  /**
+   * Returns the discount that a shopper or staff mean by entering a code, or why there is none. Below feature
+   * level 3, the code of an automatic discount can be entered too.
+   */
+  findCode(code: string): (Discount & AppliedDiscount) | DiscountRefusal {
+    const discount = this.get(code)
+    if (discount === null) return { reason: 'unknown' }
+    const isPromotion = discount.isAutomatic && this.#rows.supports({ level: 3 })
+    return isPromotion || !isCode(discount) ? { reason: 'automatic' } : discount
   }
 
   /** Returns the discounts whose codes sort after `after`. */
@@ -148,8 +162,8 @@ export class DiscountTable {
    * Returns the discount if `user` can use it for a subtotal at the instant `at`, and otherwise the reason.
    */
   check(code: string, subtotal: number, at: string, user: UserId): AppliedDiscount | DiscountRefusal {
-    const discount = this.get(code)
-    if (discount === null) return { reason: 'unknown' }
+    const discount = this.findCode(code)
+    if ('reason' in discount) return discount
     const refusal = checkConditions(discount, subtotal, at)
     if (refusal !== null) return refusal
     return discount.isOncePerCustomer && this.hasUsed(discount, user)
@@ -197,6 +211,12 @@ export class DiscountTable {
     const { user, email } = customer
     for (const key of email === undefined ? [user] : [user, hashEmail(email)])
       this.#connection.run(sql, id, key, order)
+  }
+
+  /** Adds `count` to the uses of each promotion. A new promotion with the same code is not affected. */
+  addUses(promotions: readonly AppliedPromotion[] | undefined, count: number): void {
+    for (const { code, id } of promotions ?? [])
+      this.#connection.run('UPDATE discounts SET uses = uses + ? WHERE code = ? AND id = ?', count, code, id)
   }
 
   /**

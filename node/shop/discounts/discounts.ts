@@ -14,6 +14,7 @@ import {
   discountRefusalSchema,
   discountSchema,
   findDiscountErrors,
+  findPromotionField,
   type AppliedDiscount,
   type Discount,
   type DiscountFields,
@@ -70,6 +71,11 @@ export class DiscountService {
     return this.#context.shop.discounts.hasAny()
   }
 
+  /** Returns all promotions from the local replica, sorted by code, with `uses` set to 0. */
+  listPromotions(): readonly Discount[] {
+    return this.#context.shop.discounts.listAutomatic()
+  }
+
   /**
    * Returns a discount, or null.
    * @throws `no-primary`
@@ -103,12 +109,18 @@ export class DiscountService {
   }
 
   /**
-   * Creates or replaces a discount. `revision` is a precondition, and 0 requires a new code.
+   * Creates or replaces a discount. `revision` is a precondition, and 0 requires a new code. Below feature
+   * level 3, the fields of promotions are refused with `conflict`, because an older node would drop them.
    * @throws `invalid-request` with `errors` by field, `conflict`, `not-found`, `precondition-failed`,
    * `no-primary`, `outcome-unknown`
    */
   async put(fields: DiscountFields, revision?: number): Promise<Discount> {
     requireValid(findDiscountErrors(fields))
+    if (findPromotionField(fields) !== undefined && !this.#context.log.supports({ level: 3 }))
+      throw new SoukError(
+        'conflict',
+        'titles, quantities, multi-buys and gifts need the upgrade to be finalized',
+      )
     return await this.#context.log.submit(putDiscount, { fields, revision }, { waitLocal: true })
   }
 

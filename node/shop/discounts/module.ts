@@ -7,7 +7,7 @@ import { discountSchema } from './discount.ts'
 import { DiscountTable, discountEventTypes } from './discounts-table.ts'
 import { DiscountService } from './discounts.ts'
 
-/** Discount codes. The log entry that places an order also counts its use. */
+/** Discount codes and promotions. The log entry that places an order also counts their uses. */
 export const discountsModule = defineModule({
   name: 'discounts',
   needs: [settingsModule, accountsModule, collectionsModule],
@@ -34,8 +34,8 @@ export const discountsModule = defineModule({
       `CREATE INDEX discounts_with_collections ON discounts (code) WHERE json ->> 'collections' IS NOT NULL;`,
     ],
   },
-  rows: ({ connection }, { settings, events }) => ({
-    discounts: new DiscountTable(connection, settings, events.createAppender(discountEventTypes)),
+  rows: ({ connection }, rows) => ({
+    discounts: new DiscountTable(connection, rows, rows.events.createAppender(discountEventTypes)),
   }),
   commands: [putDiscount, deleteDiscount],
   observe: observeCollections,

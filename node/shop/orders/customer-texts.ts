@@ -4,6 +4,7 @@
  */
 
 import { translateFullTitle, translateLineTitle } from '#node/shop/catalog/line-title.ts'
+import type { AppliedPromotion } from '#node/shop/discounts/discount.ts'
 import { listNamedTaxes } from '#node/shop/quotes/totals.ts'
 import type { Translate } from '#util/text-contexts.ts'
 import { mapItems } from './ledger/history.ts'
@@ -43,6 +44,8 @@ export function withCustomerTexts(
   const method = quote?.shippingMethod?.code === undefined ? quote?.shippingMethod : null
   for (const text of [method?.name, method?.pickup?.instructions])
     if (text) texts[toKey('shipping', text)] ??= translate(text, 'shipping')
+  for (const { title } of quote?.promotions ?? [])
+    texts[toKey('promotion', title)] ??= translate(title, 'promotion')
   for (const { name } of listNamedTaxes(quote?.taxes ?? []))
     if (name) texts[toKey('tax', name)] ??= translate(name, 'tax')
   return { ...order, customerTexts: texts }
@@ -53,20 +56,23 @@ export function findCustomerTitle(order: OrderRecord, { variant, title }: Line):
   return order.customerTexts?.[toKey(variant, title)]
 }
 
-/** Returns a function that translates an order's shipping method and taxes as they were sold. */
+/** Returns a function that translates an order's shipping method, promotions and taxes as they were sold. */
 export function translateAsSold({ customerTexts }: OrderRecord, translate: Translate): Translate {
   return (text, context) => customerTexts?.[toKey(context, text)] ?? translate(text, context)
 }
 
 /**
- * Returns an order whose lines have the customer's titles, including the lines from before an edit. The result
- * is only for display, so never store it.
+ * Returns an order whose lines and promotions have the customer's titles, including those from before an edit.
+ * The result is only for display, so never store it.
  */
 export function withCustomerTitles(order: OrderRecord, translate: Translate): OrderRecord {
   if (order.locale === undefined) return order
   const toTitle = (line: Line) => findCustomerTitle(order, line) ?? translateLineTitle(translate, line.title)
+  const asSold = translateAsSold(order, translate)
+  const toPromotion = (one: AppliedPromotion) => ({ ...one, title: asSold(one.title, 'promotion') })
   return mapItems(order, (items) => ({
     ...items,
+    quote: items.quote && { ...items.quote, promotions: items.quote.promotions?.map(toPromotion) },
     lines: items.lines.map((line) => ({ ...line, title: toTitle(line) })),
   }))
 }

@@ -9,7 +9,7 @@ import type { OrderIntent } from '#crdt/types.ts'
 import { userEvent } from '#node/core/cluster/user-events.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
-import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
+import { discountCodeSchema, discountRefusalSchema } from '#node/shop/discounts/discount.ts'
 import { creditSchema } from '#node/shop/quotes/credits.ts'
 import type { Offer } from '#node/shop/quotes/offer.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
@@ -168,6 +168,8 @@ export const itemsSchema = z.object({
       requiresShipping: z.literal(false).optional(),
       /** The units that were not in stock when the order took them. Absent if there were none. */
       backordered: z.int().optional(),
+      /** Set for the one free unit that a promotion has added. It needs feature level 3. */
+      isGift: z.literal(true).optional(),
     }),
   ),
   /**
@@ -181,7 +183,7 @@ export const itemsSchema = z.object({
    */
   total: z.int(),
   /**
-   * Absent if the order has no discount code, and the shop had no tax or shipping rates. Read it with
+   * Absent if the order has no discount, and the shop had no tax or shipping rates. Read it with
    * `getQuote`.
    */
   quote: quoteSchema.optional(),
@@ -522,6 +524,8 @@ export const orderPageQuerySchema = z.object({
   hasProvider: z.boolean().optional(),
   /** Exact match on the order number. */
   number: text().max(40).optional(),
+  /** The code of a discount code or of a promotion that the order has. It needs feature level 3. */
+  discount: discountCodeSchema.optional(),
   /** Words that the order must contain; see `createSearch`. */
   q: text().max(200).optional(),
   /** Bounds on `createdAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */

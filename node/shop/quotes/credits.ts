@@ -294,10 +294,11 @@ export function addCharge(totals: Totals, credits: readonly Credit[], charge: Ch
     const { quantity = 0, amount = 0, discount = 0 } = lines[line] ?? {}
     const reduction = (lines[line]?.reduction ?? 0) + (added.reduction ?? 0)
     lines[line] = {
+      ...lines[line],
+      ...added,
       quantity: quantity + added.quantity,
       amount: amount + added.amount,
       discount: discount + added.discount,
-      rate: added.rate,
       ...(reduction > 0 && { reduction }),
     }
   }

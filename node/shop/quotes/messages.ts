@@ -5,7 +5,7 @@ import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
 import { text } from '#util/id-schemas.ts'
 import { addressSchema, billingAddressSchema } from '#util/postal-address.ts'
 import { offerSchema } from './offer.ts'
-import { quoteSchema } from './quote.ts'
+import { quoteSchema, unusedCodeReasonSchema } from './quote.ts'
 import { shippingOptionSchema } from './shipping.ts'
 
 /** Prices a cart by the rules of the voter that responds. */
@@ -26,6 +26,7 @@ export const quoteQuery = query('cart-quote', {
     shippingOptions: z.array(shippingOptionSchema).readonly(),
     shippingProblem: z.enum(['no-rate', 'other-method']).nullable(),
     missingForFreeShipping: z.number().nullable(),
+    unusedCodeReason: unusedCodeReasonSchema.optional(),
     hash: text(),
     discountRefusal: discountRefusalSchema.nullable(),
     unpayableTotal: z.number().exactOptional(),

@@ -3,6 +3,7 @@ import { cartsModule } from '#node/shop/carts/module.ts'
 import { catalogModule } from '#node/shop/catalog/module.ts'
 import { discountsModule } from '#node/shop/discounts/module.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
+import { stockModule } from '#node/shop/stock/module.ts'
 import { checkoutSettingsSchema } from './checkout-settings.ts'
 import { configureCheckout } from './commands.ts'
 import { PricingTable, pricingEventTypes } from './pricing-table.ts'
@@ -11,7 +12,7 @@ import { QuoteService } from './quotes.ts'
 /** Shipping, tax and the total of an order. */
 export const quotesModule = defineModule({
   name: 'quotes',
-  needs: [settingsModule, catalogModule, cartsModule, discountsModule],
+  needs: [settingsModule, catalogModule, cartsModule, discountsModule, stockModule],
   rows: ({ connection }, rows) => ({
     pricing: new PricingTable(connection, rows, rows.events.createAppender(pricingEventTypes)),
   }),

@@ -32,7 +32,7 @@ export const offerSchema = z.object({
 export type Offer = z.infer<typeof offerSchema>
 
 /** Returns whether one of the shipping options has this name. */
-export function hasOption(options: readonly ShippingOption[], name: string): boolean {
+export function hasOption(options: readonly ShippingOption[], name: string | undefined): boolean {
   return options.some((option) => option.name === name)
 }
 

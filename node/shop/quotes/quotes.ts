@@ -3,29 +3,36 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { withShownTotal } from '#node/shop/carts/pricing.ts'
 import type { Measurement } from '#node/shop/catalog/unit-price.ts'
-import type { AppliedDiscount, DiscountRefusal } from '#node/shop/discounts/discount.ts'
+import {
+  getDiscountStatus,
+  type AppliedDiscount,
+  type Discount,
+  type DiscountRefusal,
+} from '#node/shop/discounts/discount.ts'
 import type { DiscountService } from '#node/shop/discounts/discounts.ts'
-import { applyToLines } from '#node/shop/discounts/scope.ts'
+import { applyToLines, listExcluded } from '#node/shop/discounts/scope.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
+import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import { hourMs } from '#util/durations.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
-import { findBestQuote, listAutomatic, type BestQuoteRows } from './best-quote.ts'
+import { listQuotes, type BestQuoteRows } from './best-quote.ts'
 import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { submitSettings } from './commands.ts'
 import { quoteQuery } from './messages.ts'
 import { hasOption } from './offer.ts'
+import { canBeGift, listPromotions } from './promotions.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
 import { startScheduledRates } from './tax-schedule.ts'
 import { findClassRate, findTax, type DestinationTax, type TaxRules } from './tax.ts'
 import { findSettingsErrors } from './validation.ts'
 
 /** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`. */
-export type QuoteRequest = Omit<QuoteChoices, 'discount' | 'ownShipping'> & {
+export type QuoteRequest = Omit<QuoteChoices, 'discount' | 'promotions' | 'ownShipping'> & {
   readonly discountCode?: string | undefined
 }
 
@@ -35,9 +42,8 @@ export type CartQuote = QuoteResult & {
   /** Why the entered code does not apply. The quote is then computed without the code. */
   readonly discountRefusal: DiscountRefusal | null
   /**
-   * The total with a better automatic discount that was skipped, because no payment method accepts that
-   * total. Absent if none was skipped. An order that is placed without an expected total still gets the
-   * skipped discount.
+   * The total with a promotion that was skipped, because no payment method accepts that total. Absent if none
+   * was skipped. An order that is placed without an expected total still gets the skipped promotion.
    */
   readonly unpayableTotal?: number
 }
@@ -53,7 +59,7 @@ const homeTaxes = new WeakMap<TaxRules, DestinationTax>()
 
 /** Prices carts from this node's catalog and settings, and changes the settings. */
 export class QuoteService {
-  readonly #context: Core<BestQuoteRows>
+  readonly #context: Core<BestQuoteRows & StockRows>
   readonly #settings: SettingsService
   readonly #discounts: DiscountService
   readonly #checkoutSettings = trackReads({
@@ -68,7 +74,30 @@ export class QuoteService {
   readonly #refusedAtMs = new LruMap<UserId, number>(refusedUsersMax)
   #isPayable: PayableCheck = () => true
 
-  constructor(context: Core<BestQuoteRows>, settings: SettingsService, discounts: DiscountService) {
+  /**
+   * Returns the titles of the active promotions that cover a variant. A cached page that has read the titles is
+   * rendered again when they change, also if a promotion starts or ends by the clock.
+   */
+  readonly listPromotionTitles = trackReads({
+    version: () => {
+      const { availability, products, records } = this.#context.shop
+      const active = this.#listAdvertised().map(({ revision }) => revision)
+      if (active.length === 0) return ''
+      return `${active.join()} ${availability.version} ${products.changeCount} ${records.newestIndex()}`
+    },
+    read: (variant: VariantId) =>
+      this.#listAdvertised()
+        .filter(({ value }) => value.type !== 'gift' || this.#countStock(value.variant) > 0)
+        .filter((promotion) => listExcluded(this.#context.shop, promotion, [{ variant }]).length === 0)
+        .map(({ title }) => title!),
+    fingerprint: (titles) => JSON.stringify(titles),
+  })
+
+  constructor(
+    context: Core<BestQuoteRows & StockRows>,
+    settings: SettingsService,
+    discounts: DiscountService,
+  ) {
     this.#context = context
     this.#settings = settings
     this.#discounts = discounts
@@ -77,7 +106,7 @@ export class QuoteService {
   }
 
   /**
-   * Sets the check of whether any payment method accepts a total. A quote skips an automatic discount whose
+   * Sets the check of whether any payment method accepts a total. A quote skips promotions while its
    * total fails that check.
    */
   setPayableCheck(isPayable: PayableCheck): void {
@@ -167,7 +196,7 @@ export class QuoteService {
   }
 
   /**
-   * Prices a cart without a code, but with the best automatic discount. With no choices, it estimates the
+   * Prices a cart without a code, but with the shop's promotions. With no choices, it estimates the
    * first shipping method to the shop's own location.
    */
   estimate(cart: CartView, choices: Omit<QuoteChoices, 'discount'> = {}): CartQuote {
@@ -175,7 +204,7 @@ export class QuoteService {
   }
 
   /**
-   * Prices a cart as the primary will. An automatic discount replaces a valid code if it gives a lower total.
+   * Prices a cart as the primary will. A valid code is used only if it lowers the total.
    * @throws `no-primary` if there is a code and no voter responds
    */
   async quote(cart: CartView, request: QuoteRequest): Promise<CartQuote> {
@@ -218,32 +247,50 @@ export class QuoteService {
       : this.#price(cart, choices, discount, null)
   }
 
+  /** Returns the active promotions that have a title. */
+  #listAdvertised(): Discount[] {
+    const { shop, clusterTime } = this.#context
+    const titled = shop.discounts.listAutomatic().filter(({ title }) => title !== undefined)
+    const at = titled.length === 0 ? '' : formatInstant(clusterTime.calendarMs())
+    return titled.filter((promotion) => getDiscountStatus(promotion, at) === 'active')
+  }
+
+  /**
+   * Returns the units of a gift that are in stock, as far as every node knows them. That is Infinity for a
+   * variant that can't be oversold, until the variant sells out.
+   */
+  readonly #countStock = (variant: VariantId): number => {
+    const { availability, variants } = this.#context.shop
+    if (!canBeGift(variants.get(variant)) || availability.isSoldOut(variant)) return 0
+    return availability.getBackorderThreshold(variant) ?? Infinity
+  }
+
   #price(
     cart: CartView,
     choices: QuoteChoices,
     discount: AppliedDiscount | undefined,
     discountRefusal: DiscountRefusal | null,
   ): CartQuote {
-    const { shop, clusterTime } = this.#context
-    const automatic = listAutomatic(shop, cart.items, formatInstant(clusterTime.calendarMs()))
+    const { shop, clusterTime, log } = this.#context
+    const promotions = listPromotions(shop, cart.items, formatInstant(clusterTime.calendarMs()))
+    const combinesPromotions = log.supports({ level: 3 })
+    const basket = { lines: cart.items, promotions, combinesPromotions, countStock: this.#countStock }
     const isPayable = ({ quote: { total } }: QuoteResult): boolean =>
       this.#isPayable({ total, requiresShipping: this.requiresShipping(cart) })
     const findPayable = (shippingMethod: string | undefined) => {
-      const findBest = (among: readonly AppliedDiscount[]) =>
-        findBestQuote(shop, cart.items, { ...choices, shippingMethod, discount }, among)
-      const best = findBest(automatic)
-      if (automatic.length === 0 || isPayable(best)) return best
-      // No payment method accepts the best total, and the shopper can't remove an automatic discount. So use
-      // the best discount that leaves a payable total. The state machine accepts the total of any applicable
-      // discount.
-      const other = findBest(automatic.filter((one) => isPayable(findBest([one]))))
-      return isPayable(other) ? { ...other, unpayableTotal: best.quote.total } : best
+      const quotes = listQuotes(shop, basket, { ...choices, shippingMethod, discount })
+      const best = quotes.next().value!
+      if (promotions.length === 0 || isPayable(best)) return best
+      // No payment method accepts the best total, and the shopper can't remove a promotion. So use the next
+      // quote that can be paid. The state machine accepts the total of any of these quotes.
+      const other = quotes.find(isPayable)
+      return other === undefined ? best : { ...other, unpayableTotal: best.quote.total }
     }
     const result = findPayable(choices.shippingMethod)
-    // Price each other shipping option as if the shopper had chosen it. The best discount can differ by
-    // method: a free-shipping discount may win for one method, and a percentage for another.
-    const isChoosing = (automatic.length > 0 || discount !== undefined) && choices.destination !== undefined
-    // If an extension replaces the merchant's rates, a method that only an automatic discount makes free is
+    // Price each other shipping option as if the shopper had chosen it. Whether a code is used can differ
+    // by method: a free-shipping code saves nothing on a method that it does not cover.
+    const isChoosing = (promotions.length > 0 || discount !== undefined) && choices.destination !== undefined
+    // If an extension replaces the merchant's rates, a method that only a discount makes free is
     // missing from a quote without that discount. List that method too, so that the shopper can return to it.
     const byDefault = isChoosing && choices.offer?.replacesRates ? findPayable(undefined) : result
     const missing = byDefault.shippingOptions.filter(({ name }) => !hasOption(result.shippingOptions, name))

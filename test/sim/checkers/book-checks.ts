@@ -4,6 +4,7 @@
 
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { Quote } from '#node/shop/quotes/quote.ts'
 import { hoarderClient } from '#test/sim/clients/hoarder.ts'
 import { wasPlaced } from '#test/sim/clients/order-book.ts'
 import type { SimShopper } from '#test/sim/clients/shopper.ts'
@@ -47,6 +48,7 @@ export function toBookedOrder({
     status,
     lines,
     code: quote?.discountCode?.code ?? null,
+    promotions: exchangeFor ? [] : (quote?.promotions ?? []).map(({ code }) => code),
     pricesIncludeTax: quote?.pricesIncludeTax ?? false,
     discount: quote?.discount ?? 0,
     shipping: (quote?.shipping ?? []).reduce((sum, { amount }) => sum + amount, 0),
@@ -102,9 +104,14 @@ function checkLimitedDiscounts(cluster: Cluster, { promoted }: StoreManager): vo
   ])
   for (const { id, lines, quote, history, exchangeFor } of orders) {
     const isAsPlaced = exchangeFor === undefined && history.every(({ status }) => status !== 'edited')
-    if (quote?.discountCode?.collections === undefined || !isAsPlaced) continue
-    cluster.count(quote.discountCode.isAutomatic ? 'automatic discounts' : 'limited codes')
-    if (lines.some(({ variant }, line) => !promoted.includes(variant) && quote.lines[line]!.discount > 0))
+    if (quote === undefined || !isAsPlaced) continue
+    for (const { type } of quote.promotions ?? []) cluster.count(type === 'gift' ? 'gifts' : 'promotions')
+    const isLimited = quote.discountCode?.collections !== undefined
+    if (isLimited) cluster.count('limited codes')
+    // Every promotion is limited to the collection.
+    const getLimited = ({ discount, reduction = 0 }: Quote['lines'][number]) =>
+      isLimited ? discount : reduction
+    if (lines.some(({ variant }, line) => !promoted.includes(variant) && getLimited(quote.lines[line]!) > 0))
       cluster.violation(`P18: order ${id} has a discount outside its collection`)
   }
 }

@@ -47,6 +47,8 @@ export type BookedOrder = {
   /** The order whose returned items this one replaces. */
   readonly exchangeFor?: string | undefined
   readonly code: string | null
+  /** The codes of the promotions that the order got at the checkout. */
+  readonly promotions?: readonly string[]
   readonly pricesIncludeTax: boolean
   readonly discount: number
   readonly shipping: number
@@ -221,7 +223,9 @@ function* checkStock({ stock }: Books, balances: readonly Balance[]): Generator<
 
 function* checkCodes({ codes }: Books, balances: readonly Balance[]): Generator<string> {
   for (const { code, uses, usesMax } of codes) {
-    const holders = balances.filter(({ order, isAborted }) => order.code === code && !isAborted).length
+    const holders = balances.filter(
+      ({ order, isAborted }) => (order.code === code || order.promotions?.includes(code)) && !isAborted,
+    ).length
     if (holders > usesMax) yield `the code ${code} is for ${usesMax}, and ${holders} orders hold it`
     if (uses !== holders) yield `the code ${code} counts ${uses} uses, and ${holders} orders hold it`
   }

@@ -7,7 +7,7 @@ import { decodeProduct } from '#node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
-import { toUnedited, wasPlaced } from '#test/sim/clients/order-book.ts'
+import { listCartLines, wasPlaced } from '#test/sim/clients/order-book.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SimIncarnation } from '#test/sim/machines/host.ts'
 import type { CatalogVersion, VariantId } from '#util/ids.ts'
@@ -66,7 +66,7 @@ export function checkOrderPrices(cluster: Cluster): void {
   const history = new VariantHistory(incarnation)
   for (const order of allOrders(incarnation).values()) {
     if (!wasPlaced(order) || order.history[0]?.by === 'admin') continue
-    for (const line of toUnedited(order).lines) {
+    for (const line of listCartLines(order)) {
       const variant = history.at(line.variant, order.catalogVersion)
       if (variant?.price.amount === line.unitPrice && variant.sku === line.sku) continue
       const sold = `${line.variant} at ${line.unitPrice} with the SKU ${line.sku}`

@@ -4,7 +4,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
 import { storedCart } from '#test/fixtures/stored-cart.ts'
 import { isOfVariant } from '#test/sim/clients/cart-model.ts'
-import { toUnedited, wasPlaced } from '#test/sim/clients/order-book.ts'
+import { listCartLines, wasPlaced } from '#test/sim/clients/order-book.ts'
 import type { SimShopper } from '#test/sim/clients/shopper.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { Host, SimIncarnation } from '#test/sim/machines/host.ts'
@@ -158,7 +158,7 @@ function checkSoldOut(
   for (const { user, request, soldOut } of shoppers.flatMap((shopper) => shopper.orders.all)) {
     const stored = orders.get(computeOrderId(user, request.key))
     if (stored === undefined || !wasPlaced(stored)) continue
-    if (toUnedited(stored).lines.some((line) => soldOut.includes(line.variant)))
+    if (listCartLines(stored).some((line) => soldOut.includes(line.variant)))
       cluster.violation(`P17: ${request.key} was refused as sold out, and is placed as ${stored.number}`)
   }
 }
@@ -211,7 +211,7 @@ export function checkConservation(
   const users = new Set(shopper.users)
   for (const order of allOrders(first.incarnation).values())
     if (users.has(order.user) && wasPlaced(order) && order.exchangeFor === undefined)
-      for (const line of toUnedited(order).lines) add(line.variant, line.quantity)
+      for (const line of listCartLines(order)) add(line.variant, line.quantity)
   for (const [variant, quantity] of sums) {
     const most = shopper.model.entries
       .filter((entry) => isOfVariant(entry, variant) && !entry.refused)

@@ -54,6 +54,11 @@ export function toUnedited(order: OrderRecord): OrderRecord {
   return first === undefined ? order : { ...order, quote: undefined, lineMetadata: undefined, ...first }
 }
 
+/** Returns the lines that an order has taken from its shopper's cart, which are all but its gifts. */
+export function listCartLines(order: OrderRecord): OrderRecord['lines'] {
+  return toUnedited(order).lines.filter(({ isGift }) => !isGift)
+}
+
 /**
  * Tracks one shopper's orders, and checks that each idempotency key gets one order and one final decision
  * (P2, P3, P4, P7).
@@ -227,9 +232,10 @@ export class OrderBook {
       model.orderUndone(orderKey, !isEmpty || isElsewhere)
       return
     }
-    this.#checkPlaced(order, record)
+    const lines = listCartLines(record)
+    this.#checkPlaced(order, { ...record, lines })
     const stamp = { node: served?.node ?? ('none' as NodeName), epoch: served?.epoch ?? 0 }
-    model.orderPlaced(orderKey, record.lines, {
+    model.orderPlaced(orderKey, lines, {
       ...stamp,
       atMs: cluster.nowMs,
       strong: false,

@@ -152,13 +152,18 @@ export class StoreManager {
     })
   }
 
-  /** Creates a discount for the collection. It is limited, or else automatic for a while. */
+  /** Creates a discount for the collection. It is a limited code, or else a promotion for a while. */
   async #promote(): Promise<boolean> {
     const collections = this.#random.pick([['promoted', 'featured'], ['promoted']])
     if (this.#random.chance(0.2)) return await this.createCode(2, { collections })
     const nowMs = this.#cluster.incarnations()[0]?.incarnation.api.clusterTime.calendarMs() ?? 0
     const endsAt = new Date(nowMs + this.#random.between(10_000, 50_000)).toISOString()
-    return await this.createCode(Infinity, { collections, isAutomatic: true, endsAt })
+    const value = this.#random.pick<DiscountFields['value']>([
+      drawDiscountValue(this.#random),
+      { type: 'multi-buy', buy: 2, pay: 1 },
+      { type: 'gift', variant: this.#random.pick([...this.supplied.keys()]) },
+    ])
+    return await this.createCode(Infinity, { value, collections, isAutomatic: true, subtotalMin: 1, endsAt })
   }
 
   async #compareAndSet(variant: VariantId, units: number): Promise<void> {

@@ -4,12 +4,13 @@ import type { AppContext } from '#http/core/context.ts'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
 import { buttonLink } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
-import { productImage } from '#http/core/ui/image.ts'
+import { privateThumbnail, productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
 import type { VariantSelector } from '#http/shop/carts/actions.ts'
 import { findBackorder } from '#http/shop/carts/backorders.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
+import { listGifts } from '#http/shop/carts/promotions.ts'
 import { isAvailable } from '#http/shop/carts/serializers.ts'
 import { additionNotices } from '#http/shop/carts/slots.ts'
 import { toShownItems } from '#http/shop/catalog/shown-prices.ts'
@@ -69,6 +70,18 @@ export function itemRemark(shop: AppContext, item: CartItemView, currency: strin
   if (item.previousPrice === undefined) return backorder
   const price = i18n.money(item.previousPrice, currency)
   return html`${backorder}${remark(i18n.t('cart.priceWas', { price }))}`
+}
+
+/** Renders a list item for each gift that an order of the cart would get. */
+export function giftRows(shop: AppContext, quoted: CartQuote): Html[] {
+  return listGifts(shop, quoted).map(
+    ({ image, title, promotion }) =>
+      html`<li class="gift">
+        <span class="thumb">${privateThumbnail(image)}</span>
+        <span class="item-details breakable">${title}<small class="subline">${promotion}</small></span>
+        <span class="sum">${shop.i18n.t('totals.gift')}</span>
+      </li>`,
+  )
 }
 
 /** Renders how much more the shopper must spend to get free shipping, or nothing if that doesn't apply. */

@@ -5,6 +5,7 @@
 
 import type { AppRequest } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
+import { translatePromotions } from '#http/shop/carts/promotions.ts'
 import { forgetSavedCode, isFinalRefusal, readSavedCode } from '#http/shop/discounts/link.ts'
 import { discountRefusalText, quoteWithCode, unusedCodeText } from '#http/shop/quotes/codes.ts'
 import type { CartQuote } from '#http/shop/quotes/serializers.ts'
@@ -23,11 +24,11 @@ export type Estimate = { readonly quoted: CartQuote; readonly note: string; read
 export async function estimateCart(request: AppRequest, cart: CartView): Promise<Estimate> {
   const { i18n, node } = request.shop
   const code = cart.items.length === 0 ? undefined : readSavedCode(request)
-  if (code === undefined) return { quoted: node.quotes.estimate(cart), note: '', cookies: [] }
-  const quoted = await bestEffort(quoteWithCode(request, cart, { discountCode: code }))
+  const found = code && (await bestEffort(quoteWithCode(request, cart, { discountCode: code })))
+  const quoted = translatePromotions(request.shop, found || node.quotes.estimate(cart))
+  if (code === undefined) return { quoted, note: '', cookies: [] }
   const explain = (reason: string): string => i18n.t('discount.notApplied', { code, reason })
-  if (quoted === null)
-    return { quoted: node.quotes.estimate(cart), note: explain(i18n.t('discount.later')), cookies: [] }
+  if (!found) return { quoted, note: explain(i18n.t('discount.later')), cookies: [] }
   const refusal = quoted.discountRefusal
   if (refusal === null) return { quoted, note: unusedCodeText(i18n, code, quoted), cookies: [] }
   const note = explain(discountRefusalText(i18n, refusal, cart.currency))

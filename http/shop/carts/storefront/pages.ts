@@ -42,6 +42,7 @@ import {
   cartItemTitle,
   itemUnitPrice,
   estimateHtml,
+  giftRows,
   itemCountCookie,
   noticeFragment,
 } from './components.ts'
@@ -188,7 +189,7 @@ function cartList(shop: AppContext, cart: CartView, { quoted, note }: Estimate):
   )
   return html`<div class="cart-columns">
     <ul class="cart">
-      ${rows}
+      ${rows} ${giftRows(shop, quoted)}
     </ul>
     <div class="cart-end">
       ${note && html`<p class="notice breakable">${note}</p>`} ${estimateHtml(shop, cart, quoted)}

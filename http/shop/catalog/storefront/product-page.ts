@@ -145,11 +145,15 @@ function buyForm(
     </button>
   </noscript>`
   const saleBadge = findFormerPrice(chosen.variant) && badge(i18n.t('product.sale'), 'sale')
+  const promotions = shop.node.quotes
+    .listPromotionTitles(chosen.variant.id)
+    .map((title) => i18n.translate(title, 'promotion'))
   return html`<div class="inline">
       <p class="price" aria-live="polite">${variantPrice(i18n, chosen.variant)}</p>
       ${saleBadge}
     </div>
     ${saleNotes(shop, chosen.variant)} ${productNotes(shop, chosen.variant)}
+    ${promotions.length === 0 ? '' : itemList(promotions, 'promotions plain-list')}
     <form class="add" method="post" action="/cart/items" autocomplete="off">
       <div
         class="options"

@@ -17,15 +17,25 @@ import {
   emptyState,
   pageHead,
 } from '#http/core/ui/admin-lists.ts'
-import { badge, buttonLink, hidden, nextPageLink, select, textLink } from '#http/core/ui/components.ts'
+import {
+  badge,
+  buttonLink,
+  hidden,
+  nextPageLink,
+  quietNotice,
+  select,
+  textLink,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatCount } from '#http/core/ui/layouts/menu-counts.ts'
 import { exportOrders } from '#http/shop/orders/export.ts'
-import { pathOrder, toOrderQuery, adminOrdersQuery, orderExportQuery } from '#http/shop/orders/schemas.ts'
+import { toOrderQuery, adminOrdersQuery } from '#http/shop/orders/filters.ts'
+import { pathOrder, orderExportQuery } from '#http/shop/orders/schemas.ts'
 import { orderSheets } from '#http/shop/orders/slots.ts'
+import { normalizeCode } from '#node/shop/discounts/discount.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderPage, OrderRecord } from '#node/shop/orders/order.ts'
@@ -50,7 +60,7 @@ import { shipmentCheckbox } from './ship.ts'
 
 /** The cookie that holds the order list's last filter, which is restored when the list's URL has no query. */
 const filterCookie = 'souk_admin_orders'
-const filterNames = ['status', 'payment', 'open', 'q', 'user', 'from', 'to', 'sort']
+const filterNames = ['status', 'payment', 'open', 'q', 'user', 'discount', 'from', 'to', 'sort']
 const pageLength = 50
 
 type Count = 'toShip' | 'awaitingPayment' | 'onHold' | 'refundDue' | 'unresolved' | 'awaitingReturn'
@@ -109,7 +119,7 @@ function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null):
   // Any other payment filter only narrows down the current tab.
   const tabFilter: Partial<FormValues> =
     filter['payment'] === 'refund-due' ? filter : { ...filter, payment: undefined }
-  const isNarrowed = ['q', 'user', 'from', 'to'].some((name) => name in filter)
+  const isNarrowed = ['q', 'user', 'discount', 'from', 'to'].some((name) => name in filter)
   const links = statusTabs.map(({ label, list, count: name, isPermanent = false }) => {
     const count = (name && counts?.[name]) ?? 0
     const isCurrent = tabParams.every((param) => tabFilter[param] === list[param])
@@ -134,7 +144,7 @@ function filterForm(filter: FormValues): Html {
   const payments = Object.entries({ '': msg('Any payment'), ...paymentLabels }).map(
     ([value, label]) => [value, t(label)] as const,
   )
-  const { status = '', payment, open, user, from, to } = filter
+  const { status = '', payment, open, user, discount, from, to } = filter
   const isNarrowed = (from ?? to) !== undefined || (payment !== undefined && payment !== 'refund-due')
   const more = html`<details class="more-filters" ${isNarrowed ? 'open' : ''}>
     <summary>${t('Filter and sort')}</summary>
@@ -144,7 +154,7 @@ function filterForm(filter: FormValues): Html {
     </div>
   </details>`
   return searchForm('/admin/orders', t('Find orders'), [
-    html`<input type="hidden" name="status" value="${status}" />${hidden({ open, user })}`,
+    html`<input type="hidden" name="status" value="${status}" />${hidden({ open, user, discount })}`,
     searchInput(filter['q'], { placeholder: t('Name, email, product, order or tracking number') }),
     more,
   ])
@@ -298,6 +308,14 @@ function restoreFilter(text: string | undefined): FormValues {
   return isValid ? Object.fromEntries(known) : {}
 }
 
+/** If the search text is the code of a discount, renders a link to the orders that have that discount. */
+async function discountLink({ shop, staff }: AdminVisit, { q }: FormValues): Promise<Html | ''> {
+  if (q === undefined || !hasPermission(staff, 'discounts:read')) return ''
+  const { code } = (await bestEffort(shop.node.discounts.get(normalizeCode(q)))) ?? {}
+  if (code === undefined) return ''
+  return quietNotice(textLink(listHref({ discount: code }), t('Orders with the discount {code}', { code })))
+}
+
 async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const { shop, context, staff } = visit
   if (Object.keys(context.req.query()).length === 0)
@@ -307,7 +325,7 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   )
   const { local: _local, ...query } = checkQuery({ limit: String(pageLength), ...given }, adminOrdersQuery)
   const [found, counts] = await Promise.all([
-    shop.node.orders.list(toOrderQuery(shop, query)),
+    shop.node.orders.list(toOrderQuery(shop, query, staff)),
     bestEffort(countOrders(shop.node)),
   ])
   const filter = Object.fromEntries(filterNames.flatMap((name) => (given[name] ? [[name, given[name]]] : [])))
@@ -315,18 +333,20 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const everywhere = filter['q'] !== undefined && isInTab ? listHref(filter, noTab) : null
   if (everywhere !== null && found.items.length === 0 && found.next === null && given['cursor'] === undefined)
     return seeOther(shop, everywhere)
-  const { user } = filter
-  const userFilter =
-    user === undefined
-      ? ''
-      : html`<p class="active-filters breakable">
-          <a href="${listHref(filter, { user: '' })}">${t('Customer filter')} ×</a>
+  const labels = { user: t('Customer filter'), discount: filter['discount'] }
+  const activeFilters = Object.entries(labels).flatMap(([name, label]) =>
+    name in filter
+      ? html`<p class="active-filters breakable">
+          ${textLink(listHref(filter, { [name]: '' }), `${label} ×`)}
         </p>`
+      : [],
+  )
   const body = html`${pageHead(t('Orders'), headActions(shop, staff, filter))}
   ${doneNotices(context.req.query())} ${staleNotice(found)} ${indexingNotice(found)}
   ${tabsHtml(filter, counts)} ${filterForm(filter)}
-  ${everywhere === null ? '' : html`<p>${textLink(everywhere, t('Search all orders'))}</p>`} ${userFilter}
-  ${listHtml(visit, found, filter)} ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`
+  ${everywhere === null ? '' : html`<p>${textLink(everywhere, t('Search all orders'))}</p>`} ${activeFilters}
+  ${await discountLink(visit, filter)} ${listHtml(visit, found, filter)}
+  ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
   return { title: t('Orders'), body, headers: staleHeaders(found), cookies: [cookie] }
 }
@@ -336,11 +356,11 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
  * current order no longer matches that list's filter, such as after shipping it. At the end of the list, it
  * redirects to the list itself.
  */
-async function goToNeighbor({ shop, context }: AdminVisit): Promise<Response> {
+async function goToNeighbor({ shop, context, staff }: AdminVisit): Promise<Response> {
   const { order } = await shop.node.orders.get(pathOrder(context))
   const filter = restoreFilter(shop.cookies.read(context, filterCookie))
   const { local: _local, ...given } = checkQuery({ ...filter, limit: String(pageLength) }, adminOrdersQuery)
-  const { oldest = false, from = '', to = '~', ...query } = toOrderQuery(shop, given)
+  const { oldest = false, from = '', to = '~', ...query } = toOrderQuery(shop, given, staff)
   const isLater = oldest === (context.req.query('direction') !== 'previous')
   // Include the order's own millisecond in the period to search, because other orders may have been created
   // in the same millisecond. The end of a period is exclusive, so add 1 ms.

@@ -100,7 +100,17 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   const unshipped = countUnshipped(order)
   const remark = (isShown: boolean, text: string): Html | '' => (isShown ? html`<small>${text}</small>` : '')
   const rows = lines.map(
-    ({ variant, title, sku, quantity, unitPrice, requiresShipping, backordered = 0, line }) => {
+    ({
+      variant,
+      title,
+      sku,
+      quantity,
+      unitPrice,
+      requiresShipping,
+      backordered = 0,
+      isGift = false,
+      line,
+    }) => {
       const sold = findCustomerTitle(order, { variant, title }) ?? title
       const backorderRemark = remark(
         backordered > 0 && unshipped[line]! > 0,
@@ -115,7 +125,8 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
           >${productImage(shop.node.catalog.variant(variant)?.image, '', 'thumbnail')}</span
         >`,
         html`${title}${remark(sold !== title, sold)}<small>${sku}</small>${lineMetadataHtml(shop, order, line)}
-        ${remark(requiresShipping === false, t('No shipping required'))} ${backorderRemark}`,
+        ${remark(requiresShipping === false, t('No shipping required'))} ${backorderRemark}
+        ${remark(isGift, t('Gift'))}`,
         html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span> ${shippedRemark}`,
         i18n.money(unitPrice * quantity, currency),
       ]

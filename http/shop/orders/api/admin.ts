@@ -9,11 +9,10 @@ import { checkFields, listDeclaredKeys, requireFields } from '#http/shop/carts/f
 import { cartResponse } from '#http/shop/carts/schemas.ts'
 import { serializeCart } from '#http/shop/carts/serializers.ts'
 import { exportOrders } from '#http/shop/orders/export.ts'
+import { toOrderQuery, adminOrdersQuery } from '#http/shop/orders/filters.ts'
 import { requireChange, requirePermission } from '#http/shop/orders/permissions.ts'
 import {
-  toOrderQuery,
   pathOrder,
-  adminOrdersQuery,
   shipmentFields,
   orderResponse,
   orderReadResponse,
@@ -133,7 +132,7 @@ export const adminOrderRoutes = [
     problems: ['no-primary'],
     handler: async ({ shop, staff, query: { local, ...query } }) => {
       const { orders } = shop.node
-      const wanted = toOrderQuery(shop, query)
+      const wanted = toOrderQuery(shop, query, staff)
       // With `local=true`, read this node's own replica. The client knows that it may be outdated, so the
       // response is not marked as stale.
       const page =

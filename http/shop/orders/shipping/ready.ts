@@ -3,7 +3,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import { listLimitMax } from '#http/core/limits.ts'
 import { check } from '#http/core/routes/input.ts'
-import { toOrderQuery } from '#http/shop/orders/schemas.ts'
+import { toOrderQuery } from '#http/shop/orders/filters.ts'
 import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderPage, OrderRecord } from '#node/shop/orders/order.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'

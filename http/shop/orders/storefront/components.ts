@@ -167,7 +167,7 @@ export function describeLine(
   line: OrderRecord['lines'][number],
 ): string {
   const { quantity, unitPrice, backordered = 0 } = line
-  const text = `${quantity} × ${i18n.money(unitPrice, currency)}`
+  const text = line.isGift ? i18n.t('totals.gift') : `${quantity} × ${i18n.money(unitPrice, currency)}`
   return backordered > 0 && isOpenStatus(status)
     ? `${text} · ${i18n.t('backorder.units', { units: backordered })}`
     : text

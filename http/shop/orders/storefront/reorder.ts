@@ -8,6 +8,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 /**
  * Returns the lines that "Order again" puts into the cart: what was ordered, with each exchanged item replaced
  * by what the customer got for it. Items that were only refunded or canceled stay in the list.
+ * Gifts are left out, because the customer would have to pay for them.
  */
 export async function listLinesToReorder(
   shop: AppContext,
@@ -23,5 +24,5 @@ export async function listLinesToReorder(
     if (entry >= revision) kept = withCredit(kept, credit)
     replacements.push(...(await listLinesToReorder(shop, exchange)))
   }
-  return [...getCurrent(kept).lines, ...replacements]
+  return [...getCurrent(kept).lines.filter(({ isGift }) => !isGift), ...replacements]
 }

@@ -141,6 +141,7 @@ export function reopen(
   // Don't count the code again for an order with a shipment. Such an order did not release its use of the
   // code when it ended.
   if (!isOpenStatus(order.status) || hasShipment(order)) return order
+  if (!order.exchangeFor) tables.discounts.addUses(order.quote?.promotions, 1)
   const discount = findDiscount(tables, order)
   if (discount !== null)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)

@@ -30,7 +30,7 @@ import { bySystem } from './entries.ts'
 import { completeErasure } from './pending-erasure.ts'
 
 /**
- * Applies the side effects of an order's change. It restocks units, and releases the use of the discount code
+ * Applies the side effects of an order's change. It restocks units, and releases the uses of its discounts
  * if the order ends unshipped. It also removes the payment deadline and the order's share of the limits on
  * unpaid orders, once they no longer apply.
  */
@@ -39,8 +39,10 @@ function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, ind
   for (const [line, units] of countRestocked(after).entries())
     if (units !== earlier[line]) tables.stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
   const code = after.quote?.discountCode ?? null
-  if (code !== null && isAborted(before.status, after.status) && !hasShipment(after))
-    tables.discounts.release(code, after.id)
+  if (isAborted(before.status, after.status) && !hasShipment(after)) {
+    if (code !== null) tables.discounts.release(code, after.id)
+    if (!after.exchangeFor) tables.discounts.addUses(after.quote?.promotions, -1)
+  }
   const isShipping = isShipment(getLatest(after))
   // Stop counting the order as unpaid once it ships, or changes to any status other than `placed`. Don't
   // require the old status to be `placed`: a reopened order can go straight from `cancelled` to `paid`.

@@ -57,8 +57,10 @@ export function deductCredits(order: Items, credits: readonly Credit[]): Current
   const priced = lines.map(({ line, quantity, unitPrice }) => {
     const amount = quantity * unitPrice
     const discount = amount - left.values[line]!
-    const reduction = Math.max(0, Math.min(discount, reductions[line]!))
-    return { quantity, amount, discount, reduction, rate: charged.lines[line]!.rate }
+    const { rate, promotion } = charged.lines[line]!
+    // No code applies to a line with a promotion, so the rounding of credits must not leave a cent for a code.
+    if (promotion !== undefined) return { quantity, amount, discount, reduction: discount, rate, promotion }
+    return { quantity, amount, discount, reduction: Math.max(0, Math.min(discount, reductions[line]!)), rate }
   })
   const shares = charged.shipping.map(({ rate }, index) => ({ rate, amount: left.shipping[index]! }))
   const shipping = sumByRate(shares).filter(({ amount }) => amount !== 0)

@@ -48,7 +48,7 @@ import {
   type LedgerOrder,
 } from './ledger.ts'
 import { canReopen, isUndoneExchange } from './lifecycle.ts'
-import { isFullyCredited } from './units.ts'
+import { countReturnable, isFullyCredited } from './units.ts'
 import { planEntryVoid, planMoneyVoid, sumChargedBack } from './voids.ts'
 
 /** The most changes per order, which stops an API client that is stuck in a loop. */
@@ -129,6 +129,18 @@ export function namesGoods({
 }
 
 /**
+ * Returns the units to credit of each line: the `named` units, and the unshipped gifts if the customer is left
+ * without any paid goods. Otherwise the order would stay open, and its gift would ship alone.
+ */
+function withGifts(order: OrderRecord, { quantities }: Remainder, named: number[]): number[] {
+  const paid = order.lines.flatMap((one, line) => (one.isGift || one.requiresShipping === false ? [] : line))
+  const isLast = paid.some((line) => named[line]) && paid.every((line) => named[line] === quantities[line])
+  if (!isLast || !isOpenStatus(order.status)) return named
+  const shipped = countReturnable(order)
+  return named.map((units, line) => (order.lines[line]!.isGift && !shipped[line] ? quantities[line]! : units))
+}
+
+/**
  * Validates a change's `lines`, and returns the units and the amount to credit for each line of the order.
  */
 function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder) {
@@ -137,7 +149,8 @@ function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder
   if (rejection !== null) return rejection
   const empty = lines.findIndex(({ quantity, amount }) => quantity === 0 && amount === undefined)
   if (empty >= 0) return { problem: 'a line needs a quantity or an amount', path: `lines.${empty}` }
-  const quantities = sumByLine(order, lines)
+  const named = sumByLine(order, lines)
+  const quantities = change.keepsGifts ? named : withGifts(order, remainder, named)
   const reductions = order.lines.map(() => 0)
   const values = valueKept(getQuote(order), remainder, quantities)
   for (const [index, { line, amount = 0 }] of lines.entries()) {

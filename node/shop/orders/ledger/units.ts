@@ -20,7 +20,8 @@ function countCredited(order: LedgerOrder) {
       const left =
         (items.lines[line]?.quantity ?? 0) - Math.max(count.credited, count.removed + shipped[line]!)
       const unshipped = isOpenStatus(before) ? left : 0
-      const returned = entry.isReturn ? named : Math.max(0, named - unshipped)
+      // A return also credits a gift that has not shipped, which therefore does not come back.
+      const returned = entry.isReturn && !order.lines[line]!.isGift ? named : Math.max(0, named - unshipped)
       const dropped = isEnd ? unshipped : named - returned
       count.credited = isEnd ? count.quantity : count.credited + named
       count.removed += isEnd ? 0 : dropped

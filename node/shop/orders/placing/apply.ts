@@ -9,7 +9,12 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome, type Effect } from '#node/core/log/outcome.ts'
 import { effect, succeeded } from '#node/core/module.ts'
 import { fullTitle } from '#node/shop/catalog/product.ts'
-import { checkConditions, type Discount, type DiscountRefusal } from '#node/shop/discounts/discount.ts'
+import {
+  checkConditions,
+  type AppliedDiscount,
+  type Discount,
+  type DiscountRefusal,
+} from '#node/shop/discounts/discount.ts'
 import type { Customer } from '#node/shop/discounts/discounts-table.ts'
 import { applyToLines } from '#node/shop/discounts/scope.ts'
 import { bySystem } from '#node/shop/orders/changes/entries.ts'
@@ -24,12 +29,13 @@ import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from '
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { getTimeToPayMs } from '#node/shop/orders/payment-methods.ts'
 import { planFulfillment } from '#node/shop/orders/shipments/fulfillment.ts'
-import { findBestQuote, listAutomatic } from '#node/shop/quotes/best-quote.ts'
+import { listQuotes } from '#node/shop/quotes/best-quote.ts'
 import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
-import type { Quote } from '#node/shop/quotes/quote.ts'
+import { listPromotions } from '#node/shop/quotes/promotions.ts'
+import type { Quote, QuoteResult } from '#node/shop/quotes/quote.ts'
 import { canSell, lowQuantityMax, type Shortage } from '#node/shop/stock/stock.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { isGuest, type LogIndex, type OrderId, type Tag, type UserId } from '#util/ids.ts'
+import { isGuest, type LogIndex, type OrderId, type Tag, type UserId, type VariantId } from '#util/ids.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { computeSubtotal, getShownTotal, pickPaymentMethod, getOffer } from './intent.ts'
 import { checkUnpaidShares, checkUnpaidUnits, listUnpaidItems } from './unpaid-limits.ts'
@@ -158,14 +164,21 @@ function findDiscount(
   intent: OrderIntent,
   code: string,
   at: string,
-): Discount | DiscountRefusal {
-  const discount = tables.discounts.get(code)
-  if (discount === null) return { reason: 'unknown' }
+): (Discount & AppliedDiscount) | DiscountRefusal {
+  const discount = tables.discounts.findCode(code)
+  if ('reason' in discount) return discount
   const refusal = checkConditions(discount, computeSubtotal(intent), at)
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount
   const customer = toCustomer(tables, intent)
   if (customer.email === undefined && isGuest(customer.user)) return { reason: 'email-required' }
   return tables.discounts.hasUsed(discount, customer.user) ? { reason: 'already-used' } : discount
+}
+
+/** Returns the first quote with the total that the shopper saw, or else the first quote, which is the best. */
+function findShown(quotes: Generator<QuoteResult, undefined>, shown: number | undefined): QuoteResult {
+  const best = quotes.next().value!
+  const isShown = ({ quote: { total } }: QuoteResult): boolean => total === (shown ?? total)
+  return isShown(best) ? best : (quotes.find(isShown) ?? best)
 }
 
 /**
@@ -181,13 +194,15 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
   const entered = found && applyToLines(tables, found, lines)
   if (entered === null)
     return { reason: 'discount-invalid', discountRefusal: { reason: 'no-eligible-items' } }
-  const automatic = listAutomatic(tables, lines, at)
+  const promotions = listPromotions(tables, lines, at)
+  const countStock = (variant: VariantId): number => tables.stock.get(variant)?.quantity ?? Infinity
+  const basket = { lines, promotions, combinesPromotions: tables.supports({ level: 3 }), countStock }
   const offer = getOffer(intent)
   const choices = { destination: intent.contact, shippingMethod, discount: entered, offer }
   const isRated = offer !== undefined || hasRates(tables.pricing.settings().value)
-  const isPlain = !isRated && entered === undefined && automatic.length === 0
-  const best = isPlain ? null : findBestQuote(tables, lines, choices, automatic, shown)
-  if (best === null || (!isRated && best.quote.discountCode === null))
+  const isPlain = !isRated && entered === undefined && promotions.length === 0
+  const best = isPlain ? null : findShown(listQuotes(tables, basket, choices), shown)
+  if (best === null || (!isRated && best.quote.discountCode === null && !best.quote.promotions))
     return (shown ?? subtotal) === subtotal
       ? { total: subtotal }
       : { reason: 'total-changed', newTotal: subtotal }
@@ -253,7 +268,7 @@ function withPersonal(
   return isClosed(order) ? order : { ...order, ...personal, erasure: 'pending' }
 }
 
-function lineTitle(tables: OrderRows, line: OrderIntent['lines'][number]): string {
+function lineTitle(tables: OrderRows, line: IntentLine): string {
   const info = tables.variants.get(line.variant)
   return info === null ? line.title : fullTitle(info)
 }
@@ -288,6 +303,13 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
 function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote | undefined): OrderRecord['lines'] {
   if (quote?.isHomeTaxDeducted !== true) return lines
   return lines.map((line, index) => ({ ...line, unitPrice: quote.lines[index]!.amount / line.quantity }))
+}
+
+/** Returns the lines of a quote's gifts, which follow the paid lines. */
+function listGiftLines({ variants }: OrderRows, quote: Quote | undefined): OrderRecord['lines'] {
+  return (quote?.promotions ?? []).flatMap(({ variant }) =>
+    variant ? { variant, ...variants.getLabel(variant), quantity: 1, unitPrice: 0, isGift: true } : [],
+  )
 }
 
 /**
@@ -415,7 +437,10 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   const needsConfirmation = isOnDelivery && priced.total > 0 && unpaidItems.length > 0
   const placed = withCustomerTexts(tables, {
     ...base,
-    ...planFulfillment(tables, withQuotedPrices(base.lines, amounts.quote)),
+    ...planFulfillment(tables, [
+      ...withQuotedPrices(base.lines, amounts.quote),
+      ...listGiftLines(tables, amounts.quote),
+    ]),
     number: tables.orders.nextNumber(),
     status: 'placed',
     ...amounts,
@@ -436,7 +461,8 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   for (const tag of tags) tables.orders.insertSold(tag, index)
   const result = insert(tables, order, index, tags)
   if (isUnverified) tables.orders.appendEvent(order, 'held')
-  for (const { variant, quantity } of sumByVariant(intent.lines)) tables.stock.add(variant, -quantity, index)
+  for (const { variant, quantity } of sumByVariant(order.lines)) tables.stock.add(variant, -quantity, index)
+  tables.discounts.addUses(order.quote?.promotions, 1)
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
   if (client !== undefined) tables.unpaid.put(index, client, unpaidItems)

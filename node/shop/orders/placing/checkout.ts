@@ -269,8 +269,10 @@ export function withIntentData(order: OrderRecord, tags: readonly Tag[], intent:
   const { lineMetadata: _lineMetadata, ...details } = intent
   return withContact(
     order,
-    identify(order.lines, order.status === 'refused' ? intent.tags : tags) ===
-      identify(intent.lines, intent.tags)
+    identify(
+      order.lines.filter(({ isGift }) => !isGift),
+      order.status === 'refused' ? intent.tags : tags,
+    ) === identify(intent.lines, intent.tags)
       ? intent
       : details,
   )

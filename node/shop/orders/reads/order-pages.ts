@@ -110,6 +110,7 @@ type FilterQuery = Pick<
   | 'hasProvider'
   | 'payment'
   | 'status'
+  | 'discount'
 >
 
 /** Parses a stored order and adds its personal data. */
@@ -216,7 +217,18 @@ function toListFilter(keys: readonly LogIndex[]): Filter {
   return { index: null, expression: 'log_index', keys, check, values: [JSON.stringify(keys)] }
 }
 
-/** Returns the filters of a query that have an index. */
+/**
+ * Matches the orders that have a discount code or a promotion, without their exchanges. No index lists them, so
+ * the filter walks the primary key. Most orders fail `instr`, and their JSON need not be parsed.
+ */
+function toDiscountFilter(code: string): Filter {
+  const check = `instr(orders.json, ?)
+    AND (orders.json ->> '$.quote.discountCode.code' = ? OR (orders.json ->> 'exchangeFor' IS NULL
+    AND ? IN (SELECT value ->> 'code' FROM json_each(orders.json, '$.quote.promotions'))))`
+  return { index: null, expression: '1', keys: [1], check, values: [JSON.stringify(code), code, code] }
+}
+
+/** Returns the filters of a query, other than its period and its search text. */
 function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   const { number, user, email, open, hasProvider = false, payment, status } = query
   const filters: Filter[] = []
@@ -234,6 +246,7 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   if (query.review === true) add('orders_in_review', `json_type(json, '$.publishedRevision')`, 'integer')
   if (payment !== undefined) add('orders_by_payment', `json_extract(json, '$.payment')`, payment)
   if (status !== undefined) add('orders_by_status', 'status', status)
+  if (query.discount !== undefined) filters.push(toDiscountFilter(query.discount))
   return filters
 }
 

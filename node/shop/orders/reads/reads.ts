@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { OrderIntent } from '#crdt/types.ts'
 import { readQuorum } from '#node/core/homes/selection.ts'
+import { unsupported } from '#node/core/log/commands.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { QueryOptions } from '#node/core/log/reads.ts'
 import { query } from '#node/core/module.ts'
@@ -66,8 +67,10 @@ const summaryQuery = query('order-summary', {
  * Returns whether a query is for one user's orders or one number, and needs no order to be parsed to filter
  * it.
  */
-function isLookup({ user, number, payment, open, review, q, from, to }: OrderPageQuery): boolean {
-  return (user ?? number) !== undefined && (payment ?? open ?? review ?? q ?? from ?? to) === undefined
+function isLookup({ user, number, payment, open, review, discount, q, from, to }: OrderPageQuery): boolean {
+  return (
+    (user ?? number) !== undefined && (payment ?? open ?? review ?? discount ?? q ?? from ?? to) === undefined
+  )
 }
 
 /** Turns `no-primary` into a stale result without a value, and rethrows other errors. */
@@ -131,9 +134,21 @@ export class OrderReads {
 
   async list(query: OrderPageQuery): Promise<OrderPage> {
     const { user, status, payment, open, limit, cursor, number, q, from, to } = query
-    const isPlain = [payment, open, query.email, query.review, cursor, number, q, from, to].every(
-      (given) => given === undefined,
-    )
+    // A voter of an earlier release would ignore the filter by discount, and list all orders.
+    if (query.discount !== undefined && !this.#context.log.supports({ level: 3 }))
+      throw unsupported({ kind: 'the filter by discount' })
+    const isPlain = [
+      payment,
+      open,
+      query.email,
+      query.review,
+      query.discount,
+      cursor,
+      number,
+      q,
+      from,
+      to,
+    ].every((given) => given === undefined)
     const wantsPending = isPlain && user !== undefined && (status === undefined || status === 'pending')
     const pending = wantsPending ? await this.#pending(user) : []
     // Listing only pending orders needs no page of committed ones, because pending orders are stored in

@@ -23,7 +23,7 @@ class CoatShop extends LedgerShop {
     super()
     this.#way = way
     this.setPrices(prices)
-    this.collect(['coat'])
+    this.collect('coats', { products: ['coat'] })
   }
 
   setPrices(prices: Prices): void {
@@ -37,18 +37,6 @@ class CoatShop extends LedgerShop {
 
   write(change: ReturnType<typeof replace>): void {
     this.run({ kind: 'catalog.write', changes: [change], by: 'test' })
-  }
-
-  collect(products: string[]): void {
-    const changes = [{ kind: 'collections', id: 'coats', json: '{"filter":null}', products }]
-    this.run({
-      kind: 'records.write',
-      changes,
-      conditions: [],
-      renames: [],
-      audit: [],
-      isHousekeeping: false,
-    })
   }
 
   /** Creates a code that takes 25% off coats, and returns the fields of a draft that uses the code. */
@@ -156,7 +144,7 @@ describe.for(['edit', 'exchange'] as const)('a code for coats in an %s', (way) =
   test('still covers another size after the coat has left the collection', () => {
     const shop = new CoatShop(way)
     const id = shop.buy(shop.putCode())
-    shop.collect([])
+    shop.collect('coats', { products: [] })
     expect(shop.cost(shop.swap(id, 'xl'))).toBe(82.5)
   })
 
@@ -165,7 +153,7 @@ describe.for(['edit', 'exchange'] as const)('a code for coats in an %s', (way) =
     const code = shop.putCode()
     const [first, second] = [shop.buy(code), shop.buy(code)]
     shop.run({ kind: 'discount.delete', code: 'COATS' })
-    shop.collect(['vase'])
+    shop.collect('coats', { products: ['vase'] })
     expect(shop.cost(shop.swap(first, 'vase'))).toBe(75)
     expect(shop.cost(shop.swap(second, 'book'))).toBe(100)
   })

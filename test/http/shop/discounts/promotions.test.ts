@@ -95,19 +95,27 @@ test('a code from a discount link is not applied again after the shopper has rem
   expect(read()).not.toContain('TEN')
 })
 
-test('an automatic discount appears in the cart, and the checkout explains that a code which saves less is not used', async () => {
+test('a promotion without a title appears in the cart by its code, and the checkout explains that a code which saves less is not used', async () => {
   const { app, shopper, addShirt, read } = await setUp()
-  await putCode(app.node, 'SPRING', { isAutomatic: true, value: { type: 'percent', percent: '20' } })
+  await putCode(app.node, 'SPRING', {
+    isAutomatic: true,
+    subtotalMin: 1,
+    value: { type: 'percent', percent: '20' },
+  })
   await addShirt()
   expect(read()).toContain('Discount (SPRING) −$9.80')
   await shopper.open('/checkout')
   expect(read()).not.toContain('Remove')
   await shopper.send('/checkout', { ...ada, code: 'ten', step: 'apply' })
-  expect(read()).toContain('TEN isn’t used, because SPRING saves you more.')
+  expect(read()).toContain('TEN isn’t used. It can’t be combined with “SPRING”, and wouldn’t save you more.')
   await shopper.send('/checkout')
   const { json } = await fetchFrom(app, '/api/admin/orders', { headers: asAdmin })
   expect(json['items']).toMatchObject([
-    { discountCode: 'SPRING', isDiscountAutomatic: true, total: { amount: 3_920 } },
+    {
+      discountCode: null,
+      promotions: [{ code: 'SPRING', amount: { amount: 980 } }],
+      total: { amount: 3_920 },
+    },
   ])
 })
 
@@ -128,7 +136,7 @@ test('the API and the form keep a discount’s collections, also after one is de
     fetchFrom(app, `/api/admin/${path}`, { method: 'PUT', headers: asAdmin, json })
   const read = async () => (await fetchFrom(app, '/api/admin/discounts/X', { headers: asAdmin })).json
   const scope = { collections: ['lamps'], excludesReduced: true, automatic: true }
-  const body = { value: { type: 'percent', percent: '5' }, ...scope }
+  const body = { value: { type: 'percent', percent: '5' }, quantityMin: 2, ...scope }
   expect((await put('discounts/X', body)).json['errors']).toMatchObject([{ path: 'collections.0' }])
   await put('collections/lamps', { title: 'Lamps', products: ['lamp'], sort: 'manual' })
   expect((await put('discounts/X', { ...body, usesMax: 1 })).json['errors']).toMatchObject([
@@ -141,9 +149,7 @@ test('the API and the form keep a discount’s collections, also after one is de
   await staff.open('/admin/discounts/X', { headers: clerk.headers() })
   expect(staff.text).toContain('lamps (deleted)')
   const form = staff.form('/admin/discounts/X')
-  expect((await clerk.post('/admin/discounts/X', { ...form, usesMax: '3' })).text).toContain(
-    'can’t limit its uses',
-  )
-  expect((await clerk.post('/admin/discounts/X', form)).status).toBe(303)
+  // The form hides the limit on uses for a promotion, so that field must not prevent saving.
+  expect((await clerk.post('/admin/discounts/X', { ...form, usesMax: '3' })).status).toBe(303)
   expect(await read()).toMatchObject(scope)
 })

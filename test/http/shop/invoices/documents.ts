@@ -12,7 +12,15 @@ import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { exemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { buyer, buyerContact, invoicingSettings } from '#test/fixtures/invoices.ts'
 import { asAdmin, type TestNode } from '#test/fixtures/shop.ts'
-import { createStateMachine, intentLine, orderId, replace, tag, variant } from '#test/fixtures/stores.ts'
+import {
+  createStateMachine,
+  intentLine,
+  orderId,
+  replace,
+  tag,
+  variant,
+  variantId,
+} from '#test/fixtures/stores.ts'
 
 /** A seller with every field. */
 export const seller = {
@@ -137,6 +145,19 @@ function issue({ pricesIncludeTax, tax: drawn, shipping, goods, ...choices }: Sa
     kind: 'discount.put',
     fields: { code: 'SALE', value: { type: 'percent', percent: '12.5' }, isEnabled: true, ...conditions },
   })
+  // A single item gets promotions. The gift is the only line at its tax rate, so that rate has a base of 0.
+  if (goods.length === 1) {
+    voter.change(replace('gift', { variants: [{ ...variant('gift'), taxClass: 'reduced' }] }))
+    const values = [
+      { type: 'multi-buy', buy: 3, pay: 2 },
+      { type: 'gift', variant: variantId('gift') },
+    ] as const
+    for (const value of values)
+      voter.run({
+        kind: 'discount.put',
+        fields: { code: value.type, value, isEnabled: true, isAutomatic: true, ...conditions },
+      })
+  }
   const order = orderId(1)
   const lines = goods.map(([price, quantity], index) => intentLine(`item-${index}`, quantity, price))
   const terms = { availabilityIndex: 0, ...(choices.hasDiscount && { discountCode: 'SALE' }) }

@@ -8,8 +8,10 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { variantId } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import type { UserId } from '#util/ids.ts'
+import { ascending } from '#util/lists.ts'
 
 const code = 'TEN'
 const password = 'correct horse'
@@ -62,6 +64,26 @@ async function startShop(fields: Partial<DiscountFields>, nodes = 1, eligible = 
 function describeOutcome({ status, discountRefusal }: OrderRecord): string {
   return discountRefusal?.reason ?? status
 }
+
+test('a gift goes to exactly as many orders as it has stock, although the primary is killed among them', async () => {
+  const shop = createShop(await stockedCluster(3, { eligible: 3 }))
+  const { cluster } = shop
+  const { api } = shop.at()
+  const variant = variantId('SHADE')
+  await cluster.run(api.stock.update([{ variant, quantity: 5 }]))
+  await shop.put({ code: 'GIFT', isAutomatic: true, value: { type: 'gift', variant } })
+  const users = Array.from({ length: 12 }, () => cluster.guest())
+  for (const user of users) await cluster.add(user, shop.at())
+  const place = (user: UserId) => shop.at().api.orders.place(user, { key: 'k', hash: '*' })
+  await cluster.run(Promise.all(users.slice(0, 3).map(place)))
+  const pending = Promise.allSettled(users.slice(3).map(place))
+  cluster.primary!.kill()
+  await cluster.run(pending)
+  await cluster.waitFor('there is a new primary', () => cluster.primary !== null)
+  const orders = (await cluster.run(Promise.all(users.map(place)))).map(({ order }) => order)
+  const counts = orders.toSorted(ascending(({ number }) => number!)).map(({ lines }) => lines.length - 1)
+  expect(counts).toEqual([1, 1, 1, 1, 1, 0, 0, 0, 0, 0, 0, 0])
+})
 
 describe('a code’s limit on total uses', () => {
   test('concurrent orders can’t exceed a code’s limit on uses, and neither can orders after a failover', async () => {

@@ -1,268 +1,256 @@
-/** What a discount covers, and which discount an order gets, in the state machine. */
+/** Which promotions an order gets at the checkout, in the state machine. Amounts are in cents. */
 
-import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import {
-  automaticDiscountsMax,
-  discountsWithCollectionsMax,
-  type DiscountFields,
-} from '#node/shop/discounts/discount.ts'
-import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
-import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { automaticDiscountsMax, findDiscountErrors } from '#node/shop/discounts/discount.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { shippingRate } from '#test/fixtures/checkout.ts'
-import { buyerContact } from '#test/fixtures/invoices.ts'
-import { LedgerShop, type Items } from '#test/fixtures/ledger-shop.ts'
-import { intent, intentLine, merge, orderId, tag, variantId } from '#test/fixtures/stores.ts'
-import { cases } from '#test/harness/settings.ts'
-import { sum } from '#util/lists.ts'
+import { buyerContact, exportingSettings } from '#test/fixtures/invoices.ts'
+import { promotions, SockShop } from '#test/fixtures/sock-shop.ts'
+import { remove, variantId } from '#test/fixtures/stores.ts'
+import { dayMs } from '#util/durations.ts'
 
-const half = { type: 'percent', percent: '50' } as const
+const discountCode = 'WELCOME10'
+const percent = (text: string) => ({ type: 'percent', percent: text }) as const
 const off = (amount: number) => ({ type: 'amount', amount }) as const
-const anyProduct = { categories: [], tags: [], vendors: [], minPrice: null, maxPrice: null }
-const usd = (amount: number) => ({ amount, currency: 'USD' })
 
-/** Has the collection `home` with the vase and the mug. Prices include tax. */
-class PromotingShop extends LedgerShop {
-  constructor(settings: Partial<CheckoutSettings> = {}) {
-    super(settings)
-    this.collect('home', { products: ['vase', 'mug'] })
-  }
-
-  collect(id: string, { filter = null as object | null, ...change }) {
-    const changes = [{ kind: 'collections', id, json: JSON.stringify({ filter }), ...change }]
-    this.run({
-      kind: 'records.write',
-      changes,
-      conditions: [],
-      renames: [],
-      audit: [],
-      isHousekeeping: false,
-    })
-  }
-
-  put(code: string, more: Partial<DiscountFields>): void {
-    const conditions = { subtotalMin: null, startsAt: null, endsAt: null, usesMax: null }
-    const fields = { code, value: half, isEnabled: true, isOncePerCustomer: false, ...conditions, ...more }
-    this.run({ kind: 'discount.put', fields })
-  }
-
-  editProduct(handle: string, fields: Parameters<typeof merge>[1]): void {
-    this.run({ kind: 'catalog.write', changes: [merge(handle, fields)], by: 'test' })
-  }
-
-  reduceMug(): void {
-    this.editProduct('mug', {
-      variants: [{ id: variantId('mug'), price: usd(1_000), compareAtPrice: usd(1_190) }],
-    })
-  }
-
-  /** Orders one of each as a shopper, at the catalog's prices. */
-  buy(names: string[], terms: { discountCode?: string; total?: number } = {}) {
-    const { index, shop } = this.voter
-    const lines = names.map((name) => intentLine(name, 1, shop.variants.get(variantId(name))!.price))
-    const fields = { lines, tags: [tag(`w.${index}`)], contact: buyerContact }
-    const id = orderId(index)
-    this.run({
-      kind: 'order.place',
-      intent: intent({ id, ...fields, terms: { availabilityIndex: index, ...terms } }),
-    })
-    const { quote, reason, discountRefusal } = this.get(id)
-    const code = quote?.discountCode?.code
-    const discounts = quote?.lines.map(({ discount }) => discount)
-    return { id, code, discounts, refusal: discountRefusal?.reason ?? reason }
-  }
-
-  uses(code: string): number {
-    return this.voter.shop.discounts.get(code)!.uses
-  }
+/** Returns an order's total, what each promotion took off, and its code. */
+function summarize({ total, quote }: OrderRecord) {
+  const amounts = Object.fromEntries((quote?.promotions ?? []).map(({ code, amount }) => [code, amount]))
+  return { total, ...amounts, ...(quote?.discountCode && { code: quote.discountCode.code }) }
 }
 
-describe('a code that covers only some items', () => {
-  const discountCode = 'X'
-
-  test('the code discounts only the lines that it covers, but all lines count toward its minimum subtotal', () => {
-    const shop = new PromotingShop()
-    shop.put('X', { collections: ['home'], value: off(5_000), subtotalMin: 11_000 })
-    const { id, discounts } = shop.buy(['book', 'mug'], { discountCode })
-    expect(discounts).toEqual([0, 1_190])
-    shop.change(id, 'paid', { to: 'refunded', lines: [{ line: 0, quantity: 1 }] })
-    expect(shop.listDocuments(id).map(({ total }) => total)).toEqual([10_490, 10_000])
-    expect(shop.buy(['book', 'S'], { discountCode }).refusal).toBe('no-eligible-items')
-    expect(() => shop.create({ book: 2 }, { discountCode })).toThrow('covers none')
-    expect(shop.uses('X')).toBe(1)
+describe('a cart without a code', () => {
+  test.for([
+    ['3 socks', { sock: 3 }, { total: 2_690, SOCKS: 1_000 }],
+    ['2 socks', { sock: 2 }, { total: 2_690 }],
+    ['4 socks', { sock: 4 }, { total: 3_690, SOCKS: 1_000 }],
+    ['6 socks', { sock: 6 }, { total: 4_690, SOCKS: 2_000 }],
+    ['3 wool socks and a thin sock', { wool: 3, thin: 1 }, { total: 5_190, SOCKS: 2_000 }],
+    ['3 socks and 2 mugs', { sock: 3, mug: 2 }, { total: 4_850, SOCKS: 1_000, FIVE: 240 }],
+    ['3 mugs and 2 books', { mug: 3, book: 2 }, { total: 7_530, FIVE: 760 }],
+    ['5 books, which still ship free', { book: 5 }, { total: 9_000, FIVE: 1_000 }],
+  ] as const)('gets the promotions for %s', ([, items, expected]) => {
+    expect(summarize(new SockShop(['SOCKS', 'FIVE']).checkOut(items))).toEqual(expected)
   })
 
-  test('a code for a filtered collection covers the products that match the filter when the order is placed', () => {
-    const shop = new PromotingShop()
-    shop.collect('fruit', { filter: { ...anyProduct, tags: ['ÄPFEL'] } })
-    shop.put('X', { collections: ['fruit'] })
-    for (const handle of ['book', 'vase']) shop.editProduct(handle, { tags: ['äpfel'] })
-    expect(shop.buy(['book', 'vase', 'mug'], { discountCode }).discounts).toEqual([5_000, 5_000, 0])
-    shop.editProduct('vase', { tags: [] })
-    expect(shop.buy(['book', 'vase'], { discountCode, total: 10_490 }).refusal).toBe('total-changed')
+  test('is taxed on the prices after its promotions', () => {
+    const shop = new SockShop(['SOCKS', 'FIVE'])
+    const taxes = (items: Record<string, number>) => shop.checkOut(items).quote!.taxes.map(({ tax }) => tax)
+    expect([taxes({ sock: 3 }), taxes({ mug: 3, book: 2 })]).toEqual([[429], [570, 259]])
   })
 
-  test('a code keeps covering a collection that is renamed, also in an edit, and covers nothing once the collection is deleted', () => {
-    const shop = new PromotingShop()
-    shop.put('X', { collections: ['home'] })
-    shop.put('AUTO', { collections: ['home'], isAutomatic: true, value: off(1) })
-    const { id } = shop.buy(['vase'], { discountCode })
-    shop.collect('living', { previousId: 'home', products: ['vase', 'mug'] })
-    expect(shop.buy(['mug'], { discountCode }).discounts).toEqual([595])
-    expect(shop.buy(['mug']).code).toBe('AUTO')
-    shop.edit(id, { vase: 1, mug: 1 })
-    expect(shop.get(id).quote!.discount).toBe(5_595)
-    shop.collect('living', { json: null })
-    expect(shop.buy(['mug'], { discountCode }).refusal).toBe('no-eligible-items')
+  test('spreads a saving over the promotion’s lines by their value', () => {
+    const { quote } = new SockShop(['SOCKS']).checkOut({ wool: 1, sock: 1, thin: 1, mug: 1 })
+    expect(quote!.lines.map(({ reduction }) => reduction)).toEqual([286, 143, 71, undefined])
   })
 
-  test('a code for a collection with a price filter covers only the variants in that price range, also in an edit', () => {
-    const shop = new PromotingShop()
-    shop.collect('cheap', { filter: { ...anyProduct, maxPrice: 4_000 } })
-    shop.put('X', { collections: ['cheap'] })
-    expect(shop.buy(['XL'], { discountCode }).refusal).toBe('no-eligible-items')
-    const { id, discounts } = shop.buy(['S', 'XL'], { discountCode })
-    expect(discounts).toEqual([2_000, 0])
-    shop.edit(id, { XL: 2 })
-    expect(shop.get(id).quote!.discount).toBe(0)
+  test('gives lines to the promotion that is first by code if two save the same share', () => {
+    const shop = new SockShop(['FIVE'])
+    shop.promote('EVEN', { value: off(600) })
+    expect(summarize(shop.checkOut({ mug: 5 }))).toEqual({ total: 6_090, EVEN: 600 })
   })
 
-  test('a code is not applied if it would drop the order below the threshold for free shipping, and so raise the total', () => {
-    const shop = new PromotingShop({
-      shippingRates: [shippingRate('Post', 490, { countries: ['DE'], freeFrom: 4_000 })],
-    })
-    shop.put('X', { value: { type: 'percent', percent: '5' } })
-    expect(shop.get(shop.buy(['S'], { discountCode }).id).total).toBe(4_000)
-    expect(shop.uses('X')).toBe(0)
-    expect(shop.buy(['XL'], { discountCode }).code).toBe('X')
+  test('gets free shipping beside a promotion on its lines', () => {
+    const shop = new SockShop(['SOCKS', 'SHIP'])
+    expect(summarize(shop.checkOut({ sock: 3 }))).toEqual({ total: 2_000, SOCKS: 1_000, SHIP: 0 })
   })
 
-  test('a shop can have only a limited number of codes for collections', () => {
-    const shop = new PromotingShop()
-    const { discounts } = shop.voter.shop
-    const collections = ['home']
-    const fields = { ...discounts.get('TEN')!, collections }
-    for (let count = 0; count < discountsWithCollectionsMax; count += 1)
-      discounts.put({ ...fields, code: `C${count}` }, 1)
-    expect(() => shop.put('X', { collections })).toThrow('codes for collections')
-    shop.put('C0', { collections })
+  test('does not get the promotion of free shipping if it ships free anyway', () => {
+    expect(summarize(new SockShop(['SHIP']).checkOut({ jacket: 1 }))).toEqual({ total: 15_000 })
   })
 
-  test('a code that excludes sale items skips them, and an edit keeps each line’s coverage from when it was ordered', () => {
-    const shop = new PromotingShop()
-    shop.put('X', { excludesReduced: true })
-    const regular = shop.buy(['mug', 'vase'], { discountCode })
-    shop.reduceMug()
-    const reduced = shop.buy(['mug', 'vase'], { discountCode })
-    expect(reduced.discounts).toEqual([0, 5_000])
-    shop.edit(regular.id, { mug: 2, vase: 1 })
-    expect(shop.get(regular.id).quote!.discount).toBe(6_190)
-    shop.editProduct('mug', { variants: [{ id: variantId('mug'), compareAtPrice: null }] })
-    shop.edit(reduced.id, { mug: 2, vase: 1 })
-    expect(shop.get(reduced.id).quote!.discount).toBe(5_000)
+  test('saves from the prices that an export is charged', () => {
+    const taxRates = exportingSettings.taxRates.map((one) => ({
+      ...one,
+      deductsHomeTax: one.country === 'CH',
+    }))
+    const shop = new SockShop(['SOCKS'], { taxRates })
+    const order = shop.checkOut({ sock: 3 }, {}, { ...buyerContact, country: 'CH' })
+    expect(summarize(order)).toEqual({ total: 2 * 840 + 690, SOCKS: 840 })
   })
 
-  test('if an edit adds a credited item again, the current catalog decides whether the code covers it', () => {
-    const shop = new PromotingShop()
-    shop.put('X', { excludesReduced: true })
-    const paid = shop.buy(['mug', 'vase'], { discountCode }).id
-    shop.change(paid, 'paid')
-    shop.change(paid, { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
-    shop.reduceMug()
-    shop.edit(paid, { mug: 1, vase: 1 })
-    expect(sum(getRemainder(shop.get(paid)).values)).toBe(6_000)
-  })
-
-  test('after any edits, the code discounts only covered lines, and the invoices and credit notes sum to the order’s total', () => {
-    const names = fc.constantFrom('vase', 'mug', 'book', 'S', 'M')
-    const items = fc.dictionary(names, fc.integer({ min: 1, max: 3 }), { minKeys: 1 })
-    const value = fc.constantFrom<DiscountFields['value']>(
-      { type: 'percent', percent: '25' },
-      off(777),
-      off(3_000),
-    )
-    const story = fc.record({
-      value,
-      first: items,
-      edits: fc.array(items, { maxLength: 3 }),
-      isPaid: fc.boolean(),
-    })
-    const check = fc.property(story, ({ value: taken, first, edits, isPaid }) => {
-      const shop = new PromotingShop()
-      shop.put('X', { collections: ['home'], value: taken })
-      const id = shop.create({ vase: 1, ...first }, { discountCode })
-      if (isPaid) shop.change(id, 'paid')
-      for (const edit of edits as Items[]) shop.edit(id, edit)
-      const order = shop.get(id)
-      const { values, quantities } = getRemainder(order)
-      const kept = order.lines.map(({ variant, unitPrice }, line) => {
-        const listed = unitPrice * quantities[line]!
-        return { listed, off: listed - values[line]!, isCovered: ['vase', 'mug'].includes(variant) }
-      })
-      expect(kept.filter((line) => !line.isCovered && line.off !== 0)).toEqual([])
-      const covered = sum(kept.map(({ listed, isCovered }) => (isCovered ? listed : 0)))
-      const due = taken.type === 'amount' ? Math.min(taken.amount, covered) : covered / 4
-      const given = sum(kept.map((line) => line.off))
-      expect(given).toBe(Math.round(due))
-      if (!isPaid) return
-      const documented = sum(Object.values(shop.sumDocuments(id)))
-      expect(documented).toBe(sum(values) + 490)
-    })
-    fc.assert(check, { numRuns: cases(150) })
+  test('keeps its promotions in a shop without tax and shipping rates', () => {
+    const shop = new SockShop(['SOCKS'], { taxRates: [], shippingRates: [] })
+    expect(summarize(shop.checkOut({ sock: 3 }))).toEqual({ total: 2_000, SOCKS: 1_000 })
   })
 })
 
-describe('an automatic discount', () => {
-  function setUp(settings?: Partial<CheckoutSettings>) {
-    const shop = new PromotingShop(settings)
-    shop.put('ALL', { isAutomatic: true, value: off(700) })
-    shop.put('HOME', { isAutomatic: true, collections: ['home'] })
-    return shop
-  }
+describe('a cart with a code', () => {
+  test('gets the code on the lines that no promotion takes', () => {
+    const order = new SockShop(['SOCKS', 'FIVE']).checkOut({ sock: 3, jacket: 1 }, { discountCode })
+    expect(summarize(order)).toEqual({ total: 15_500, SOCKS: 1_000, code: discountCode })
+  })
 
-  test('the best automatic discount applies, and replaces an entered code only if that is worse, which leaves the code unused', () => {
-    const shop = setUp()
-    shop.put('LATER', { isAutomatic: true, value: off(9_000), startsAt: '2999-01-01T00:00:00.000Z' })
-    expect([['vase'], ['mug'], ['book']].map((names) => shop.buy(names).code)).toEqual(['HOME', 'ALL', 'ALL'])
-    expect(shop.buy(['vase'], { discountCode: 'TEN' }).code).toBe('HOME')
-    const { id, code } = shop.buy(['book'], { discountCode: 'TEN' })
-    expect(code).toBe('TEN')
-    expect(['HOME', 'ALL', 'TEN'].map((one) => shop.uses(one))).toEqual([2, 2, 1])
+  test('does not use up a code that saves less than the promotion', () => {
+    const shop = new SockShop(['SOCKS'])
+    expect(summarize(shop.checkOut({ sock: 3 }, { discountCode }))).toEqual({ total: 2_690, SOCKS: 1_000 })
+    expect(shop.uses(discountCode)).toBe(0)
+  })
+
+  test('gets only the code if that saves more', () => {
+    const shop = new SockShop(['SOCKS'])
+    shop.putDiscount('THIRTY', { value: off(3_000) })
+    const order = shop.checkOut({ sock: 3, mug: 1 }, { discountCode: 'THIRTY' })
+    expect(summarize(order)).toEqual({ total: 1_890, code: 'THIRTY' })
+  })
+
+  test('gets a promotion on the lines that a better code does not cover', () => {
+    const shop = new SockShop(['FIVE'])
+    shop.putDiscount('HALF', { value: percent('50'), collections: ['socks'] })
+    const order = shop.checkOut({ sock: 3, mug: 2 }, { discountCode: 'HALF' })
+    expect(summarize(order)).toEqual({ total: 1_500 + 2_160 + 690, FIVE: 240, code: 'HALF' })
+  })
+
+  test('is refused if the code names a promotion, whose conditions the code would bypass', () => {
+    const order = new SockShop(['FIVE']).checkOut({ mug: 1 }, { discountCode: 'FIVE' })
+    expect(order.discountRefusal).toEqual({ reason: 'automatic' })
+  })
+})
+
+describe('the total that the shopper saw', () => {
+  test('stays if promotions start during the checkout, and the order keeps the older promotions', () => {
+    const shop = new SockShop(['SHIP', 'SOCKS'])
+    shop.promote('FIVE', promotions.FIVE)
+    const order = shop.checkOut({ sock: 3, mug: 2 }, { total: 4_400 })
+    expect(summarize(order)).toEqual({ total: 4_400, SOCKS: 1_000, SHIP: 0 })
+  })
+
+  test('stays if a promotion that was created first starts by the clock', () => {
+    const shop = new SockShop([])
+    shop.promote('SHIP', { ...promotions.SHIP, startsAt: '2026-01-02T00:00:00.000Z' })
+    shop.promote('SOCKS', promotions.SOCKS)
+    shop.voter.extraTimeMs += dayMs
+    expect(summarize(shop.checkOut({ sock: 3 }, { total: 2_690 }))).toEqual({ total: 2_690, SOCKS: 1_000 })
+    expect(shop.checkOut({ sock: 3 }).total).toBe(2_000)
+  })
+
+  test('is refused if its promotion has ended', () => {
+    const shop = new SockShop([])
+    shop.promote('SOCKS', { ...promotions.SOCKS, isEnabled: false })
+    expect(shop.checkOut({ sock: 3 }, { total: 2_690 })).toMatchObject({
+      reason: 'total-changed',
+      newTotal: 3_690,
+    })
+  })
+})
+
+describe('a gift', () => {
+  const setStock = (shop: SockShop, quantity: number, allowsOversell = false) =>
+    shop.run({ kind: 'stock.update', changes: [{ variant: variantId('mug'), quantity, allowsOversell }] })
+
+  test('is a line of its own at 0, once the cart meets the condition', () => {
+    const shop = new SockShop(['GIFT'])
+    const { id, total } = shop.checkOut({ jacket: 1, mug: 1 })
+    expect(shop.describe(id)).toEqual(['1 × jacket at 15000', '1 × mug at 1200', 'gift mug'])
+    expect([total, shop.stock('mug')]).toEqual([16_200, 8])
+    expect(shop.checkOut({ sock: 1 }).lines).toHaveLength(1)
+  })
+
+  test.for([false, true])('goes to as many orders as it has stock (oversell: %s)', (allowsOversell) => {
+    const shop = new SockShop(['GIFT'])
+    setStock(shop, 2, allowsOversell)
+    const orders = [1, 2, 3].map(() => shop.checkOut({ jacket: 1 }, { total: 15_000 }))
+    expect(orders.map(({ lines }) => lines.length)).toEqual([2, 2, 1])
+    expect([shop.stock('mug'), shop.uses('GIFT')]).toEqual([0, 2])
+  })
+
+  test('takes stock after the paid lines, and after other gifts', () => {
+    const shop = new SockShop(['GIFT'])
+    shop.promote('OTHER', promotions.GIFT)
+    setStock(shop, 2)
+    expect(shop.describe(shop.checkOut({ jacket: 1, mug: 1 }).id).slice(2)).toEqual(['gift mug'])
+  })
+
+  test('goes back into stock if its order is canceled, and is taken again if the order is reopened', () => {
+    const shop = new SockShop(['GIFT'])
+    const { id } = shop.checkOut({ jacket: 1 })
     shop.change(id, 'cancelled')
-    expect(shop.uses('TEN')).toBe(0)
-    expect(shop.get(shop.create({ vase: 1 })).quote!.discountCode).toBeNull()
+    expect([shop.stock('mug'), shop.uses('GIFT')]).toEqual([10, 0])
+    shop.change(id, 'reopened')
+    expect([shop.stock('mug'), shop.uses('GIFT')]).toEqual([9, 1])
   })
 
-  test('an order keeps the total that the shopper saw if an automatic discount starts, and is refused if the discount has ended', () => {
-    const shop = setUp()
-    expect(shop.buy(['vase'], { total: 10_490 })).toMatchObject({ code: undefined, refusal: undefined })
-    expect(shop.buy(['vase'], { total: 5_490 }).code).toBe('HOME')
-    shop.put('HOME', { isAutomatic: true, isEnabled: false })
-    expect(shop.buy(['vase'], { total: 5_490 }).refusal).toBe('total-changed')
+  test('may be a draft, but is left out once it is archived or deleted', () => {
+    const shop = new SockShop(['GIFT'])
+    const counts = (['draft', 'archived'] as const).map((status) => {
+      shop.editProduct('mug', { status })
+      return shop.checkOut({ jacket: 1 }).lines.length
+    })
+    shop.run({ kind: 'catalog.write', changes: [remove('mug')], by: 'test' })
+    expect([...counts, shop.checkOut({ jacket: 1 }).lines.length]).toEqual([2, 1, 1])
   })
 
-  test.for([
-    ['free shipping', [shippingRate('Post', 900, { countries: ['DE'], freeFrom: 10_000 })]],
-    ['every rate', [shippingRate('Post', 0, { countries: ['DE'], subtotalMin: 10_000 })]],
-  ] as const)(
-    'an automatic discount is skipped if it would drop the subtotal below the minimum for %s',
-    ([, rates]) => {
-      const order = setUp({ shippingRates: [...rates] }).buy(['book'])
-      expect(order).toMatchObject({ code: undefined, refusal: undefined })
+  test('needs an order that has a parcel', () => {
+    const shop = new SockShop(['GIFT'])
+    shop.editProduct('jacket', { variants: [{ id: variantId('jacket'), requiresShipping: false }] })
+    expect(shop.checkOut({ jacket: 1 }).lines).toHaveLength(1)
+  })
+
+  test('counts toward no quantity, weight or limit on unpaid units', () => {
+    const shippingRates = [shippingRate('Post', 690, { countries: ['DE'], weightGramsMax: 100 })]
+    const shop = new SockShop(['GIFT', 'FIVE'], { shippingRates, unpaidUnitsMax: 1 })
+    shop.editProduct('mug', { variants: [{ id: variantId('mug'), weightGrams: 500 }] })
+    const order = shop.checkOut({ jacket: 3, book: 1 }, { client: 'client' })
+    expect(summarize(order)).toEqual({ total: 47_690, GIFT: 0 })
+  })
+})
+
+describe('saving a promotion', () => {
+  test.for([{}, { subtotalMin: 0 }, { quantityMin: 1 }, { collections: ['socks'] }])(
+    'refuses a percentage for everybody, with the conditions %o',
+    (conditions) => {
+      const shop = new SockShop(['FIVE'])
+      for (const code of ['NEW', 'FIVE', discountCode])
+        expect(() => shop.promote(code, { value: percent('20'), ...conditions })).toThrow('start a sale')
     },
   )
 
-  test('an automatic discount can’t limit its uses', () => {
-    const shop = setUp()
-    for (const limit of [{ usesMax: 5 }, { isOncePerCustomer: true }])
-      expect(() => shop.put('X', { isAutomatic: true, ...limit })).toThrow('can’t limit its uses')
+  test('accepts an edit of a percentage for everybody that an earlier release has stored', () => {
+    const shop = new SockShop([])
+    const { discounts } = shop.voter.shop
+    discounts.put({ ...discounts.get(discountCode)!, code: 'OLD', isAutomatic: true }, shop.voter.index)
+    shop.promote('OLD', { value: percent('20') })
+    expect(summarize(shop.checkOut({ jacket: 1 }))).toEqual({ total: 12_000, OLD: 3_000 })
   })
 
-  test('a shop can have at most 25 automatic discounts', () => {
-    const shop = setUp()
-    for (let count = 2; count < automaticDiscountsMax; count += 1)
-      shop.put(`A${count}`, { isAutomatic: true })
-    expect(() => shop.put('X', { isAutomatic: true })).toThrow('at most 25')
-    shop.put('ALL', { isAutomatic: true })
+  test('refuses an unknown gift, but not the stored gift after its variant was deleted', () => {
+    const shop = new SockShop(['GIFT'])
+    shop.run({ kind: 'catalog.write', changes: [remove('mug')], by: 'test' })
+    expect(() => shop.promote('NEW', promotions.GIFT)).toThrow('no such variant')
+    shop.promote('GIFT', { ...promotions.GIFT, isEnabled: false })
   })
+
+  test.for([
+    ['“2 for 3”', { isAutomatic: true, value: { type: 'multi-buy', buy: 2, pay: 3 } }, 'value.pay'],
+    ['“2 for 2”', { isAutomatic: true, value: { type: 'multi-buy', buy: 2, pay: 2 } }, 'value.pay'],
+    ['a code with a gift', { value: promotions.GIFT.value }, 'value.type'],
+    ['a code with a minimum quantity', { quantityMin: 5 }, 'quantityMin'],
+  ] as const)('refuses %s', ([, fields, path]) => {
+    const stored = new SockShop([]).voter.shop.discounts.get(discountCode)!
+    expect(findDiscountErrors({ ...stored, ...fields })).toMatchObject([{ path }])
+  })
+
+  test('refuses a limit on its uses', () => {
+    for (const limit of [{ usesMax: 5 }, { isOncePerCustomer: true }])
+      expect(() => new SockShop([]).promote('X', { value: off(1), ...limit })).toThrow('can’t limit its uses')
+  })
+
+  test('refuses more than 25 promotions', () => {
+    const shop = new SockShop([])
+    for (let count = 0; count < automaticDiscountsMax; count += 1)
+      shop.promote(`A${count}`, { value: off(1) })
+    expect(() => shop.promote('X', { value: off(1) })).toThrow('at most 25')
+    shop.promote('A0', { value: off(2) })
+  })
+})
+
+test('the filter by discount lists the orders of a code or a promotion, without their exchanges', () => {
+  const shop = new SockShop(['SOCKS'])
+  const socks = shop.checkOut({ sock: 3 }).id
+  const both = shop.checkOut({ sock: 3, jacket: 1 }, { discountCode }).id
+  shop.checkOut({ mug: 1 })
+  shop.exchange(shop.change(both, 'paid', 'shipped'), { sockL: 1 })
+  const list = (discount: string) =>
+    shop.voter.shop.orders.page({ discount, limit: 9 }).items.map(({ id }) => id)
+  expect(['SOCKS', discountCode, 'SOCK'].map(list)).toEqual([[both, socks], [both], []])
 })

@@ -73,6 +73,15 @@ export class ModelOrder {
     this.addGoodwill(0)
   }
 
+  /** Applies "2 for 1" to a new order, and spreads the saving over all lines by their value. */
+  makeEverySecondFree(): void {
+    const listed = [...this.lines]
+      .flatMap(([name, { units }]) => Array<number>(units).fill(prices[name as keyof typeof prices]))
+      .sort((one, other) => other - one)
+    const paid = sum(listed.filter((_price, index) => index % 2 === 0))
+    for (const line of this.lines.values()) line.value *= paid / sum(listed)
+  }
+
   /** Takes units off, those that have not shipped first unless they `comeBack`. Returns the value of one. */
   remove(name: string, units: number, comeBack = false): number {
     const line = this.lines.get(name)!

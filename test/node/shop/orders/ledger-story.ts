@@ -15,6 +15,7 @@ import { exportingSettings } from '#test/fixtures/invoices.ts'
 import { LedgerShop, toLines, type Items } from '#test/fixtures/ledger-shop.ts'
 import { orderId, variantId, type CommandBody } from '#test/fixtures/stores.ts'
 import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { formatMessage } from '#util/message.ts'
 import { ModelOrder } from './ledger-model.ts'
@@ -72,7 +73,7 @@ function findLine(order: OrderRecord, name: string): number {
   )
 }
 
-/** An order with net or gross prices, with a code or without, and all that happens to it. */
+/** An order with net or gross prices, with a code, a promotion, both or neither, and all that happens to it. */
 export class Story {
   readonly names = ['vase', 'book', 'mug', 'S', 'M']
   readonly shop: LedgerShop
@@ -95,6 +96,10 @@ export class Story {
     const items = this.#drawItems()
     const hasCode = random.chance(0.4)
     const isLimited = Object.keys(items).some((name) => name !== 'book') && random.chance(0.5)
+    if (seed % 3 === 1) {
+      this.#placePromoted(items, hasCode)
+      return
+    }
     const model = new ModelOrder(this.#isNet, (name) =>
       hasCode && !(isLimited && name === 'book') ? 0.75 : 1,
     )
@@ -105,16 +110,36 @@ export class Story {
     this.models.set(this.shop.create(items, draft), model)
   }
 
-  #limitCode(products: string[]): void {
-    const changes = [{ kind: 'collections', id: 'some', json: '{"filter":null}', products }]
-    this.shop.run({
-      kind: 'records.write',
-      changes,
-      conditions: [],
-      renames: [],
-      audit: [],
-      isHousekeeping: false,
+  /**
+   * Places the order as a shopper. It gets "2 for 1" on everything, or else 40% off vases and mugs, and the code
+   * on its other items.
+   */
+  #placePromoted(items: Items, wantsCode: boolean): void {
+    const { shop } = this
+    const names = Object.keys(items)
+    const promoted = wantsCode ? names.filter((name) => ['vase', 'mug'].includes(name)) : names
+    const hasCode = promoted.length < names.length
+    const model = new ModelOrder(this.#isNet, (name) => (hasCode && !promoted.includes(name) ? 0.75 : 1))
+    model.add(items)
+    model.shipping = model.toGross(490)
+    shop.collect('home', { products: ['vase', 'mug'] })
+    if (wantsCode) {
+      const value = { type: 'percent', percent: '40' } as const
+      shop.putDiscount('HOME', { value, isAutomatic: true, subtotalMin: 1, collections: ['home'] })
+      for (const name of promoted) model.lines.get(name)!.value *= 0.6
+    } else {
+      shop.putDiscount('PAIRS', { value: { type: 'multi-buy', buy: 2, pay: 1 }, isAutomatic: true })
+      model.makeEverySecondFree()
+    }
+    const terms = omitUndefined({
+      discountCode: wantsCode ? 'QUARTER' : undefined,
+      paymentMethod: this.#paymentMethod,
     })
+    this.models.set(shop.checkOut(items, terms).id, model)
+  }
+
+  #limitCode(products: string[]): void {
+    this.shop.collect('some', { products })
     const fields = { ...this.shop.voter.shop.discounts.get('QUARTER')!, collections: ['some'] }
     this.shop.run({ kind: 'discount.put', fields })
   }

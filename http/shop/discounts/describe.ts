@@ -1,0 +1,64 @@
+/** Describes a discount to staff. */
+
+import type { AppContext } from '#http/core/context.ts'
+import { formatMoney } from '#http/core/ui/forms/numbers.ts'
+import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import { toDay, toLastDay } from '#http/core/ui/i18n/days.ts'
+import type { DiscountFields } from '#node/shop/discounts/discount.ts'
+import { listMethodNames } from '#node/shop/quotes/shipping.ts'
+
+const dayStyle = { dateStyle: 'medium', timeZone: 'UTC' } as const
+
+/** Returns what a discount gives, such as "10% off". */
+export function describeValue(shop: AppContext, { value }: Pick<DiscountFields, 'value'>): string {
+  if (value.type === 'multi-buy') return t('{buy} for the price of {pay}', value)
+  if (value.type === 'gift') {
+    const { title } = shop.node.catalog.variantLabel(value.variant)
+    const isDeleted = shop.node.catalog.variant(value.variant) === null
+    return t('a gift: {title}', { title: isDeleted ? t('{name} (deleted)', { name: title }) : title })
+  }
+  if (value.type === 'free-shipping') {
+    const known = listMethodNames(shop.node.quotes.settings().value.shippingRates)
+    const methods = value.methods?.map((name) =>
+      known.includes(name) ? name : t('{name} (renamed or deleted)', { name }),
+    )
+    const text = `${t('free shipping')}${methods ? `: ${methods.join(', ')}` : ''}`
+    if (value.priceMax === undefined) return text
+    return t('{discount} up to {amount}', { discount: text, amount: formatMoney(shop, value.priceMax) })
+  }
+  const amount = value.type === 'percent' ? shop.i18n.percent(value.percent) : formatMoney(shop, value.amount)
+  return t('{amount} off', { amount })
+}
+
+/** Returns a collection's title, also if the collection was deleted. */
+export function nameCollection({ node }: AppContext, handle: string): string {
+  return (
+    node.collections.all.find((one) => one.handle === handle)?.title ??
+    t('{name} (deleted)', { name: handle })
+  )
+}
+
+/** Returns a discount's conditions, each as a part of a sentence. */
+export function listConditions(shop: AppContext, discount: Omit<DiscountFields, 'code'>): string[] {
+  const { subtotalMin, quantityMin, isOncePerCustomer, startsAt, endsAt, collections } = discount
+  const { timeZone } = shop.node.quotes.settings().value
+  const format = (day: string): string => new Date(day).toLocaleDateString(getAdminLanguage(), dayStyle)
+  const names = collections?.map((handle) => nameCollection(shop, handle)).join(', ')
+  return [
+    names === undefined ? [] : t('only for {names}', { names }),
+    discount.excludesReduced ? t('not for reduced items') : [],
+    quantityMin === undefined ? [] : t('when they buy at least {count}', { count: quantityMin }),
+    subtotalMin === null ? [] : t('on orders from {amount}', { amount: formatMoney(shop, subtotalMin) }),
+    isOncePerCustomer ? t('once per customer') : [],
+    startsAt === null ? [] : t('from {day}', { day: format(toDay(startsAt, timeZone)) }),
+    endsAt === null ? [] : t('through {day}', { day: format(toLastDay(endsAt, timeZone)) }),
+  ].flat()
+}
+
+/** Returns one sentence that says what a discount does. */
+export function summarize(shop: AppContext, discount: Omit<DiscountFields, 'code'>): string {
+  const offer = [describeValue(shop, discount), ...listConditions(shop, discount)].join(', ')
+  return discount.isAutomatic
+    ? t('Shoppers automatically get {offer}.', { offer })
+    : t('Shoppers who enter the code get {offer}.', { offer })
+}

@@ -1,0 +1,252 @@
+/** The inputs of the form of a discount code or a promotion. */
+
+import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import { introText } from '#http/core/ui/components.ts'
+import {
+  checkbox,
+  fieldGroup,
+  listChecked,
+  pair,
+  toChecked,
+  type FormValues,
+} from '#http/core/ui/forms/fields.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import { toDay, toLastDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import {
+  discountCodeLengthMax,
+  discountCollectionsMax,
+  normalizeCode,
+  promotionTitleLengthMax,
+  promotionUnitsMax,
+  type Discount,
+} from '#node/shop/discounts/discount.ts'
+import { listMethodNames } from '#node/shop/quotes/shipping.ts'
+import { omitUndefined, variantIdSchema } from '#util/id-schemas.ts'
+import type { Sku, VariantId } from '#util/ids.ts'
+import { Temporal } from '#util/temporal.ts'
+import { nameCollection } from './describe.ts'
+
+const usesLimitMax = 1_000_000_000
+/** Longest text in the field for a gift, in characters. */
+export const giftLengthMax = 200
+
+const isPromotion = (typed: FormValues): boolean => Boolean(typed['automatic'])
+
+/** Returns an input that only a promotion has. The form hides it for a code, and ignores what it holds. */
+function forPromotion<Value>(input: Input<Value | undefined>): Input<Value | undefined> {
+  return input.onlyIf(isPromotion).convert(
+    (value) => value ?? undefined,
+    (value) => value,
+  )
+}
+
+/** Returns the text that names a gift in the form: its SKU if no other variant has that SKU, or else its id. */
+export function nameGift({ node: { catalog } }: AppContext, variant: VariantId): string {
+  const sku = catalog.variant(variant)?.sku
+  return sku && catalog.variantsBySku(sku, 2).length === 1 ? sku : variant
+}
+
+function giftInput(input: InputTypes, shop: AppContext) {
+  const hint = t('Enter a SKU, or search by title. Its stock limits the number of gifts. It may be a draft.')
+  return input.text(t('Gift'), { hint, lengthMax: giftLengthMax, suggestions: [] }).convert<VariantId>(
+    (text) => {
+      const [found, other] = shop.node.catalog.variantsBySku(text as Sku, 2)
+      // The command refuses an unknown id, unless the promotion already has that gift.
+      const id = other === undefined ? (found?.id ?? variantIdSchema.safeParse(text).data) : undefined
+      return id ?? new Invalid(t('Choose a variant from the list.'))
+    },
+    (variant) => nameGift(shop, variant),
+  )
+}
+
+/**
+ * Returns the checkboxes for the shipping methods that a free-shipping code pays for. They include methods
+ * that the stored code names but that no longer exist.
+ */
+function methodsInput(
+  { node }: AppContext,
+  stored: Discount['value'] | undefined,
+): Input<string[] | undefined> {
+  const named = (stored?.type === 'free-shipping' && stored.methods) || []
+  const names = new Set([...listMethodNames(node.quotes.settings().value.shippingRates), ...named])
+  const prefix = 'method.'
+  const explanation = t(
+    'Without a method or a highest price, only the cheapest delivery within your country is free.',
+  )
+  const intro = introText(explanation)
+  return new Input<string[] | undefined>({
+    format: (methods = []) => toChecked(methods, prefix),
+    parse: (typed) => listChecked(typed, prefix),
+    render(form) {
+      const boxes = [...names].map((name) => checkbox(form, prefix + name, name))
+      return html`<div class="field-methods">
+        ${fieldGroup(form, 'methods', t('Pays for these methods, to any country'), [intro, boxes])}
+      </div>`
+    },
+  })
+}
+
+/**
+ * Returns the checkboxes for the collections that a discount covers. They include collections in `named` that
+ * have since been deleted.
+ */
+function collectionsInput(shop: AppContext, named: readonly string[] = []): Input<string[] | undefined> {
+  const handles = new Set([...named, ...shop.node.collections.all.map(({ handle }) => handle)])
+  const prefix = 'collection.'
+  const intro = introText(t('Choose none to cover all products.'))
+  return new Input<string[] | undefined>({
+    format: (chosen = []) => toChecked(chosen, prefix),
+    parse(typed) {
+      const chosen = listChecked(typed, prefix)
+      if (chosen.length <= discountCollectionsMax) return chosen.length === 0 ? undefined : chosen
+      return new Invalid(t('Choose at most {count} collections.', { count: discountCollectionsMax }))
+    },
+    render(form) {
+      const boxes = [...handles].map((handle) =>
+        checkbox(form, prefix + handle, nameCollection(shop, handle)),
+      )
+      const list = html`<div class="discount-collections">${boxes}</div>`
+      return handles.size === 0
+        ? ''
+        : fieldGroup(form, 'collections', t('Only these collections'), [intro, list])
+    },
+  })
+}
+
+/** Returns a checkbox for a field that is true or absent. */
+function flagInput(input: InputTypes, name: string, label: string, hint: string) {
+  return input
+    .checkbox(label, { name, hint })
+    .convert<true | undefined>((isSet) => isSet || undefined, Boolean)
+}
+
+function valueInput(input: InputTypes, shop: AppContext, stored: Discount['value'] | undefined) {
+  const { node } = shop
+  const hint = node.quotes.settings().value.pricesIncludeTax ? t('Including tax.') : t('Before tax.')
+  const isMultiBuy = ({ type }: FormValues): boolean => type === 'multi-buy'
+  const parts = {
+    type: input.radios(t('discount|Type'), [
+      ['percent', t('Percentage off the products')],
+      ['amount', t('Amount off the products')],
+      ['multi-buy', t('Multi-buy, such as “3 for 2”')],
+      ['gift', t('Gift')],
+      ['free-shipping', t('Free shipping')],
+    ]),
+    percent: input.percent(t('Percentage')).onlyIf(({ type }) => type === 'percent'),
+    amount: input
+      .money(t('Amount'), { hint, missing: t('Enter an amount.') })
+      .onlyIf(({ type }) => type === 'amount'),
+    buy: input.integer(t('Items that shoppers get'), 2, promotionUnitsMax).onlyIf(isMultiBuy),
+    pay: input
+      .integer(t('Items that they pay for'), 1, promotionUnitsMax, {
+        hint: t('The cheapest items are free.'),
+      })
+      .onlyIf(isMultiBuy),
+    variant: giftInput(input, shop).onlyIf(({ type }) => type === 'gift'),
+    methods: methodsInput(shop, stored),
+    priceMax: input
+      .money(t('Highest shipping price'), { hint: t('A method that costs more is not free.') })
+      .default(undefined),
+  }
+  return input
+    .group(parts, ({ type, percent, amount, buy, pay, variant, methods, priceMax }) => [
+      type,
+      pair(percent, amount),
+      pair(buy, pay),
+      variant,
+      methods,
+      priceMax,
+    ])
+    .refine(({ percent, amount, buy, pay, variant, methods = [], priceMax }): Discount['value'] => {
+      if (percent !== null) return { type: 'percent', percent }
+      if (amount !== null) return { type: 'amount', amount }
+      if (buy !== null) return { type: 'multi-buy', buy, pay: pay! }
+      if (variant !== null) return { type: 'gift', variant }
+      return { type: 'free-shipping', ...(methods.length > 0 && { methods }), ...omitUndefined({ priceMax }) }
+    })
+}
+
+/**
+ * Returns the input for a discount's first or last day. If the API has set a time of day, that time is
+ * preserved unless the day is changed.
+ */
+function dayInput(input: InputTypes, shop: AppContext, end: 'first' | 'last', stored: string | null = null) {
+  const { timeZone } = shop.node.quotes.settings().value
+  const format = (instant: string): string => (end === 'first' ? toDay : toLastDay)(instant, timeZone)
+  const parse = (day: string): string | Invalid => {
+    if (stored !== null && day === format(stored)) return stored
+    if (!day.startsWith('2')) return new Invalid(t('Enter a date, such as 2027-01-31.'))
+    return toStartOfDay(day, timeZone, end === 'first' ? 0 : 1)
+  }
+  const local = stored === null ? null : Temporal.Instant.from(stored).toZonedDateTimeISO(timeZone)
+  const time = local?.toPlainTime().toString({ smallestUnit: 'minute' }) ?? ''
+  const hint =
+    local === null || local.equals(local.startOfDay())
+      ? ''
+      : t('At {time}, unless you change the day.', { time })
+  const day = input.day(end === 'first' ? t('First day') : t('Last day'), { name: `${end}Day`, hint })
+  return day.convert(parse, format).optional()
+}
+
+function codeInput(input: InputTypes) {
+  const options = {
+    lengthMax: discountCodeLengthMax,
+    missing: t('Enter a code.'),
+    hint: t('Such as WELCOME10. Case and spaces do not matter. A promotion’s code is only a name for staff.'),
+  }
+  return input.text(t('Code'), options).refine(normalizeCode)
+}
+
+/** Returns the inputs of a discount's form. `stored` is undefined for a new discount. */
+export function createDiscountInputs(input: InputTypes, shop: AppContext, stored: Discount | undefined) {
+  const title: Input<string | undefined> = input.text(t('Title for shoppers'), {
+    lengthMax: promotionTitleLengthMax,
+    hint: t('Shown on product pages and in the cart. Include the conditions, as in “10% off from 5 items”.'),
+  })
+  return {
+    code: stored ? input.fixed(stored.code) : codeInput(input),
+    value: valueInput(input, shop, stored?.value),
+    isAutomatic: flagInput(
+      input,
+      'automatic',
+      t('Apply automatically, as a promotion'),
+      t('Shoppers enter nothing. An order can get several promotions, but each item gets only one.'),
+    ),
+    // Promotions of earlier releases have no title, and none can be stored until the upgrade is finalized.
+    title: forPromotion(
+      stored?.title || (!stored && shop.node.supports({ level: 3 })) ? title : title.default(undefined),
+    ),
+    collections: collectionsInput(shop, stored?.collections),
+    excludesReduced: flagInput(
+      input,
+      'excludesReduced',
+      t('Leave out reduced items'),
+      t('Items whose price is below their compare-at price get no discount.'),
+    ),
+    subtotalMin: input.money(t('Minimum order'), { hint: t('Before the discount and shipping.') }).optional(),
+    quantityMin: forPromotion(
+      input
+        .integer(t('Minimum quantity'), 1, promotionUnitsMax, { hint: t('Of the items that it covers.') })
+        .default(undefined),
+    ),
+    usesMax: input
+      .integer(t('Total uses'), 1, usesLimitMax, { hint: t('A canceled order gives its use back.') })
+      .optional()
+      .onlyIf((typed) => !isPromotion(typed)),
+    isOncePerCustomer: input
+      .checkbox(t('Once per customer'), {
+        name: 'oncePerCustomer',
+        hint: t('By account and email address. Only orders placed while this is on count.'),
+      })
+      .refine((isSet, typed) => isSet && !isPromotion(typed)),
+    startsAt: dayInput(input, shop, 'first', stored?.startsAt),
+    endsAt: dayInput(input, shop, 'last', stored?.endsAt),
+    isEnabled: input.checkbox(t('Enabled'), {
+      name: 'enabled',
+      hint: t('Shoppers are told that a disabled code has expired.'),
+    }),
+  }
+}

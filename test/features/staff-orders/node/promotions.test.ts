@@ -1,0 +1,210 @@
+/** Refunds, edits and exchanges of orders with promotions. A promotion is never computed again. */
+
+import { describe, expect, test } from 'vitest'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
+import { listCurrentPromotions } from '#node/shop/quotes/quote.ts'
+import { toLines, type Items } from '#test/fixtures/ledger-shop.ts'
+import { SockShop } from '#test/fixtures/sock-shop.ts'
+import { variantId } from '#test/fixtures/stores.ts'
+import type { OrderId } from '#util/ids.ts'
+import { sum } from '#util/lists.ts'
+
+const discountCode = 'WELCOME10'
+
+/** Returns a shop with SOCKS, FIVE and GIFT, and a paid order in it. */
+function buy(items: Items, terms = {}) {
+  const shop = new SockShop(['SOCKS', 'FIVE', 'GIFT'])
+  return { shop, id: shop.change(shop.checkOut(items, terms).id, 'paid') }
+}
+
+function ship(items: Items, terms = {}) {
+  const { shop, id } = buy(items, terms)
+  return { shop, id: shop.change(id, 'shipped') }
+}
+
+function listAmounts(shop: SockShop, id: OrderId): number[] {
+  return listCurrentPromotions(getCurrent(shop.get(id)).quote).map(({ amount }) => amount)
+}
+
+describe('a return', () => {
+  test('refunds an equal share for each of 3 socks, and the documents sum to what is left', () => {
+    const { shop, id } = ship({ sock: 3 })
+    expect([1, 2, 3].map(() => shop.credit(id, 0))).toEqual([667, 666, 667])
+    expect(sum(Object.values(shop.sumDocuments(id)))).toBe(690)
+  })
+
+  test.for([
+    ['one of 4 socks', { sock: 4 }, 0, 1, 750],
+    ['the thin one of 3 different socks', { wool: 1, sock: 1, thin: 1 }, 2, 1, 429],
+    ['a book of 3 mugs and 2 books', { mug: 3, book: 2 }, 1, 1, 1_800],
+    ['4 of 5 mugs', { mug: 5 }, 0, 4, 4_320],
+  ] as const)('of %s refunds what was paid for those units', ([, items, line, quantity, refund]) => {
+    const { shop, id } = ship(items)
+    expect(shop.credit(id, line, quantity)).toBe(refund)
+  })
+
+  test('leaves the remaining units their share, although they no longer meet the condition', () => {
+    const { shop, id } = ship({ mug: 5 })
+    shop.credit(id, 0, 4)
+    expect(listAmounts(shop, id)).toEqual([120])
+  })
+
+  test('refunds each sock with its tax in a shop with net prices', () => {
+    const shop = new SockShop(['SOCKS'], { pricesIncludeTax: false })
+    shop.editProduct('sock', {
+      variants: [{ id: variantId('sock'), price: { amount: 999, currency: 'USD' } }],
+    })
+    const { id, total } = shop.checkOut({ sock: 3 })
+    shop.change(id, 'paid', 'shipped')
+    expect([total, ...[1, 2, 3].map(() => shop.credit(id, 0))]).toEqual([3_199, 793, 792, 793])
+  })
+})
+
+describe('an exchange', () => {
+  test.for([
+    ['a size of the same price', 'sockL', 0],
+    ['a larger size', 'sockXL', 200],
+    ['another product', 'mug', 533],
+  ] as const)('of one of 3 socks for %s costs the difference', ([, item, due]) => {
+    const { shop, id } = ship({ sock: 3 })
+    expect(shop.balance(shop.exchange(id, { [item]: 1 }))).toBe(due)
+  })
+
+  test('gives another product no promotion, even if staff name the returned line', () => {
+    const { shop, id } = ship({ sock: 3 })
+    const lines = [{ variant: variantId('mug'), quantity: 1, line: 0 }]
+    const exchange = shop.create({}, { lines, exchange: { order: id, lines: [{ line: 0, quantity: 1 }] } })
+    expect(shop.balance(exchange)).toBe(533)
+  })
+
+  test('names the promotion of another size, and does not add the order’s code to it', () => {
+    const { shop, id } = ship({ sock: 3, jacket: 1 }, { discountCode })
+    const exchange = shop.exchange(id, { sockL: 1 })
+    expect([shop.balance(exchange), ...listAmounts(shop, exchange)]).toEqual([0, 333])
+  })
+
+  test('does not change the promotion’s uses when it is canceled', () => {
+    const { shop, id } = ship({ sock: 3 })
+    shop.change(shop.exchange(id, { sockXL: 1 }), 'cancelled')
+    expect(shop.uses('SOCKS')).toBe(1)
+  })
+})
+
+describe('an edit', () => {
+  test.for([
+    ['removes a sock', 2, -667],
+    ['adds 3 socks, which get no promotion,', 6, 3_000],
+  ] as const)('that %s is undone by the next edit', ([, sock, balance]) => {
+    const { shop, id } = buy({ sock: 3 })
+    shop.edit(id, { sock })
+    expect(shop.balance(id)).toBe(balance)
+    shop.edit(id, { sock: 3 })
+    expect([shop.balance(id), ...listAmounts(shop, id)]).toEqual([0, 1_000])
+  })
+
+  test('gives the order’s code to an added product', () => {
+    const { shop, id } = buy({ sock: 3, jacket: 1 }, { discountCode })
+    shop.edit(id, { sock: 3, jacket: 1, mug: 2 })
+    expect(shop.balance(id)).toBe(1_080)
+  })
+
+  test('that adds a code skips the lines with a promotion, also in another size', () => {
+    const { shop, id } = buy({ sock: 3, book: 1 })
+    shop.edit(id, { sock: 2, sockL: 1, book: 1 }, { discountCode })
+    expect([shop.balance(id), sum(listAmounts(shop, id))]).toEqual([-200, 1_000])
+  })
+
+  test('refuses a code if every line has a promotion', () => {
+    const { shop, id } = buy({ sock: 3 })
+    expect(() => shop.edit(id, { sock: 3 }, { discountCode })).toThrow('covers none')
+  })
+
+  test('finds no share of a code on a line with a promotion, however earlier credits were rounded', () => {
+    for (let sock = 4; sock < 12; sock += 1) {
+      const shop = new SockShop(['SOCKS'])
+      const { id } = shop.checkOut({ sock })
+      for (let left = sock - 1; left > 0; left -= 1) {
+        shop.credit(id, 0)
+        const { discount, reduction } = getCurrent(shop.get(id)).quote.lines[0]!
+        expect(reduction).toBe(discount)
+      }
+    }
+  })
+
+  test('keeps the free shipping of a promotion', () => {
+    const shop = new SockShop(['SHIP'])
+    const { id } = shop.checkOut({ sock: 1 })
+    shop.edit(id, { sock: 2 })
+    expect(shop.get(id)).toMatchObject({ total: 2_000, quote: { promotions: [{ code: 'SHIP' }] } })
+  })
+})
+
+test('an order by staff gets no promotion, not even by its code', () => {
+  const shop = new SockShop(['SOCKS'])
+  expect(shop.get(shop.create({ sock: 3 })).total).toBe(3_690)
+  expect(() => shop.create({ sock: 3 }, { discountCode: 'SOCKS' })).toThrow('only at the checkout')
+})
+
+describe('a gift', () => {
+  test('is credited with the last paid unit if it has not shipped', () => {
+    const { shop, id } = buy({ jacket: 2 })
+    shop.credit(id, 0)
+    expect(shop.describe(id)).toEqual(['1 × jacket at 15000', 'gift mug'])
+    shop.credit(id, 0)
+    expect([shop.describe(id), shop.stock('mug')]).toEqual([[], 10])
+  })
+
+  test('is credited with the return of the last paid unit if only that unit has shipped', () => {
+    const { shop, id } = buy({ jacket: 1 })
+    const lines = [{ line: 0, quantity: 1 }]
+    shop.change(id, { to: 'shipped', lines }, { to: 'credited', lines, isReturn: true, awaitsReturn: true })
+    expect([listUnshippedLines(shop.get(id)), shop.stock('mug')]).toEqual([[], 10])
+    expect(shop.get(id).history.findLast(({ awaited }) => awaited)!.awaited).toEqual(lines)
+  })
+
+  test('still ships if the last paid unit is exchanged', () => {
+    const { shop, id } = buy({ jacket: 1 })
+    shop.exchange(shop.change(id, { to: 'shipped', lines: [{ line: 0, quantity: 1 }] }), { wool: 1 })
+    expect(shop.describe(id)).toEqual(['gift mug'])
+  })
+
+  test('stays with the customer once it has shipped', () => {
+    const { shop, id } = ship({ jacket: 1 })
+    shop.credit(id, 0)
+    expect([shop.describe(id), shop.stock('mug')]).toEqual([['gift mug'], 9])
+  })
+
+  test('can’t be all that an edit leaves', () => {
+    const { shop, id } = buy({ jacket: 1 })
+    expect(() => shop.edit(id, { mug: 1 })).toThrow('can’t ship alone')
+  })
+
+  test('is a single unit, so that units which an edit adds to its line cost the catalog’s price', () => {
+    const { shop, id } = buy({ jacket: 1 })
+    shop.edit(id, {}, { lines: toLines({ jacket: 1, mug: 3 }).map((one, line) => ({ ...one, line })) })
+    expect(shop.describe(id)).toEqual(['1 × jacket at 15000', 'gift mug', '2 × mug at 1200'])
+  })
+
+  test('does not make another product free that takes its line', () => {
+    const { shop, id } = buy({ jacket: 1 })
+    shop.edit(id, {}, { lines: toLines({ jacket: 1, wool: 1 }).map((one, line) => ({ ...one, line })) })
+    expect(shop.balance(id)).toBe(2_000)
+  })
+
+  test('that an edit has removed comes back with the next edit, as a single unit', () => {
+    const { shop, id } = buy({ jacket: 1 })
+    shop.edit(id, { jacket: 1 })
+    expect(shop.stock('mug')).toBe(10)
+    shop.edit(id, { jacket: 1, mug: 2 })
+    expect(shop.describe(id)).toEqual(['1 × jacket at 15000', 'gift mug', '1 × mug at 1200'])
+  })
+
+  test('does not pass a code to added units of its variant that the code does not cover', () => {
+    const shop = new SockShop(['GIFT'])
+    shop.putDiscount('HALF', { value: { type: 'percent', percent: '50' }, collections: ['socks'] })
+    const { id } = shop.checkOut({ jacket: 1, sock: 1 }, { discountCode: 'HALF' })
+    shop.edit(shop.change(id, 'paid'), { jacket: 1, sock: 1, mug: 2 })
+    expect(shop.balance(id)).toBe(1_200)
+  })
+})

@@ -1,0 +1,239 @@
+/** What a discount covers, and which discount an order gets below feature level 3, in the state machine. */
+
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { discountsWithCollectionsMax, type DiscountFields } from '#node/shop/discounts/discount.ts'
+import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { shippingRate } from '#test/fixtures/checkout.ts'
+import { LedgerShop, type Items } from '#test/fixtures/ledger-shop.ts'
+import { merge, variantId } from '#test/fixtures/stores.ts'
+import { cases } from '#test/harness/settings.ts'
+import { sum } from '#util/lists.ts'
+
+const half = { type: 'percent', percent: '50' } as const
+const off = (amount: number) => ({ type: 'amount', amount }) as const
+const anyProduct = { categories: [], tags: [], vendors: [], minPrice: null, maxPrice: null }
+const usd = (amount: number) => ({ amount, currency: 'USD' })
+
+/** Has the collection `home` with the vase and the mug. Prices include tax. */
+class PromotingShop extends LedgerShop {
+  constructor(settings: Partial<CheckoutSettings> = {}) {
+    super(settings)
+    this.collect('home', { products: ['vase', 'mug'] })
+  }
+
+  put(code: string, more: Partial<DiscountFields>): void {
+    this.putDiscount(code, { value: half, ...more })
+  }
+
+  editProduct(handle: string, fields: Parameters<typeof merge>[1]): void {
+    this.run({ kind: 'catalog.write', changes: [merge(handle, fields)], by: 'test' })
+  }
+
+  reduceMug(): void {
+    this.editProduct('mug', {
+      variants: [{ id: variantId('mug'), price: usd(1_000), compareAtPrice: usd(1_190) }],
+    })
+  }
+
+  /** Orders one of each as a shopper, at the catalog's prices. */
+  buy(names: string[], terms: { discountCode?: string; total?: number } = {}) {
+    const { id, quote, reason, discountRefusal } = this.checkOut(
+      names.map((name) => [name, 1]),
+      terms,
+    )
+    const code = quote?.discountCode?.code
+    const discounts = quote?.lines.map(({ discount }) => discount)
+    return { id, code, discounts, refusal: discountRefusal?.reason ?? reason }
+  }
+
+  uses(code: string): number {
+    return this.voter.shop.discounts.get(code)!.uses
+  }
+}
+
+describe('a code that covers only some items', () => {
+  const discountCode = 'X'
+
+  test('the code discounts only the lines that it covers, but all lines count toward its minimum subtotal', () => {
+    const shop = new PromotingShop()
+    shop.put('X', { collections: ['home'], value: off(5_000), subtotalMin: 11_000 })
+    const { id, discounts } = shop.buy(['book', 'mug'], { discountCode })
+    expect(discounts).toEqual([0, 1_190])
+    shop.change(id, 'paid', { to: 'refunded', lines: [{ line: 0, quantity: 1 }] })
+    expect(shop.listDocuments(id).map(({ total }) => total)).toEqual([10_490, 10_000])
+    expect(shop.buy(['book', 'S'], { discountCode }).refusal).toBe('no-eligible-items')
+    expect(() => shop.create({ book: 2 }, { discountCode })).toThrow('covers none')
+    expect(shop.uses('X')).toBe(1)
+  })
+
+  test('a code for a filtered collection covers the products that match the filter when the order is placed', () => {
+    const shop = new PromotingShop()
+    shop.collect('fruit', { filter: { ...anyProduct, tags: ['ÄPFEL'] } })
+    shop.put('X', { collections: ['fruit'] })
+    for (const handle of ['book', 'vase']) shop.editProduct(handle, { tags: ['äpfel'] })
+    expect(shop.buy(['book', 'vase', 'mug'], { discountCode }).discounts).toEqual([5_000, 5_000, 0])
+    shop.editProduct('vase', { tags: [] })
+    expect(shop.buy(['book', 'vase'], { discountCode, total: 10_490 }).refusal).toBe('total-changed')
+  })
+
+  test('a code keeps covering a collection that is renamed, also in an edit, and covers nothing once the collection is deleted', () => {
+    const shop = new PromotingShop()
+    shop.put('X', { collections: ['home'] })
+    shop.put('AUTO', { collections: ['home'], isAutomatic: true, value: off(1) })
+    const { id } = shop.buy(['vase'], { discountCode })
+    shop.collect('living', { previousId: 'home', products: ['vase', 'mug'] })
+    expect(shop.buy(['mug'], { discountCode }).discounts).toEqual([595])
+    expect(shop.buy(['mug']).discounts).toEqual([1])
+    shop.edit(id, { vase: 1, mug: 1 })
+    expect(shop.get(id).quote!.discount).toBe(5_595)
+    shop.collect('living', { json: null })
+    expect(shop.buy(['mug'], { discountCode }).refusal).toBe('no-eligible-items')
+  })
+
+  test('a code for a collection with a price filter covers only the variants in that price range, also in an edit', () => {
+    const shop = new PromotingShop()
+    shop.collect('cheap', { filter: { ...anyProduct, maxPrice: 4_000 } })
+    shop.put('X', { collections: ['cheap'] })
+    expect(shop.buy(['XL'], { discountCode }).refusal).toBe('no-eligible-items')
+    const { id, discounts } = shop.buy(['S', 'XL'], { discountCode })
+    expect(discounts).toEqual([2_000, 0])
+    shop.edit(id, { XL: 2 })
+    expect(shop.get(id).quote!.discount).toBe(0)
+  })
+
+  test('a code is not applied if it would drop the order below the threshold for free shipping, and so raise the total', () => {
+    const shop = new PromotingShop({
+      shippingRates: [shippingRate('Post', 490, { countries: ['DE'], freeFrom: 4_000 })],
+    })
+    shop.put('X', { value: { type: 'percent', percent: '5' } })
+    expect(shop.get(shop.buy(['S'], { discountCode }).id).total).toBe(4_000)
+    expect(shop.uses('X')).toBe(0)
+    expect(shop.buy(['XL'], { discountCode }).code).toBe('X')
+  })
+
+  test('a shop can have only a limited number of codes for collections', () => {
+    const shop = new PromotingShop()
+    const { discounts } = shop.voter.shop
+    const collections = ['home']
+    const fields = { ...discounts.get('TEN')!, collections }
+    for (let count = 0; count < discountsWithCollectionsMax; count += 1)
+      discounts.put({ ...fields, code: `C${count}` }, 1)
+    expect(() => shop.put('X', { collections })).toThrow('codes for collections')
+    shop.put('C0', { collections })
+  })
+
+  test('a code that excludes sale items skips them, and an edit keeps each line’s coverage from when it was ordered', () => {
+    const shop = new PromotingShop()
+    shop.put('X', { excludesReduced: true })
+    const regular = shop.buy(['mug', 'vase'], { discountCode })
+    shop.reduceMug()
+    const reduced = shop.buy(['mug', 'vase'], { discountCode })
+    expect(reduced.discounts).toEqual([0, 5_000])
+    shop.edit(regular.id, { mug: 2, vase: 1 })
+    expect(shop.get(regular.id).quote!.discount).toBe(6_190)
+    shop.editProduct('mug', { variants: [{ id: variantId('mug'), compareAtPrice: null }] })
+    shop.edit(reduced.id, { mug: 2, vase: 1 })
+    expect(shop.get(reduced.id).quote!.discount).toBe(5_000)
+  })
+
+  test('if an edit adds a credited item again, the current catalog decides whether the code covers it', () => {
+    const shop = new PromotingShop()
+    shop.put('X', { excludesReduced: true })
+    const paid = shop.buy(['mug', 'vase'], { discountCode }).id
+    shop.change(paid, 'paid')
+    shop.change(paid, { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
+    shop.reduceMug()
+    shop.edit(paid, { mug: 1, vase: 1 })
+    expect(sum(getRemainder(shop.get(paid)).values)).toBe(6_000)
+  })
+
+  test('after any edits, the code discounts only covered lines, and the invoices and credit notes sum to the order’s total', () => {
+    const names = fc.constantFrom('vase', 'mug', 'book', 'S', 'M')
+    const items = fc.dictionary(names, fc.integer({ min: 1, max: 3 }), { minKeys: 1 })
+    const value = fc.constantFrom<DiscountFields['value']>(
+      { type: 'percent', percent: '25' },
+      off(777),
+      off(3_000),
+    )
+    const story = fc.record({
+      value,
+      first: items,
+      edits: fc.array(items, { maxLength: 3 }),
+      isPaid: fc.boolean(),
+    })
+    const check = fc.property(story, ({ value: taken, first, edits, isPaid }) => {
+      const shop = new PromotingShop()
+      shop.put('X', { collections: ['home'], value: taken })
+      const id = shop.create({ vase: 1, ...first }, { discountCode })
+      if (isPaid) shop.change(id, 'paid')
+      for (const edit of edits as Items[]) shop.edit(id, edit)
+      const order = shop.get(id)
+      const { values, quantities } = getRemainder(order)
+      const kept = order.lines.map(({ variant, unitPrice }, line) => {
+        const listed = unitPrice * quantities[line]!
+        return { listed, off: listed - values[line]!, isCovered: ['vase', 'mug'].includes(variant) }
+      })
+      expect(kept.filter((line) => !line.isCovered && line.off !== 0)).toEqual([])
+      const covered = sum(kept.map(({ listed, isCovered }) => (isCovered ? listed : 0)))
+      const due = taken.type === 'amount' ? Math.min(taken.amount, covered) : covered / 4
+      const given = sum(kept.map((line) => line.off))
+      expect(given).toBe(Math.round(due))
+      if (!isPaid) return
+      const documented = sum(Object.values(shop.sumDocuments(id)))
+      expect(documented).toBe(sum(values) + 490)
+    })
+    fc.assert(check, { numRuns: cases(150) })
+  })
+})
+
+describe('an automatic discount below feature level 3', () => {
+  function setUp(settings?: Partial<CheckoutSettings>) {
+    const shop = new PromotingShop(settings)
+    shop.voter.shop.setClusterLevel({ ...shop.voter.shop.clusterLevel()!, level: 2 })
+    shop.put('ALL', { isAutomatic: true, value: off(700) })
+    shop.put('HOME', { isAutomatic: true, collections: ['home'], subtotalMin: 1 })
+    return shop
+  }
+
+  test('the best automatic discount applies, and replaces an entered code only if that is worse, which leaves the code unused', () => {
+    const shop = setUp()
+    shop.put('LATER', { isAutomatic: true, value: off(9_000), startsAt: '2999-01-01T00:00:00.000Z' })
+    expect([['vase'], ['mug'], ['book']].map((names) => shop.buy(names).code)).toEqual(['HOME', 'ALL', 'ALL'])
+    expect(shop.buy(['vase'], { discountCode: 'TEN' }).code).toBe('HOME')
+    const { id, code } = shop.buy(['book'], { discountCode: 'TEN' })
+    expect(code).toBe('TEN')
+    expect(['HOME', 'ALL', 'TEN'].map((one) => shop.uses(one))).toEqual([2, 2, 1])
+    shop.change(id, 'cancelled')
+    expect(shop.uses('TEN')).toBe(0)
+    expect(shop.get(shop.create({ vase: 1 })).quote!.discountCode).toBeNull()
+  })
+
+  test('an order keeps the total that the shopper saw if an automatic discount starts, and is refused if the discount has ended', () => {
+    const shop = setUp()
+    expect(shop.buy(['vase'], { total: 10_490 })).toMatchObject({ code: undefined, refusal: undefined })
+    expect(shop.buy(['vase'], { total: 5_490 }).code).toBe('HOME')
+    shop.put('HOME', { isAutomatic: true, isEnabled: false, subtotalMin: 1 })
+    expect(shop.buy(['vase'], { total: 5_490 }).refusal).toBe('total-changed')
+  })
+
+  test.for([
+    ['free shipping', [shippingRate('Post', 900, { countries: ['DE'], freeFrom: 10_000 })]],
+    ['every rate', [shippingRate('Post', 0, { countries: ['DE'], subtotalMin: 10_000 })]],
+  ] as const)(
+    'an automatic discount is skipped if it would drop the subtotal below the minimum for %s',
+    ([, rates]) => {
+      const order = setUp({ shippingRates: [...rates] }).buy(['book'])
+      expect(order).toMatchObject({ code: undefined, refusal: undefined })
+    },
+  )
+
+  test('an order that got an automatic discount keeps it in an edit after the upgrade is finalized', () => {
+    const shop = setUp()
+    const { id } = shop.buy(['vase'])
+    shop.voter.shop.setClusterLevel({ ...shop.voter.shop.clusterLevel()!, level: 3 })
+    shop.edit(id, { vase: 2 })
+    expect(shop.get(id).quote).toMatchObject({ discount: 10_000, discountCode: { code: 'HOME' } })
+  })
+})

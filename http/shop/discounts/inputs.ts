@@ -24,7 +24,7 @@ import {
   type Discount,
 } from '#node/shop/discounts/discount.ts'
 import { listMethodNames } from '#node/shop/quotes/shipping.ts'
-import { omitUndefined, variantIdSchema } from '#util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import type { Sku, VariantId } from '#util/ids.ts'
 import { Temporal } from '#util/temporal.ts'
 import { nameCollection } from './describe.ts'
@@ -49,14 +49,16 @@ export function nameGift({ node: { catalog } }: AppContext, variant: VariantId):
   return sku && catalog.variantsBySku(sku, 2).length === 1 ? sku : variant
 }
 
-function giftInput(input: InputTypes, shop: AppContext) {
+function giftInput(input: InputTypes, shop: AppContext, stored: Discount['value'] | undefined) {
+  const { catalog } = shop.node
   const hint = t('Enter a SKU, or search by title. Its stock limits the number of gifts. It may be a draft.')
   return input.text(t('Gift'), { hint, lengthMax: giftLengthMax, suggestions: [] }).convert<VariantId>(
     (text) => {
-      const [found, other] = shop.node.catalog.variantsBySku(text as Sku, 2)
-      // The command refuses an unknown id, unless the promotion already has that gift.
-      const id = other === undefined ? (found?.id ?? variantIdSchema.safeParse(text).data) : undefined
-      return id ?? new Invalid(t('Choose a variant from the list.'))
+      const [found, other] = catalog.variantsBySku(text as Sku, 2)
+      const id = found && other === undefined ? found.id : (text as VariantId)
+      // Accept the stored gift even if its variant was deleted, so that staff can still disable the promotion.
+      const isKnown = catalog.variant(id) !== null || (stored?.type === 'gift' && stored.variant === id)
+      return isKnown ? id : new Invalid(t('Choose a variant from the list.'))
     },
     (variant) => nameGift(shop, variant),
   )
@@ -145,7 +147,7 @@ function valueInput(input: InputTypes, shop: AppContext, stored: Discount['value
         hint: t('The cheapest items are free.'),
       })
       .onlyIf(isMultiBuy),
-    variant: giftInput(input, shop).onlyIf(({ type }) => type === 'gift'),
+    variant: giftInput(input, shop, stored).onlyIf(({ type }) => type === 'gift'),
     methods: methodsInput(shop, stored),
     priceMax: input
       .money(t('Highest shipping price'), { hint: t('A method that costs more is not free.') })
@@ -202,6 +204,7 @@ function codeInput(input: InputTypes) {
 
 /** Returns the inputs of a discount's form. `stored` is undefined for a new discount. */
 export function createDiscountInputs(input: InputTypes, shop: AppContext, stored: Discount | undefined) {
+  const marker = t('(optional)')
   const title: Input<string | undefined> = input.text(t('Title for shoppers'), {
     lengthMax: promotionTitleLengthMax,
     hint: t('Shown on product pages and in the cart. Include the conditions, as in “10% off from 5 items”.'),
@@ -229,11 +232,14 @@ export function createDiscountInputs(input: InputTypes, shop: AppContext, stored
     subtotalMin: input.money(t('Minimum order'), { hint: t('Before the discount and shipping.') }).optional(),
     quantityMin: forPromotion(
       input
-        .integer(t('Minimum quantity'), 1, promotionUnitsMax, { hint: t('Of the items that it covers.') })
+        .integer(t('Minimum quantity'), 1, promotionUnitsMax, {
+          marker,
+          hint: t('Of the items that it covers.'),
+        })
         .default(undefined),
     ),
     usesMax: input
-      .integer(t('Total uses'), 1, usesLimitMax, { hint: t('A canceled order gives its use back.') })
+      .integer(t('Total uses'), 1, usesLimitMax, { marker, hint: t('A canceled order gives its use back.') })
       .optional()
       .onlyIf((typed) => !isPromotion(typed)),
     isOncePerCustomer: input

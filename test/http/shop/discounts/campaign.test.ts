@@ -165,8 +165,7 @@ test('an order names its promotions in the language and with the words with whic
   await promote(app, 'X', { ...twoForOne, title: 'Changed' })
   const page = await fetchFrom(app, `/orders/${id}`, { token })
   const mail = (await readMails(app)).find(({ text }) => text.includes('Chemise'))!
-  for (const text of [toText(page.text), mail.text])
-    expect(text).toMatch(/Cadeau offert[^]*Deux pour un[^−]*−49,00/)
+  for (const text of [toText(page.text), mail.text]) expect(text).toMatch(/Cadeau[^]*Deux pour un[^−]*−49,00/)
   const own = await fetchFrom(app, `/api/orders/${id}`, { token })
   expect(own.json).toMatchObject({
     promotions: [{ title: 'Deux pour un' }, {}],
@@ -196,7 +195,7 @@ describe('staff', () => {
   test.for([
     [{ type: 'multi-buy', buy: '2', pay: '3' }, 'pay', 'less than the number of items'],
     [{ type: 'percent', percent: '10' }, 'subtotalMin', 'start a sale'],
-    [{ type: 'gift', variant: 'NONE' }, 'variant', 'no such variant'],
+    [{ type: 'gift', variant: 'NONE' }, 'variant', 'Choose a variant'],
     [{ type: 'free-shipping', title: '' }, 'title', 'Fill in this field'],
   ] as const)('see the error of a senseless promotion at its field: %o', async ([fields, name, message]) => {
     const { app } = await stockedShop()

@@ -75,7 +75,7 @@ test('sample content completes no checklist step, and one click removes all of i
     expect((await clerk.post(path, fields)).status).toBe(303)
   }
   expect(await listOpen()).toEqual(['sample', ...steps])
-  expect((await clerk.get('/admin')).text).toContain('Removes 3 products, 2 discount codes, 5 collections')
+  expect((await clerk.get('/admin')).text).toContain('Removes 3 products, 2 discounts, 5 collections')
   for (const _attempt of [1, 2]) expect((await clerk.post('/admin/setup/remove-sample', {})).status).toBe(303)
 
   expect(await listOpen()).toEqual(steps)

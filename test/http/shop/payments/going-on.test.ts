@@ -65,9 +65,9 @@ test.each(['*', 'quoted'])(
   },
 )
 
-test('an automatic discount is skipped if it would leave a total that no payment method can take', async () => {
+test('a promotion is skipped if it would leave a total that no payment method can take', async () => {
   const app = await openShop()
-  await putCode(app.node, 'TENTH', { isAutomatic: true })
+  await putCode(app.node, 'TENTH', { isAutomatic: true, subtotalMin: 1 })
   await putCode(app.node, 'NEARLY-ALL', { isAutomatic: true, value: { type: 'amount', amount: 12_969 } })
   const { token } = await guest(app)
   const quote = async () => {

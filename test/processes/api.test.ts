@@ -53,12 +53,12 @@ test('the launcher fills a sample shop with rates, a seller, stock and a discoun
   expect(await read('payment-methods')).toMatchObject({ onDelivery: { enabled: true } })
   expect(await read('checkout-settings')).toMatchObject({ seller: { name: 'Souk Sample Shop' } })
   expect(await read('stock/JWL-PEN-AMB')).toMatchObject({ quantity: 0, available: false })
-  const counts = { products: 300, discounts: 1, collections: 5, home: 4, seller: 1, payments: 2 }
+  const counts = { products: 300, discounts: 2, collections: 5, home: 4, seller: 1, payments: 2 }
   expect(await read('setup')).toMatchObject({ sample: { ...counts, shippingRates: 3, taxRates: 4 } })
   const deleted = await api.request('n1', '/api/admin/discounts/WELCOME10', { ...admin, method: 'DELETE' })
   await prepared.cluster.command('up', '3')
   expect(deleted.status).toBe(204)
-  expect((await read('discounts'))['items']).toEqual([])
+  expect((await read('discounts'))['items']).toMatchObject([{ code: 'KITCHEN-5' }])
 })
 
 test('paging through the product list returns each product once, even if the pages come from different nodes', async () => {

@@ -11,7 +11,7 @@ import { check } from '#http/core/routes/input.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { describeError } from '#http/core/ui/admin-components.ts'
 import { selectedIds } from '#http/core/ui/admin-lists.ts'
-import { alert, hidden, select, itemList, textLink } from '#http/core/ui/components.ts'
+import { alert, hidden, paragraph, select, itemList, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -260,7 +260,7 @@ function correctionForm(shop: AppContext, form: FormValues): Html | '' {
 async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
   const form = await readForm(context)
   const listHref = `/admin/products${toQueryString(readFilter(form))}`
-  const back = html`<p>${textLink(listHref, t('Back to products'))}</p>`
+  const back = paragraph(textLink(listHref, t('Back to products')))
   try {
     const { body, label, scope, isPreview, key } = parseBulkForm(shop, form)
     const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })

@@ -9,7 +9,15 @@ import { checkQuery } from '#http/core/routes/input.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
 import { indexingNotice, listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
-import { buttonLink, factList, hidden, nextPageLink, textLink } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  factList,
+  hidden,
+  nextPageLink,
+  textLink,
+  toolbar,
+  withDetail,
+} from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -49,10 +57,11 @@ function customerCells(shop: AppContext, customer: Customer): (Html | string)[] 
   const { id, name, email, addresses, lastOrder, paid } = customer
   const place = [addresses[0]?.city, addresses[0]?.country].filter(Boolean).join(', ')
   return [
-    html`${textLink(customerHref(id), name ?? formatEmail(email))}<small
-        >${[name && formatEmail(email), place].filter(Boolean).join(' · ')}</small
-      >`,
-    html`${formatCount(customer)}<small>${lastOrder && relativeTime(shop, lastOrder.at)}</small>`,
+    withDetail(
+      textLink(customerHref(id), name ?? formatEmail(email)),
+      [name && formatEmail(email), place].filter(Boolean).join(' · '),
+    ),
+    withDetail(formatCount(customer), lastOrder && relativeTime(shop, lastOrder.at)),
     formatMoney(shop, paid),
   ]
 }
@@ -114,7 +123,7 @@ async function customerView(visit: AdminVisit): Promise<View> {
     ...omitUndefined(checkQuery(nonEmptyQuery(context), pageQuery)),
   })
   const rows = page.items.map((order) => [
-    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+    withDetail(orderLink(order), relativeTime(shop, order.createdAt)),
     statusBadge(shop, order),
     formatMoney(shop, getCurrent(order).total),
   ])
@@ -125,10 +134,10 @@ async function customerView(visit: AdminVisit): Promise<View> {
     'secondary outline',
     hidden({ email }),
   )
-  const actions = html`<div class="toolbar">
-    ${hasPermission(staff, 'customers:erase') ? erase : ''}
-    ${hasPermission(staff, 'orders:write') ? create : ''}
-  </div>`
+  const actions = toolbar(
+    hasPermission(staff, 'customers:erase') ? erase : '',
+    hasPermission(staff, 'orders:write') ? create : '',
+  )
   const title = name ?? formatEmail(email)
   const orders = listTable('list amounts', [], rows, t('No orders yet.'))
   const body = html`${breadcrumb(listPath, t('Customers'))} ${pageHead(title, actions)}

@@ -6,7 +6,7 @@ import { type AdminVisit, adminPage, nonEmptyQuery } from '#http/core/routes/adm
 import { checkQuery } from '#http/core/routes/input.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
 import { listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
-import { buttonLink, nextPageLink, notice, textLink } from '#http/core/ui/components.ts'
+import { buttonLink, nextPageLink, notice, smallText, textLink, toolbar } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
@@ -22,11 +22,11 @@ const listPath = '/admin/redirects'
 const brokenPath = `${listPath}/broken-links`
 
 function head(current: string): Html {
-  const actions = html`<div class="toolbar">
-    ${buttonLink(`${listPath}/export`, t('Export redirects'), 'secondary outline')}
-    ${buttonLink('/admin/import', t('Import redirects'), 'secondary outline needs-write')}
-    ${buttonLink(`${listPath}/new`, t('Create redirect'), 'needs-write')}
-  </div>`
+  const actions = toolbar(
+    buttonLink(`${listPath}/export`, t('Export redirects'), 'secondary outline'),
+    buttonLink('/admin/import', t('Import redirects'), 'secondary outline needs-write'),
+    buttonLink(`${listPath}/new`, t('Create redirect'), 'needs-write'),
+  )
   const links = [
     { href: listPath, text: t('Redirects') },
     { href: brokenPath, text: t('Broken links') },
@@ -39,7 +39,7 @@ async function listView(visit: AdminVisit): Promise<View> {
   const query = checkQuery(nonEmptyQuery(context), redirectsQuery)
   const { q } = query
   const { items, next } = await shop.node.servicesOf(redirectsModule).redirects.list(query)
-  const shadowedNote = html`<small>${t('Not in use: the shop has a page at this URL.')}</small>`
+  const shadowedNote = smallText(t('Not in use: the shop has a page at this URL.'))
   const rows = items.map(({ id, path, target }) => [
     html`${textLink(`${listPath}/${id}`, path)} ${isShadowed(shop, path) ? shadowedNote : ''}`,
     target,

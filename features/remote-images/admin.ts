@@ -5,7 +5,7 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { readQuery } from '#http/core/routes/input.ts'
 import { seeOther, type PageResult } from '#http/core/routes/page.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { badge, table, textLink } from '#http/core/ui/components.ts'
+import { badge, paragraph, table, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -86,9 +86,7 @@ function failureRow({ url, products, reason, willRetry }: CopyFailure): Html[] {
 function failuresHtml({ failures, next }: CopyStatus): Html | '' {
   if (failures.length === 0) return ''
   const more =
-    next === null
-      ? ''
-      : html`<p>${textLink(`${path}${toQueryString({ cursor: next })}`, t('More failures'))}</p>`
+    next === null ? '' : paragraph(textLink(`${path}${toQueryString({ cursor: next })}`, t('More failures')))
   return html`<header class="page-head">
       <h2>${t('Failures')}</h2>
       ${buttonForm(`${path}/retry`, t('Retry now'), 'secondary outline')}

@@ -6,7 +6,7 @@ import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { notice, hidden } from '#http/core/ui/components.ts'
+import { notice, hidden, textLink } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { settingsHead } from '#http/core/ui/forms/form-page.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
@@ -93,7 +93,7 @@ function checklistHtml({ context, staff }: AdminVisit, checklist: Checklist): Ht
   const item = (step: Step): Html =>
     html`<li class="row step-${step.status}">
       <div>
-        <a href="${step.path}">${step.title}</a>
+        ${textLink(step.path, step.title)}
         ${step.status === 'skipped' ? html`<span class="badge">${t('Skipped')}</span>` : ''}
         ${step.status === 'done' ? html`<span class="visually-hidden">${t('step|Done')}</span>` : ''}
         ${step.status === 'open' ? html`<small class="subline">${step.todo}</small>` : ''}

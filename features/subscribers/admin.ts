@@ -7,7 +7,7 @@ import { check } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { filterTabs, listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
-import { nextPageLink, notice } from '#http/core/ui/components.ts'
+import { buttonLink, nextPageLink, notice, toolbar } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
@@ -48,13 +48,15 @@ async function listView(visit: AdminVisit): Promise<View> {
   const query = check(subscribersQuery, { email: q, status, cursor, limit: '100' }, 'query')
   const { items, next } = await listSubscribers(shop, query)
   const exported = query.status === 'pending' ? 'subscribed' : query.status
-  const actions = html`<div class="toolbar">
-    <a role="button" class="secondary outline" href="${path}/settings">${t('Settings')}</a>
-    ${await subscriberActions.render(visit)}
-    <a role="button" class="secondary outline" href="${path}/export?status=${exported}"
-      >${exported === 'subscribed' ? t('Export subscribers') : t('Export those who left')}</a
-    >
-  </div>`
+  const actions = toolbar(
+    buttonLink(`${path}/settings`, t('Settings'), 'secondary outline'),
+    await subscriberActions.render(visit),
+    buttonLink(
+      `${path}/export?status=${exported}`,
+      exported === 'subscribed' ? t('Export subscribers') : t('Export those who left'),
+      'secondary outline',
+    ),
+  )
   const tabs = Object.entries(statuses).map(([value, label]) => [value, t(label)] as const)
   const search = searchInput(q, { placeholder: t('Whole email address'), label: t('Email'), lengthMax: 254 })
   const rows = items.map((one) => subscriberRow(shop, one))

@@ -8,7 +8,7 @@ import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { readLink } from '#http/core/routes/link-tokens.ts'
 import { readForm, visitors, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { hidden, narrowView } from '#http/core/ui/components.ts'
+import { hidden, narrowView, strongText, textLink } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { checkbox, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -30,8 +30,7 @@ const path = '/subscribe'
 
 function consentHtml(shop: SharedContext): Html {
   const privacy = shop.node.content.findLegalPage('privacy')
-  const link =
-    privacy && html`<a href="${contentPageHref(privacy)}">${shop.i18n.translate(privacy.title, 'page')}</a>`
+  const link = privacy && textLink(contentPageHref(privacy), shop.i18n.translate(privacy.title, 'page'))
   return html`<p><small>${getWording(shop)} ${link}</small></p>`
 }
 
@@ -83,7 +82,7 @@ const requestForm = shopperForm({
   async run({ email }, visit) {
     const { i18n } = visit.shop
     await requestSubscription(visit, email, 'footer')
-    const text = i18n.write('subscribe.sentText', { email: html`<strong>${formatEmail(email)}</strong>` })
+    const text = i18n.write('subscribe.sentText', { email: strongText(formatEmail(email)) })
     return narrowView(i18n.t('subscribe.sent'), withShopLink(visit.shop, text))
   },
   errors: { 'too-many-requests': 'find.often' },

@@ -11,11 +11,15 @@ import {
   badge,
   hidden,
   nextPageLink,
+  paragraph,
   quietNotice,
+  secondaryButton,
+  smallText,
   table,
   definitions,
   textLink,
   warningNotice,
+  withDetail,
 } from '#http/core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -87,8 +91,8 @@ function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
   const orderCell = order === null ? (statement?.order ?? '') : textLink(orderHref(order.id), order.number)
   return [
     rowCheckbox(id, t('the withdrawal of {name}', { name })),
-    html`${textLink(`${path}/${id}`, name)}<small>${relativeTime(shop, receivedAt)}</small>`,
-    html`${orderCell} ${statement?.items === undefined ? '' : html`<small>${t('Some items')}</small>`}`,
+    withDetail(textLink(`${path}/${id}`, name), relativeTime(shop, receivedAt)),
+    html`${orderCell} ${statement?.items === undefined ? '' : smallText(t('Some items'))}`,
     badges(withdrawal),
   ]
 }
@@ -108,9 +112,7 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
     ${hidden({ status: status === 'open' ? 'resolved' : 'open' })}
     ${table('list withdrawals breakable', heads, rows)}
     <div class="toolbar">
-      <button class="secondary">
-        ${status === 'open' ? t('Mark selected as resolved') : t('Reopen selected')}
-      </button>
+      ${secondaryButton(status === 'open' ? t('Mark selected as resolved') : t('Reopen selected'))}
     </div>
   </form>`
   const legal = { a: linkTo('/admin/legal') }
@@ -119,7 +121,7 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
     ${tHtml('Customers send them through the <a>withdrawal function</a>.', legal)}
   </p>`
   const exportLink = tHtml('Export <a>JSON Lines</a>', { a: linkTo(`${path}/export`) })
-  const body = html`${pageHead(t('Withdrawals'), html`<p>${exportLink}</p>`)} ${tabs(t('Status'), links)}
+  const body = html`${pageHead(t('Withdrawals'), paragraph(exportLink))} ${tabs(t('Status'), links)}
   ${items.length === 0 ? empty : list} ${nextPageLink(path, { status }, next)}`
   return { title: t('Withdrawals'), body }
 }
@@ -157,7 +159,7 @@ function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
     }),
     [t('withdrawal|Receipt')]: html`${t(receiptTexts[receipt])} ${receiptLink(shop, withdrawal)}`,
   }
-  const card = html`${statement === undefined ? html`<p>${t('The customer’s data was erased.')}</p>` : ''}
+  const card = html`${statement === undefined ? paragraph(t('The customer’s data was erased.')) : ''}
     <dl class="statement">${definitions(Object.entries(facts))}</dl>`
   return section(t('withdrawal|Statement'), card)
 }
@@ -179,7 +181,7 @@ function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
   const match =
     order === null
       ? unmatched
-      : html`<p>${textLink(orderHref(order.id), t('Order {number}', { number: order.number }))}</p>`
+      : paragraph(textLink(orderHref(order.id), t('Order {number}', { number: order.number })))
   const lateWarning = t('This may have arrived after the withdrawal period. Check the day of delivery.')
   const card = html`${match} ${isLate ? warningNotice(lateWarning) : ''} ${form}`
   return section(t('Order'), card)
@@ -219,9 +221,7 @@ const withdrawalPages = editPages({
   },
   layout: ({ orderNumber }, { shop, stored: { withdrawal } }) => ({
     fields: html`${orderNumber}
-      <button class="secondary">
-        ${withdrawal.order ? t('withdrawal|Change order') : t('Assign order')}
-      </button>`,
+    ${secondaryButton(withdrawal.order ? t('withdrawal|Change order') : t('Assign order'))}`,
     buttons: '',
     body: (form, message) =>
       html`${breadcrumb(path, t('Withdrawals'))} ${pageHead(html`${t('Withdrawal')} ${badges(withdrawal)}`)}

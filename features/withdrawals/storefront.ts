@@ -13,6 +13,7 @@ import {
   hidden,
   narrowView,
   definitions,
+  paragraph,
   quietNotice,
   textLink,
 } from '#http/core/ui/components.ts'
@@ -83,7 +84,7 @@ function reviewView(shop: AppContext, statement: Statement, key: string, failure
   const { i18n } = shop
   const buttons = html`<button name="step" value="confirm">${i18n.t('withdraw.confirm')}</button>
     <button class="secondary outline" name="step" value="edit">${i18n.t('withdraw.edit')}</button>`
-  const body = html`${failure === null ? html`<p>${i18n.t('withdraw.review')}</p>` : alert(failure)}
+  const body = html`${failure === null ? paragraph(i18n.t('withdraw.review')) : alert(failure)}
     <dl>${definitions(listFacts(shop, statement))}</dl>
     ${repeatForm(statement, key, buttons)}`
   return view(i18n.t('withdraw.reviewTitle'), body)
@@ -113,7 +114,7 @@ function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean)
         >`
   return html`<p><strong>${i18n.t(isUnknown ? 'withdraw.unknown' : 'withdraw.failed')}</strong></p>
     <p>${i18n.t('withdraw.otherWays')}</p>
-    ${email === null ? '' : html`<p>${mailLink(email)}</p>`}
+    ${email === null ? '' : paragraph(mailLink(email))}
     ${address === null ? '' : html`<address>${address}</address>`} ${imprintLink}`
 }
 
@@ -170,7 +171,7 @@ const form = shopperForm({
     const policy = node.content.findLegalPage('withdrawal')
     const body = html`<p>${i18n.t('withdraw.intro')}</p>
       ${shopperFormHtml(withdrawPath, i18n.t('withdraw.continue'), Object.values(fields))}
-      ${policy === null ? '' : html`<p>${textLink(contentPageHref(policy), i18n.translate(policy.title, 'page'))}</p>`}`
+      ${policy === null ? '' : paragraph(textLink(contentPageHref(policy), i18n.translate(policy.title, 'page')))}`
     return view(i18n.t('withdraw.title'), body)
   },
 })

@@ -14,7 +14,7 @@ import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb, toSentence } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { hidden, table } from '#http/core/ui/components.ts'
+import { hidden, secondaryButton, table } from '#http/core/ui/components.ts'
 import { type Content, field, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { attempt, readFormWithFiles } from '#http/core/ui/forms/submission.ts'
@@ -35,7 +35,7 @@ function importView(visit: AdminVisit, content: Content = ''): View {
     ${pageHead(title)} ${content}
     <form class="box" method="post" action="${visit.context.req.path}" enctype="multipart/form-data">
       ${field({ typed: {}, optional: '' }, { name: 'file', type: 'file', label: t('CSV file'), hint })}
-      <button class="secondary">${t('Preview')}</button>
+      ${secondaryButton(t('Preview'))}
     </form>`
   return { title, body }
 }

@@ -10,7 +10,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { inLanguage } from '#http/core/languages.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { addLink, pageHead } from '#http/core/ui/admin-lists.ts'
-import { buttonLink, introText, textLink, warningNotice } from '#http/core/ui/components.ts'
+import { buttonLink, introText, textLink, toolbar, warningNotice } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section, untitledSection } from '#http/core/ui/forms/fields.ts'
@@ -115,10 +115,7 @@ const listPages = editPages({
       return section(
         nameLanguage(locale),
         html`${languageWarnings(shop, locale)} ${fields[locale as 'invoiceLanguage']}
-          <div class="toolbar">
-            ${buttonLink(toTextsHref(locale, { state: 'open' }), t('Translate'), 'secondary')}
-            ${textLink(view, t('Preview'))}
-          </div>`,
+        ${toolbar(buttonLink(toTextsHref(locale, { state: 'open' }), t('Translate'), 'secondary'), textLink(view, t('Preview')))}`,
         stored.progress.get(locale),
       )
     })

@@ -19,7 +19,16 @@ import { checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb, toSentence } from '#http/core/ui/admin-components.ts'
 import { emptyState, filterTabs, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
-import { alert, badge, buttonLink, hidden, nextPageLink, select } from '#http/core/ui/components.ts'
+import {
+  alert,
+  badge,
+  buttonLink,
+  finePrint,
+  hidden,
+  nextPageLink,
+  select,
+  toolbar,
+} from '#http/core/ui/components.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import {
@@ -94,7 +103,7 @@ function textHtml({ staff, locale }: Page, submitted: FormState, text: Text): Ht
     <div>
       <p><small>${place}</small> ${badge(t(stateLabels[state]), state === 'translated' ? 'active' : '')}</p>
       ${originalHtml(source, isHtml)}
-      ${earlier && !text.translation ? html`<p><small>${t('Shoppers read the original.')}</small></p>` : ''}
+      ${earlier && !text.translation ? finePrint(t('Shoppers read the original.')) : ''}
       ${earlier && disclosure(t('Earlier original'), originalHtml(earlier.source, isHtml), !isHtml)}
     </div>
     <div>
@@ -137,10 +146,10 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
     select('kind', t('Type'), [['', t('All texts')], ...kinds], filter.kind),
     hidden({ state: filter.state, product: filter.product }),
   ]
-  const actions = html`<div class="toolbar">
-    ${buttonLink(`${path}/csv${toQueryString(filter)}`, t('Export these texts'), 'secondary outline')}
-    ${buttonLink(`${listPath}/${locale}/import`, t('Import translations'), 'secondary outline needs-write')}
-  </div>`
+  const actions = toolbar(
+    buttonLink(`${path}/csv${toQueryString(filter)}`, t('Export these texts'), 'secondary outline'),
+    buttonLink(`${listPath}/${locale}/import`, t('Import translations'), 'secondary outline needs-write'),
+  )
   // Save before turning the page, because without JavaScript nothing warns of unsaved input.
   const forward = hasPermission(page.staff, 'catalog:write')
     ? html`<button class="secondary" name="cursor" value="${next}">${t('Save and go to next page')}</button>`

@@ -2,7 +2,7 @@
 
 import { html, raw } from 'hono/html'
 import { tabs } from './admin-components.ts'
-import { buttonLink, notice, secondaryButton, table, textLink, type Cells } from './components.ts'
+import { buttonLink, notice, paragraph, secondaryButton, table, textLink, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'
 import { type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
 import { t, tHtml } from './i18n/admin.ts'
@@ -78,7 +78,7 @@ export function exportLinks(path: string, filter: Filter): Html {
     withCommas: link(t('CSV with decimal commas'), 'csv', 'comma'),
     jsonLines: link('JSON Lines', 'jsonl'),
   }
-  return html`<p>${tHtml('Export {csv}, {withCommas} or {jsonLines}', links)}</p>`
+  return paragraph(tHtml('Export {csv}, {withCommas} or {jsonLines}', links))
 }
 
 type Tabs = readonly Choice<string | undefined>[]

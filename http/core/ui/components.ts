@@ -5,9 +5,41 @@ import { t } from './i18n/admin.ts'
 import type { Html, View } from './layouts/layout.ts'
 
 type Content = Html | string | number
+/** Content that may be a list, or missing. A missing value renders nothing. */
+type Markup = Content | null | undefined | readonly Markup[]
 /** The cells of a table row. */
 export type Cells = readonly Content[]
 type Values = { readonly [name: string]: string | undefined }
+
+/** Renders a paragraph. */
+export function paragraph(text: Markup): Html {
+  return html`<p>${text}</p>`
+}
+
+/** Renders text in small print. */
+export function smallText(text: Markup): Html {
+  return html`<small>${text}</small>`
+}
+
+/** Renders a paragraph in small print. */
+export function finePrint(text: Markup): Html {
+  return paragraph(smallText(text))
+}
+
+/** Renders a text, followed by a detail in small print, such as a product's title and its SKU. */
+export function withDetail(text: Markup, detail: Markup): Html {
+  return html`${text}<small>${detail}</small>`
+}
+
+/** Renders text in bold. */
+export function strongText(text: Markup): Html {
+  return html`<strong>${text}</strong>`
+}
+
+/** Renders a row of buttons and links. */
+export function toolbar(...actions: Markup[]): Html {
+  return html`<div class="toolbar">${actions}</div>`
+}
 
 /** Renders a message that is not an error. Screen readers announce it. */
 export function notice(text: string): Html {
@@ -37,6 +69,11 @@ export function textLink(href: string, label: Content): Html {
 /** Renders a link that looks like a button. `style` holds CSS classes, such as `secondary outline`. */
 export function buttonLink(href: string, label: Content, style = ''): Html {
   return html`<a role="button" ${style && html`class="${style}" `}href="${href}">${label}</a>`
+}
+
+/** Renders the submit button for the main action of a form. */
+export function submitButton(label: Content): Html {
+  return html`<button>${label}</button>`
 }
 
 /** Renders a submit button for an action that is not the main action of its page. */

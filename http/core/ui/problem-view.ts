@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import { problemKinds, toProblem, type Problem } from '#http/core/routes/problems.ts'
 import type { ErrorCode, SoukError } from '#util/errors.ts'
-import { buttonLink } from './components.ts'
+import { buttonLink, finePrint } from './components.ts'
 import { getAdminLanguage, t } from './i18n/admin.ts'
 import { translateMessage } from './i18n/errors.ts'
 import { getBuiltInMessages, type I18n, type MessageKey } from './i18n/messages.ts'
@@ -41,9 +41,7 @@ export function shopperProblemView({ status, headers, body }: Problem, i18n: I18
   const title = i18n.t(`problem.${kind}`)
   const { requestId } = body
   const reference =
-    typeof requestId === 'string'
-      ? html`<p><small>${i18n.t('problem.number', { number: requestId })}</small></p>`
-      : ''
+    typeof requestId === 'string' ? finePrint(i18n.t('problem.number', { number: requestId })) : ''
   const view = html`<article class="problem narrow">
     <h1>${title}</h1>
     <p>${i18n.t(`problem.${kind}Text`)}</p>
@@ -61,13 +59,11 @@ export function staffProblemView({ code, status, headers, message, body: { reque
   // error codes exist only in English.
   const title = language === 'en' ? exactTitle : getBuiltInMessages(language)[`problem.${kinds[status]}`]
   const reference =
-    typeof requestId === 'string'
-      ? html`<p><small>${t('Request ID: {requestId}', { requestId })}</small></p>`
-      : ''
+    typeof requestId === 'string' ? finePrint(t('Request ID: {requestId}', { requestId })) : ''
   const body = html`<article class="problem">
     <h1>${title}</h1>
     <p>${translateMessage(message)}</p>
-    ${language === 'en' ? html`<p><small>${meaning}</small></p>` : ''} ${reference}
+    ${language === 'en' ? finePrint(meaning) : ''} ${reference}
     <p>${buttonLink('/admin', t('Back to admin'), 'secondary')}</p>
   </article>`
   return { title, body, status, headers: { ...headers } }

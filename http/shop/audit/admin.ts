@@ -13,7 +13,7 @@ import {
   searchForm,
   searchInput,
 } from '#http/core/ui/admin-lists.ts'
-import { itemList, nextPageLink, select, textLink } from '#http/core/ui/components.ts'
+import { itemList, nextPageLink, select, smallText, textLink } from '#http/core/ui/components.ts'
 import { type Choice, disclosure } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -69,9 +69,7 @@ function subjectHtml({ action, subject, subjectId }: AuditEntry): Html | string 
 function toRow(shop: AppContext, entry: AuditEntry) {
   const { at, actor, action, changes } = entry
   const [noun = '', verb = ''] = action.split('.')
-  const kind = Object.hasOwn(actorKinds, actor.kind)
-    ? html`<small>${label(actorKinds, actor.kind)}</small>`
-    : ''
+  const kind = Object.hasOwn(actorKinds, actor.kind) ? smallText(label(actorKinds, actor.kind)) : ''
   return [
     html`${actor.name}${kind}<small><time datetime="${at}">${shop.branding.admin.time(at)}</time></small>`,
     html`${label(nouns, noun)} ${subjectHtml(entry)}<small>${label(verbs, verb)}</small>`,

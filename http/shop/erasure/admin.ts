@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
 import { readForm } from '#http/core/routes/page.ts'
-import { notice, descriptionList, hidden, narrowView } from '#http/core/ui/components.ts'
+import { notice, descriptionList, hidden, narrowView, paragraph, textLink } from '#http/core/ui/components.ts'
 import { field } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -33,14 +33,14 @@ function searchView(message: Html | '' = ''): View {
 function retentionHtml({ invoices, invoicesRetainedUntil: until }: ErasureReport): Html | '' {
   if (invoices === 0) return ''
   if (until === null)
-    return html`<p>
-      ${t('Invoices lose the name and address with their orders, because the shop has no retention period.')}
-    </p>`
+    return paragraph(
+      t('Invoices lose the name and address with their orders, because the shop has no retention period.'),
+    )
   const text = t(
     'Invoices and credit notes keep the name and address for your retention period, the newest through December 31, {year}. Only staff can see them. They are then erased automatically.',
     { year: until.slice(0, 4) },
   )
-  return html`<p>${text}</p>`
+  return paragraph(text)
 }
 
 function formerAccountsHtml({ formerAccounts }: ErasureReport): Html | '' {
@@ -49,7 +49,7 @@ function formerAccountsHtml({ formerAccounts }: ErasureReport): Html | '' {
     'This is a previous address of {count, plural, one {# account} other {# accounts}}, from which only the address is erased. To erase such an account, enter its current address.',
     { count: formerAccounts.length },
   )
-  return html`<p>${text}</p>`
+  return paragraph(text)
 }
 
 function reportHtml(report: ErasureReport): Html {
@@ -76,8 +76,7 @@ function reportHtml(report: ErasureReport): Html {
   return html`${counts}
     <p>${intro}</p>
     <ul>
-      ${pending.map(({ id, number }) => html`<li><a href="${orderHref(id)}">${number ?? id}</a></li>`)}
-      ${more}
+      ${pending.map(({ id, number }) => html`<li>${textLink(orderHref(id), number ?? id)}</li>`)} ${more}
     </ul>`
 }
 
@@ -97,7 +96,7 @@ async function preview(visit: AdminVisit): Promise<View> {
   const body = html`${reportHtml(report)}
     <p>${warning}</p>
     ${buttonForm(path, t('Yes, erase'), '', hidden({ email }))}
-    <p><a href="${path}">${t('Back')}</a></p>`
+    <p>${textLink(path, t('Back'))}</p>`
   return narrowView(t('Erase {email}?', { email }), body)
 }
 
@@ -105,7 +104,7 @@ async function erase(visit: AdminVisit): Promise<View> {
   const report = await erasePerson(visit.shop, visit.staff, await readEmail(visit))
   const body = html`${reportHtml(report)}
     <p>${t('Exports, backups and the systems that receive your webhooks may still have the data.')}</p>
-    <p><a href="${path}">${t('Erase another customer')}</a></p>`
+    <p>${textLink(path, t('Erase another customer'))}</p>`
   return narrowView(t('Customer data erased'), body)
 }
 

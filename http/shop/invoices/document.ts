@@ -6,7 +6,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { defineAsset, coreAssets } from '#http/core/ui/assets/sources.ts'
-import { factList, tableRow } from '#http/core/ui/components.ts'
+import { factList, paragraph, smallText, tableRow } from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -31,10 +31,7 @@ export function printView(title: string, actions: Content, documents: Content): 
 function rowsHtml(name: string, rows: readonly SheetRow[]): Html {
   return factList(
     name,
-    rows.map(({ label, value, detail }) => [
-      html`${label}${detail && html`<small>${detail}</small>`}`,
-      value,
-    ]),
+    rows.map(({ label, value, detail }) => [html`${label}${detail && smallText(detail)}`, value]),
   )
 }
 
@@ -120,7 +117,7 @@ export function invoiceHtml(shop: AppContext, invoice: Invoice): Html {
       ${rowsHtml('dates', sheet.facts)}
     </div>
     <h1>${sheet.title}</h1>
-    ${intro && html`<p>${intro}</p>`} ${goodsHtml(sheet.goods)}
+    ${intro && paragraph(intro)} ${goodsHtml(sheet.goods)}
     <div class="closing">${rowsHtml('sums', sheet.sums)} ${taxesHtml(sheet.taxes)}</div>
     ${sheet.remarks.map((remark) => html`<p class="instructions">${remark}</p>`)} ${accountHtml(sheet)}
     ${finePrint && html`<p class="fine-print">${finePrint}</p>`}

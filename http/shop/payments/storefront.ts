@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import type { AppRequest, SharedContext } from '#http/core/context.ts'
 import { seeOther, visitors } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { buttonLink, quietNotice, textLink } from '#http/core/ui/components.ts'
+import { buttonLink, paragraph, quietNotice, strongText, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '#http/core/ui/layouts/parts.ts'
@@ -37,10 +37,10 @@ async function forwardView(request: AppRequest, access: OrderAccess, gateway?: s
   const page = (content: Html): Html =>
     html`<section class="order">
       <h1>${title}</h1>
-      <p>${i18n.write('order.arrived', { number: html`<strong>${order.number}</strong>` })}</p>
+      <p>${i18n.write('order.arrived', { number: strongText(order.number) })}</p>
       ${content}
     </section>`
-  if (gateway === undefined) return { title, body: page(html`<p>${payButtons(shop, order)}</p>`) }
+  if (gateway === undefined) return { title, body: page(paragraph(payButtons(shop, order))) }
   try {
     const url = await startPayment(request, order, gateway, access.link?.sharesAddress ?? true)
     const content = html`<p>${i18n.t('pay.onward')}</p>

@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import { largeForm } from '#http/core/limits.ts'
+import { paragraph } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import {
@@ -65,7 +66,7 @@ export const synonymPages = editPages({
       'A search for one synonym also finds products that match the others. Enter one group per line, such as <code>sofa = couch, settee</code>. Plurals and typos are handled automatically.',
     )
     return {
-      intro: html`<p>${intro}</p>`,
+      intro: paragraph(intro),
       fields: html`<div class="box">${text}</div>`,
     }
   },

@@ -3,6 +3,7 @@ import type { SharedContext } from '#http/core/context.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { sharedPage, toHtmlRepresentation } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { strongText } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { productImage } from '#http/core/ui/image.ts'
@@ -32,7 +33,7 @@ function list(shop: SharedContext, q: string, found: ReturnType<typeof suggest>)
   const { total, nearest } = found
   const products = found.products.map(({ product: stored, variant, image }) => {
     const product = toShownProduct(shop.node, stored)
-    const price = html`<strong>${formatListPrice(i18n, product)}</strong>`
+    const price = strongText(formatListPrice(i18n, product))
     const text = html`<span
       >${i18n.translate(product.title, 'product')} ${price} ${listNotes(shop, product)}</span
     >`

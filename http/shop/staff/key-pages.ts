@@ -7,7 +7,7 @@ import { seeOther } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
-import { textLink } from '#http/core/ui/components.ts'
+import { submitButton, textLink } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import { section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
@@ -157,7 +157,7 @@ const editor = new Editor({
   remove: ({ shop, context }) => shop.apiKeys.revoke(context.req.param('name') ?? ''),
   layout: (fields, { shop, stored }) => ({
     title: stored ? t('API key for {name}', { name: stored.value.name }) : t('API keys'),
-    fields: [Object.values(fields), html`<button>${stored ? t('Save') : t('Create key')}</button>`],
+    fields: [Object.values(fields), submitButton(stored ? t('Save') : t('Create key'))],
     buttons: '',
     body: (...parts) => (stored ? keyHtml(shop, stored.value, ...parts) : listHtml(shop, ...parts)),
   }),

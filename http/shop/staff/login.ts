@@ -7,7 +7,7 @@ import type { AppRequest } from '#http/core/context.ts'
 import { readForm, seeOther, movedPage } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { toSentence } from '#http/core/ui/admin-components.ts'
-import { alert, hidden, narrowView, textLink } from '#http/core/ui/components.ts'
+import { alert, finePrint, hidden, narrowView, paragraph, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -102,9 +102,7 @@ export async function continueLogin(
   const content = html`${hidden({ ticket, next })}<button>${t('Use your passkey')}</button>`
   const body = html`<p>${t('Finish logging in with your passkey.')}</p>
     ${passkeyForm(request, `${path}/passkey`, toRequestOptions(request, person), content)}
-    <p>
-      <small>${t('If you lost it, ask an owner to reset your login. Owners can use the admin token.')}</small>
-    </p>`
+    ${finePrint(t('If you lost it, ask an owner to reset your login. Owners can use the admin token.'))}`
   return { ...narrowView(t('Confirm it’s you'), body), scripts: [passkeyScript] }
 }
 
@@ -165,9 +163,7 @@ function tokenView({ shop }: AppRequest, typed: FormValues, message: Content): V
       >${t('Your name')} <input name="name" value="${name}" maxlength="60" autocomplete="name" />
       <small>${t('Optional, for the admin token. It appears in the change history.')}</small>
     </label>`
-  const other = html`<p>
-    ${textLink(otherFormHref('password', typed), t('Log in with your email address'))}
-  </p>`
+  const other = paragraph(textLink(otherFormHref('password', typed), t('Log in with your email address')))
   const body = html`${message} ${buttonForm(path, t('Log in'), '', fields)}
   ${shop.people.list().length > 0 ? other : ''}`
   return narrowView(t('Log in to admin'), body)

@@ -7,7 +7,7 @@ import type { AppRequest } from '#http/core/context.ts'
 import { readLink } from '#http/core/routes/link-tokens.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { narrowView, textLink } from '#http/core/ui/components.ts'
+import { narrowView, paragraph, textLink } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
@@ -52,7 +52,7 @@ const forgotForm = actionForm({
   view({ email }, { shop, message }) {
     const form = shop.node.mail.isConfigured()
       ? buttonForm(forgotPath, t('Send a reset link'), '', email)
-      : html`<p>${t('This shop can’t send emails yet.')}</p>`
+      : paragraph(t('This shop can’t send emails yet.'))
     return narrowView(t('Forgot your password?'), html`${message} ${form} ${otherWaysHtml()}`)
   },
 })

@@ -7,7 +7,7 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { readForm, seeOther, type Page, type PageResult } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { addLink, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
-import { alert, badge, hidden, textLink } from '#http/core/ui/components.ts'
+import { alert, badge, hidden, paragraph, textLink, withDetail } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { checkbox, section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
@@ -70,7 +70,7 @@ function listView(visit: AdminVisit, message: Content): View {
   const rows = people
     .list()
     .map((person) => [
-      html`${textLink(`${path}/${person.id}`, person.name)}<small>${formatEmail(person.email)}</small>`,
+      withDetail(textLink(`${path}/${person.id}`, person.name), formatEmail(person.email)),
       nameRole(person.role),
       describeLogin(visit.shop, person),
     ])
@@ -87,7 +87,7 @@ function listView(visit: AdminVisit, message: Content): View {
       ? t('Passkeys are required. Staff without one can do nothing until they add one.')
       : t('Passkeys are optional. If you require them, staff without one can do nothing until they add one.'),
   )
-  const sessions = section(t('Sessions'), html`<p>${textLink(sessionsPath, t('See who is logged in'))}</p>`)
+  const sessions = section(t('Sessions'), paragraph(textLink(sessionsPath, t('See who is logged in'))))
   const body = html`${pageHead(t('Staff'), addLink(`${path}/new`, t('Invite staff')))} ${message}
     ${staffNotices(visit)} ${listTable('list', [t('Name'), t('Role'), t('Login')], rows, t('No staff yet.'))}
     <div class="settings-form">
@@ -138,7 +138,7 @@ const inviteForm = actionForm({
   view({ sendEmail, ...fields }, { shop, message }) {
     const delivery = shop.node.mail.isConfigured()
       ? sendEmail
-      : html`<p>${t('This shop can’t send emails yet, so you get a link to pass on.')}</p>`
+      : paragraph(t('This shop can’t send emails yet, so you get a link to pass on.'))
     const form = buttonForm(`${path}/new`, t('Create invitation'), '', [Object.values(fields), delivery])
     return subpageView(t('Invite staff'), html`${message} ${untitledSection(form)}`)
   },

@@ -8,7 +8,7 @@ import { readForm, seeOther, type Page } from '#http/core/routes/page.ts'
 import { markSensitive } from '#http/core/routes/sensitive.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
-import { hidden, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
+import { hidden, secondaryButton, warningNotice, withDetail } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { section, type Content, type Errors, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
@@ -68,7 +68,7 @@ function passkeysHtml(visit: OwnVisit, nameField: Content): Html {
   const labels: [string, string] = [t('Remove'), t('Yes, remove passkey')]
   const warning = t('You can no longer log in with it, and your other sessions end.')
   const rows = person.passkeys.map(({ id, name, createdAt }) => [
-    html`${name}<small>${relativeTime(shop, createdAt)}</small>`,
+    withDetail(name, relativeTime(shop, createdAt)),
     confirmButton(`${path}/remove-passkey`, labels, warning, hidden({ id })),
   ])
   const content = html`${nameField}${secondaryButton(t('Add a passkey'))}`

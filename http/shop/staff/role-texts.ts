@@ -1,5 +1,5 @@
-import { html } from 'hono/html'
 import type { Role } from '#http/core/auth/roles.ts'
+import { strongText } from '#http/core/ui/components.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 
 const texts: { readonly [role in Role]: readonly [name: string, description: string] } = {
@@ -31,5 +31,5 @@ export function nameRole(role: Role): string {
 
 /** Returns roles as the choices of radio buttons. */
 export function toRoleChoices<Some extends Role>(roles: readonly Some[]) {
-  return roles.map((role) => [role, html`<strong>${nameRole(role)}</strong>`, t(texts[role][1])] as const)
+  return roles.map((role) => [role, strongText(nameRole(role)), t(texts[role][1])] as const)
 }

@@ -34,7 +34,7 @@ export function sessionsTable(visit: AdminVisit, sessions: readonly ListedSessio
     id === current ? t('This session') : buttonForm(action, t('End session'), 'secondary', hidden({ id })),
   ])
   const heads = [t('Name'), t('Last used'), t('Sessions')]
-  return html`${listTable('list', heads, rows, t('No other sessions.'))}`
+  return listTable('list', heads, rows, t('No other sessions.'))
 }
 
 /** Ends the sessions on every node, and records that in the audit log. */

@@ -6,7 +6,7 @@ import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime, capitalize } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { badge, hidden, table, textLink } from '#http/core/ui/components.ts'
+import { badge, hidden, paragraph, submitButton, table, textLink } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import {
   type FormState,
@@ -146,7 +146,7 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
     ),
   })
   const warning = t('No more events will be sent, and the signing secret will be permanently deleted.')
-  const deleteForm = buttonForm(`${href}/delete`, t('Delete {name}', { name }), '', html`<p>${warning}</p>`)
+  const deleteForm = buttonForm(`${href}/delete`, t('Delete {name}', { name }), '', paragraph(warning))
   return html`<div class="webhook-actions chips nowrap">
       ${button('test', t('Send test event'))}
       ${disabled === null ? button('off', t('Disable')) : button('on', t('Enable'))}
@@ -237,7 +237,7 @@ const editor = new Editor({
     return await editor.render({ ...submit, stored }, { message: secretHtml(secret) })
   },
   layout: async (fields, { shop, stored, isRejected }): Promise<FormPage> => {
-    const button = html`<button>${stored ? t('Save') : t('Create webhook')}</button>`
+    const button = submitButton(stored ? t('Save') : t('Create webhook'))
     const page = { fields: [Object.values(fields), button], buttons: '' }
     if (stored === null) {
       const webhooks = await shop.node.webhooks.list()

@@ -5,7 +5,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { notice, hidden, textLink } from '#http/core/ui/components.ts'
+import { notice, hidden, paragraph, textLink, toolbar } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
 import type { Content, FormValues } from './fields.ts'
@@ -83,7 +83,7 @@ export function confirmButton(
   warning: string,
   fields: Content = '',
 ): Html {
-  const content = html`<p>${warning}</p>`
+  const content = paragraph(warning)
   return html`<div class="toolbar">
     <details class="confirm">
       <summary role="button" class="secondary outline">${labels[0]}</summary>
@@ -108,7 +108,7 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
     ${id}
     ${encoding}
   >
-    ${revision} ${page.fields} ${buttons && html`<div class="toolbar">${buttons}</div>`}
+    ${revision} ${page.fields} ${buttons && toolbar(buttons)}
   </form>`
   if (page.body !== undefined) return { title, body: page.body(form, message), scripts, styles }
   const remove =

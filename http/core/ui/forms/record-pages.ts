@@ -131,7 +131,7 @@ function listView<Summary>(
   const rows = shown.map((one) => {
     const [name, ...others] = columns.map(([, cell]) => cell(one))
     const id = getId(one)
-    return [html`<a href="${toRecordHref(path, id)}">${name || id}</a>`, ...others]
+    return [textLink(toRecordHref(path, id), name || id), ...others]
   })
   const tabs = filters.map(({ label }, index) => [String(index), t(label)] as const)
   const all = [undefined, t('All')] as const

@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import { isReadOnly, type Staff, type Permission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { coreAssets } from '#http/core/ui/assets/sources.ts'
+import { smallText, textLink } from '#http/core/ui/components.ts'
 import { adminLanguages, getAdminLanguage, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { figtreeFiles } from '#http/core/ui/theme/fonts.ts'
 import { listMenuItems, menuHtml } from './admin-menu.ts'
@@ -39,7 +40,7 @@ function menuFoot(shop: AppContext, staff: Staff | null, next: string): Html {
   return html`<div class="menu-foot">
     ${staff && nameHtml(staff)}
     <div class="row">
-      <a href="${shop.hosts.homeHref}">${t('View shop')}</a>
+      ${textLink(shop.hosts.homeHref, t('View shop'))}
       <form method="post" action="/admin/logout"><button class="link">${t('Log out')}</button></form>
       ${staff && languageForm(next)}
     </div>
@@ -110,7 +111,7 @@ export function adminLayout(
     <button class="secondary menu-button" popovertarget="admin-menu" aria-label="${t('Menu')}">
       <svg viewBox="0 0 24 24" aria-hidden="true"><path d="M4 6h16M4 12h16M4 18h16" /></svg>
     </button>
-    ${isReader ? html`<small>${t('You have read-only access to this page.')}</small>` : ''} ${unsavedParts()}
+    ${isReader ? smallText(t('You have read-only access to this page.')) : ''} ${unsavedParts()}
     <nav id="admin-menu" aria-label="${t('Admin')}" popover>
       ${menuHtml(shop, staff, path)} ${menuFoot(shop, staff, next)}
     </nav>

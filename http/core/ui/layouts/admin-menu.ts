@@ -6,6 +6,7 @@
 import { html, raw } from 'hono/html'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
+import { smallText } from '#http/core/ui/components.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from './layout.ts'
 import { formatCount, getMenuCounts } from './menu-counts.ts'
@@ -77,7 +78,7 @@ export function menuHtml(shop: AppContext, staff: Staff | null, path: string): H
   const group = (heading: string, items: Menu): Html | '' => {
     if (items.length === 0) return ''
     const links = items.map((item) => link(item, t(item.label), belongsTo(path, item)))
-    return html`<div class="menu-items">${heading && html`<small>${t(heading)}</small>`}${links}</div>`
+    return html`<div class="menu-items">${heading && smallText(t(heading))}${links}</div>`
   }
   return html`${entries.map(({ label, icon, sections }) => {
     const items = allowed.filter(({ section }) => section in sections)

@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { toVisibleAddress } from '#http/core/routes/audience.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { descriptionList, textLink } from '#http/core/ui/components.ts'
+import { descriptionList, paragraph, strongText, textLink } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { neverSeenMs, type ClusterView, type MemberStatus } from '#node/ops/monitoring/status.ts'
@@ -35,7 +35,7 @@ function healthHtml({ condition }: ClusterView): Html {
   )
   return html`<div class="condition ${condition.state}" role="status">
     <h1>${condition.sentence}</h1>
-    ${condition.remedy === null ? '' : html`<p>${condition.remedy}</p>`}
+    ${condition.remedy === null ? '' : paragraph(condition.remedy)}
     ${others.map(({ sentence, remedy }) => html`<p><strong>${sentence}</strong> ${remedy ?? ''}</p>`)}
   </div>`
 }
@@ -98,9 +98,7 @@ function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
     ({ kind, sentence, remedy }) =>
       // If the member is down, show only the remedy, because the header of the member's card already says it
       // is down.
-      html`<p class="error">
-        ${downKinds.has(kind) ? '' : html`<strong>${sentence}</strong>`} ${remedy ?? ''}
-      </p>`,
+      html`<p class="error">${downKinds.has(kind) ? '' : strongText(sentence)} ${remedy ?? ''}</p>`,
   )
   if (!member.alive) return problems
   const { undeliveredCarts, oldestUndeliveredMs, capacity, capacityInUse, catalogVersion } = member

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { buttonLink, narrowView, textLink } from '#http/core/ui/components.ts'
+import { buttonLink, narrowView, textLink, toolbar } from '#http/core/ui/components.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -27,10 +27,7 @@ export function addressList(i18n: I18n, saved: readonly SavedAddress[]): Html {
   const item = ({ id, ...address }: SavedAddress): Html =>
     html`<li>
       ${addressHtml(i18n, address)}
-      <div class="toolbar">
-        ${textLink(`${addressBookPath}/${id}`, i18n.t('address.edit'))}
-        ${buttonForm(`${addressBookPath}/${id}/delete`, i18n.t('address.delete'), 'link')}
-      </div>
+      ${toolbar(textLink(`${addressBookPath}/${id}`, i18n.t('address.edit')), buttonForm(`${addressBookPath}/${id}/delete`, i18n.t('address.delete'), 'link'))}
     </li>`
   return html`<ul class="addresses">
       ${saved.map(item)}

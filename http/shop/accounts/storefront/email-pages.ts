@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import { loadProfile, seeOther, type PageResult } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { narrowView, textLink } from '#http/core/ui/components.ts'
+import { finePrint, narrowView, paragraph, strongText, textLink } from '#http/core/ui/components.ts'
 import { Invalid } from '#http/core/ui/forms/input.ts'
 import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import type { Profile } from '#http/core/ui/layouts/layout.ts'
@@ -37,11 +37,11 @@ const form = shopperForm({
     'invalid-request': 'entry.incomplete',
   },
   view({ email, password }, { shop: { i18n }, profile, message }) {
-    const address = html`<strong>${profile.email}</strong>`
+    const address = strongText(profile.email)
     const body = html`${message}
-      ${profile.email && html`<p>${i18n.write('account.emailNow', { email: address })}</p>`}
+      ${profile.email && paragraph(i18n.write('account.emailNow', { email: address }))}
       ${shopperFormHtml(path, i18n.t('account.emailChange'), email, password)}
-      <p><small>${i18n.t('account.passwordText')}</small></p>
+      ${finePrint(i18n.t('account.passwordText'))}
       <p>${textLink('/account', i18n.t('account.back'))}</p>`
     return { ...narrowView(i18n.t('account.emailChange'), body), profile }
   },

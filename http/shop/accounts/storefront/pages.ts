@@ -7,7 +7,15 @@ import { checkForm } from '#http/core/routes/input.ts'
 import { forgetLinks } from '#http/core/routes/link-tokens.ts'
 import { loadProfile, seeOther, visitors, movedPage, type Page, type Visit } from '#http/core/routes/page.ts'
 import { costs, type Cost } from '#http/core/server/rate-limits/costs.ts'
-import { hidden, narrowView, notice, secondaryButton, textLink } from '#http/core/ui/components.ts'
+import {
+  finePrint,
+  hidden,
+  narrowView,
+  notice,
+  paragraph,
+  secondaryButton,
+  textLink,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import type { Inputs } from '#http/core/ui/forms/input.ts'
@@ -90,9 +98,9 @@ function authPages(kind: 'login' | 'register'): Page[] {
       const body = html`${message}
         ${shopperFormHtml(`/${kind}`, titles[kind], hiddenFields, Object.values(fields))}
         ${message && typed['email'] && typed['password'] ? offer : ''}
-        ${isNew ? '' : html`<p>${textLink('/forgot', i18n.t('forgot.title'))}</p>`}
+        ${isNew ? '' : paragraph(textLink('/forgot', i18n.t('forgot.title')))}
         <p>${i18n.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link })}</p>
-        <p><small>${i18n.t('entry.cartComes')}</small></p>`
+        ${finePrint(i18n.t('entry.cartComes'))}`
       return narrowView(titles[kind], body)
     },
   })

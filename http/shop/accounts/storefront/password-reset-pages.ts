@@ -8,7 +8,7 @@ import { checkForm } from '#http/core/routes/input.ts'
 import { readLink } from '#http/core/routes/link-tokens.ts'
 import { bestEffort, readForm, visitors, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { hidden, narrowView, textLink } from '#http/core/ui/components.ts'
+import { hidden, narrowView, paragraph, strongText, textLink } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
@@ -23,11 +23,11 @@ import { prefillIdentity } from './prefill.ts'
  * enumeration.
  */
 function emailSentView({ i18n, node }: AppContext, email: string): View {
-  const values = { email: html`<strong>${email}</strong>` }
+  const values = { email: strongText(email) }
   // Without an SMTP server, say only that the link was requested, not that it was sent. Staff or an
   // integration may still pass the link on to the customer.
   if (!node.mail.isConfigured())
-    return narrowView(i18n.t('forgot.requested'), html`<p>${i18n.write('forgot.requestedText', values)}</p>`)
+    return narrowView(i18n.t('forgot.requested'), paragraph(i18n.write('forgot.requestedText', values)))
   const again = textLink('/forgot', i18n.t('forgot.sentAgain'))
   const body = html`<p>${i18n.write('forgot.sentText', values)}</p>
     <p>${i18n.write('forgot.sentNone', { link: again })}</p>`
@@ -74,7 +74,7 @@ const passwordForm = shopperForm({
   async view({ token, password }, { shop: { i18n, node }, claims }) {
     const { email = '', isEmailVerified } = (await bestEffort(node.users.describe(claims.user)))?.user ?? {}
     const username = email && usernameField(email)
-    const body = html`${email && html`<p>${i18n.t('forgot.newFor', { email: formatEmail(email) })}</p>`}
+    const body = html`${email && paragraph(i18n.t('forgot.newFor', { email: formatEmail(email) }))}
       ${shopperFormHtml('/new-password', i18n.t('forgot.newDo'), token, username, password)}
       <p>
         <small>${i18n.t('forgot.newText')} ${isEmailVerified ? '' : i18n.t('forgot.newUnverified')}</small>

@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { collectionPath } from '#http/core/paths.ts'
 import { breadcrumb, tabs } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { badge, textLink } from '#http/core/ui/components.ts'
+import { badge, textLink, toolbar } from '#http/core/ui/components.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -38,9 +38,10 @@ export function collectionHead(collection: Collection, current: 'Details' | 'Pro
     [t('Delete'), t('Yes, delete collection')],
     t('Its products stay. Links to it will stop working.'),
   )
-  const actions = html`<div class="toolbar">
-    ${published ? textLink(collectionPath(collection), t('View in shop')) : ''} ${deleteButton}
-  </div>`
+  const actions = toolbar(
+    published ? textLink(collectionPath(collection), t('View in shop')) : '',
+    deleteButton,
+  )
   return html`${breadcrumb(listPath, t('Collections'))} ${pageHead(heading, actions)}
   ${tabs(t('Collection'), links)}`
 }

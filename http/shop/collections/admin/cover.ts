@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { hidden } from '#http/core/ui/components.ts'
+import { finePrint, hidden } from '#http/core/ui/components.ts'
 import { field, type FormState, checkbox } from '#http/core/ui/forms/fields.ts'
 import { Input } from '#http/core/ui/forms/input.ts'
 import { InputTypes } from '#http/core/ui/forms/inputs.ts'
@@ -16,7 +16,7 @@ function fileField(form: FormState): Html {
   const current = html`<div class="cover">
     ${hidden({ imageSrc })}
     ${focalPointPicker(imageSrc, 'point', readFocalPoint(form.typed, 'point').focalPoint)}
-    <p><small>${t('Click the part of the image that must stay in view when it is cropped.')}</small></p>
+    ${finePrint(t('Click the part of the image that must stay in view when it is cropped.'))}
     ${checkbox(form, 'noImage', t('Remove image'))}
   </div>`
   const label = imageSrc === '' ? t('Image') : t('Replace image')

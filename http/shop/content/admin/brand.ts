@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { hidden, notice, textLink, warningNotice } from '#http/core/ui/components.ts'
+import { hidden, notice, paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { field, checkbox, section } from '#http/core/ui/forms/fields.ts'
 import { Input } from '#http/core/ui/forms/input.ts'
@@ -226,7 +226,7 @@ export const brandPages = editPages({
     return {
       formClass: 'brand-form',
       scripts: [logoScript],
-      intro: html`${isLimited(visit.staff) && html`<p>${limits}</p>`}`,
+      intro: html`${isLimited(visit.staff) && paragraph(limits)}`,
       fields: html`${section(t('General'), [name, description, locale, languageNotice(visit.shop)])}
         ${logo && section(t('Logo'), [html`<div class="grid">${logo} ${darkLogo}</div>`, favicon])}
         ${footer && section(t('Footer'), footer)}

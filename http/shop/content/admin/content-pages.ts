@@ -4,7 +4,7 @@ import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { table, textLink } from '#http/core/ui/components.ts'
+import { submitButton, table, textLink, toolbar } from '#http/core/ui/components.ts'
 import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
 import { slugify } from '#http/core/ui/format.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
@@ -29,10 +29,10 @@ const donePath = `${listPath}?saved=true`
 const parseLegalKind = (raw: string | undefined) => legalPageKinds.find((kind) => kind === raw)
 
 function editLayout(page: ContentPage): Omit<FormPage, 'fields'> {
-  const links = html`<div class="toolbar">
-    ${textLink(`/admin/theme/pages/${encodeURIComponent(page.name)}`, t('Edit sections'))}
-    ${textLink(contentPageHref(page), t('View in shop'))}
-  </div>`
+  const links = toolbar(
+    textLink(`/admin/theme/pages/${encodeURIComponent(page.name)}`, t('Edit sections')),
+    textLink(contentPageHref(page), t('View in shop')),
+  )
   const head = html`${breadcrumb(listPath, t('Pages'))} ${pageHead(page.title, links)}`
   const buttons = html`<button>${t('Save')}</button>
     <details class="confirm">
@@ -61,7 +61,7 @@ function listLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
       ${message} ${rows.length === 0 ? '' : table('list', [t('Page'), 'URL'], rows)} ${links}
       <h2>${t('New page')}</h2>
       ${form}`
-  return { title: t('Pages'), buttons: html`<button>${t('Save')}</button>`, body }
+  return { title: t('Pages'), buttons: submitButton(t('Save')), body }
 }
 
 /**

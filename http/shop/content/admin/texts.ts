@@ -9,7 +9,7 @@ import { merchantTexts } from '#http/core/languages.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { emptyState, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
-import { badge, textLink } from '#http/core/ui/components.ts'
+import { badge, paragraph, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
@@ -162,7 +162,7 @@ export const textPages = editPages({
         html`<div class="settings">
           ${pageHead(title)} ${message} ${searchForm(path, title, search)}
           ${q !== undefined && count === 0 ? emptyState(t('No results.')) : ''}
-          ${q !== undefined && count === foundMax ? html`<p>${limitNote}</p>` : ''}
+          ${q !== undefined && count === foundMax ? paragraph(limitNote) : ''}
           ${count === 0 ? groupsHtml(visit) : form}
         </div>`,
     }

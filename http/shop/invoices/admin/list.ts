@@ -13,7 +13,7 @@ import {
   filterTabs,
   searchForm,
 } from '#http/core/ui/admin-lists.ts'
-import { hidden, nextPageLink, table, textLink } from '#http/core/ui/components.ts'
+import { hidden, nextPageLink, smallText, table, textLink, withDetail } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { getAdminLanguage, linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
@@ -64,14 +64,11 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
 function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
   const { timeZone, buyer, order, orderNumber, currency } = invoice
   const tax = sumBy(invoice.taxes, (line) => line.tax)
-  const taxNote =
-    tax === 0 ? '' : html`<small>${t('{amount} tax', { amount: shop.i18n.money(tax, currency) })}</small>`
+  const taxNote = tax === 0 ? '' : smallText(t('{amount} tax', { amount: shop.i18n.money(tax, currency) }))
   const number = html`<span class="number">${orderNumber}</span>`
   return [
     invoiceLink(shop.branding.getI18n({ locale: getAdminLanguage(), texts: {}, timeZone }), invoice),
-    html`${buyer?.name ?? t('No name')}<small
-        >${textLink(orderHref(order), tHtml('Order {number}', { number }))}</small
-      >`,
+    withDetail(buyer?.name ?? t('No name'), textLink(orderHref(order), tHtml('Order {number}', { number }))),
     html`${formatInvoiceTotal(shop.i18n, invoice, currency)}${taxNote}`,
   ]
 }

@@ -8,7 +8,14 @@ import { listLimitMax } from '#http/core/limits.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
-import { buttonLink, secondaryButton, table, narrowView } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  finePrint,
+  paragraph,
+  secondaryButton,
+  table,
+  narrowView,
+} from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -66,7 +73,7 @@ function withheldNotesForm(order: OrderRecord): Html | '' {
 }
 
 function issueForm({ node }: AppContext, order: OrderRecord): Html {
-  if (!isSale(order.status)) return html`<p>${t('This order has no invoice.')}</p>`
+  if (!isSale(order.status)) return paragraph(t('This order has no invoice.'))
   const hint = mayHaveLostInvoice(order)
     ? t(
         'The customer may have one that the restore lost, so neither it nor a credit note is issued automatically.',
@@ -83,7 +90,7 @@ function issueForm({ node }: AppContext, order: OrderRecord): Html {
           : t('It is issued automatically when the order is shipped.')
   return html`<p>${t('No invoice yet.')} ${hint}</p>
     <form method="post" action="${orderHref(order.id)}/invoice" class="needs-write">
-      <p><small>${t('An invoice can’t be changed or deleted, so check the address first.')}</small></p>
+      ${finePrint(t('An invoice can’t be changed or deleted, so check the address first.'))}
       ${secondaryButton(t('Issue invoice'))}
     </form>`
 }
@@ -106,7 +113,7 @@ export async function invoicesCard({ shop }: AdminVisit, found: OrderReadResult)
   const list = rows.length === 0 ? '' : table('list amounts', [], rows)
   const current = heads?.[order.voidedDocuments ?? 0]
   const form = current === undefined ? issueForm(shop, order) : await reissueForm(shop, order, current.number)
-  const content = heads === null ? html`<p>${t('Invoices are temporarily unavailable.')}</p>` : [list, form]
+  const content = heads === null ? paragraph(t('Invoices are temporarily unavailable.')) : [list, form]
   return await section(t('Invoices'), [content, withheldNotesForm(order)])
 }
 

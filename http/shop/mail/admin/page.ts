@@ -6,7 +6,15 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { bestEffort, seeOther } from '#http/core/routes/page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { emptyState, listTable } from '#http/core/ui/admin-lists.ts'
-import { alert, badge, descriptionList, nextPageLink, table, textLink } from '#http/core/ui/components.ts'
+import {
+  alert,
+  badge,
+  descriptionList,
+  nextPageLink,
+  paragraph,
+  table,
+  textLink,
+} from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import { section, disclosure, asPair, type Content } from '#http/core/ui/forms/fields.ts'
@@ -43,7 +51,7 @@ async function loadOverview({ shop, context }: AdminVisit) {
 
 function offHtml({ nodes }: MailStatus): Html {
   if (nodes.some(({ hasSmtp }) => hasSmtp))
-    return html`<p>${t('Email starts as soon as the cluster has a primary.')}</p>`
+    return paragraph(t('Email starts as soon as the cluster has a primary.'))
   const howToEnable = tHtml(
     'To turn email on, ask your email provider for its SMTP details, and save them in a file as one line, such as <code>smtp://USER:PASSWORD@smtp.example.com:587</code>. Emails about earlier orders are not sent.',
   )
@@ -57,7 +65,7 @@ function offHtml({ nodes }: MailStatus): Html {
 
 function discardHtml({ nodes }: MailStatus): Html {
   const label = nodes.some(({ hasSmtp }) => hasSmtp) ? t('Discard waiting emails') : t('Turn email off')
-  const warning = html`<p>${t('The emails that are waiting or have failed will not be sent.')}</p>`
+  const warning = paragraph(t('The emails that are waiting or have failed will not be sent.'))
   return disclosure(label, buttonForm(`${path}/discard`, label, 'secondary', warning))
 }
 

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { table, textLink } from '#http/core/ui/components.ts'
+import { paragraph, table, textLink } from '#http/core/ui/components.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
@@ -240,7 +240,7 @@ export async function gatewaySections(shop: AppContext): Promise<Html> {
   </ul>`
   return html`<div id="gateways">
     ${problems.length === 0 ? '' : list} ${connected.map((group) => gatewayHtml(shop, group))}
-    ${lacking.map(([, text]) => html`<p>${tHtml(text)}</p>`)}
+    ${lacking.map(([, text]) => paragraph(tHtml(text)))}
   </div>`
 }
 

@@ -5,7 +5,7 @@ import { isQRIBAN } from 'ibantools'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { textLink, warningNotice } from '#http/core/ui/components.ts'
+import { paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { pair, section } from '#http/core/ui/forms/fields.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
@@ -27,8 +27,8 @@ async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
     .join(', ')
   const status =
     provider === ''
-      ? html`<p>${t('Not connected.')}</p>`
-      : html`<p>${tHtml('Shoppers pay online through <strong>{provider}</strong>.', { provider })}</p>`
+      ? paragraph(t('Not connected.'))
+      : paragraph(tHtml('Shoppers pay online through <strong>{provider}</strong>.', { provider }))
   // The gateways' details mention orders and their amounts, so they need the permission `finances:read`.
   const details = hasPermission(staff, 'finances:read') ? await gatewaySections(shop) : ''
   return section(t('Online payments'), html`${status} ${details}`)

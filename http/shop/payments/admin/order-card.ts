@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { secondaryButton, warningNotice } from '#http/core/ui/components.ts'
+import { finePrint, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
@@ -191,9 +191,7 @@ export function gatewayCard({ shop }: AdminVisit, { order, paymentRecord: record
   })
   const action = `${orderHref(order.id)}/refunds/withdraw`
   const withdrawal = html`<form method="post" action="${action}" class="needs-write">
-    <p>
-      <small>${t('If you withdraw a queued refund, its credit stays, and the money is due again.')}</small>
-    </p>
+    ${finePrint(t('If you withdraw a queued refund, its credit stays, and the money is due again.'))}
     ${secondaryButton(t('Withdraw queued refund'))}
   </form>`
   if (sessions.length === 0) return ''

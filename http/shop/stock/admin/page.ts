@@ -9,9 +9,17 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/adm
 import { checkQuery, computeCommandId } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
-import { searchInput, filterTabs, searchForm, emptyState } from '#http/core/ui/admin-lists.ts'
+import { pageHead, searchInput, filterTabs, searchForm, emptyState } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { buttonLink, notice, alert, hidden, nextPageLink, textLink } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  notice,
+  alert,
+  hidden,
+  nextPageLink,
+  smallText,
+  textLink,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
@@ -85,10 +93,7 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
     <span>${tHtml('Export <a>CSV</a>', { a: linkTo('/admin/export?format=csv') })}</span>
   </div>`
   const body = html`${product === null ? '' : breadcrumb(productHref(product.handle), product.title)}
-    <header class="page-head">
-      <h1>${t('Stock')} ${product === null ? '' : html`<small>${product.title}</small>`}</h1>
-      ${hasRoute(visit.shop, '/admin/import') ? toolbar : ''}
-    </header>
+    ${pageHead(html`${t('Stock')} ${product === null ? '' : smallText(product.title)}`, hasRoute(visit.shop, '/admin/import') ? toolbar : '')}
     ${message} ${filterTabs(t('Stock'), path, filter, 'state', states)}
     ${searchForm(path, t('Find variants'), [hidden({ state }), search])}
     ${rows.length === 0 ? emptyState(emptyText) : formHtml(visit, rows, key)}

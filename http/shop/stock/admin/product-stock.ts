@@ -10,7 +10,7 @@ import { computeCommandId } from '#http/core/routes/input.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { describeError } from '#http/core/ui/admin-components.ts'
 import { emptyState } from '#http/core/ui/admin-lists.ts'
-import { textLink } from '#http/core/ui/components.ts'
+import { smallText, textLink } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -68,7 +68,7 @@ async function productStock(visit: AdminVisit, product: Product, typed: readonly
     ${levels}
     <p>
       <small class="muted">${t('Quantities exclude units that are already ordered.')}</small>
-      ${textLink(stockHref(handle), t('Manage stock'))} ${rest <= 0 ? '' : html`<small>${restText}</small>`}
+      ${textLink(stockHref(handle), t('Manage stock'))} ${rest <= 0 ? '' : smallText(restText)}
     </p>
   </section>`
 }

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
-import { table, textLink } from '#http/core/ui/components.ts'
+import { table, textLink, withDetail } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -60,7 +60,7 @@ export async function soldOutSection({ node }: AppContext): Promise<Html | ''> {
   if (active.length === 0 && isComplete) return ''
   const rows = active
     .slice(0, soldOutShown)
-    .map(({ handle, title, sku }) => [html`${textLink(stockHref(handle), title)}<small>${sku}</small>`])
+    .map(({ handle, title, sku }) => [withDetail(textLink(stockHref(handle), title), sku)])
   const count = isComplete
     ? t('{count, plural, one {# variant} other {# variants}}', { count: active.length })
     : t('View all')

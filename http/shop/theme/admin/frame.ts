@@ -7,7 +7,7 @@ import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { hidden, itemList, notice } from '#http/core/ui/components.ts'
+import { hidden, itemList, notice, submitButton } from '#http/core/ui/components.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, type FormPage } from '#http/core/ui/forms/form-page.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
@@ -186,7 +186,7 @@ export function editorForm(
     title: `${t(tabTitles[tab])} · ${t('Theme')}`,
     scripts: [editorScript],
     formId,
-    buttons: html`<button>${t('Save draft')}</button>`,
+    buttons: submitButton(t('Save draft')),
     body: (form, message) => editorView(visit, tab, [message, intro, form], path, true).body,
   }
 }

@@ -8,7 +8,7 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { securityHeaders, seeOther } from '#http/core/routes/page.ts'
 import type { SharedPage } from '#http/core/routes/shared.ts'
 import { readAsset } from '#http/core/ui/assets/routes.ts'
-import { narrowView } from '#http/core/ui/components.ts'
+import { narrowView, paragraph } from '#http/core/ui/components.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { pageHtml, type View } from '#http/core/ui/layouts/layout.ts'
 import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
@@ -79,7 +79,7 @@ function unavailableView(): View {
   const text = t(
     'The preview shows the home page, products, collections and pages. This address is none of them.',
   )
-  const { title, body } = narrowView(t('Not in the preview'), html`<p>${text}</p>`)
+  const { title, body } = narrowView(t('Not in the preview'), paragraph(text))
   return { title, body: html`<div lang="${getAdminLanguage()}">${body}</div>` }
 }
 

@@ -3,9 +3,9 @@
  * size guide.
  */
 
-import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { check } from '#http/core/routes/input.ts'
+import { paragraph } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { asPair, type Choice, section } from '#http/core/ui/forms/fields.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
@@ -60,7 +60,7 @@ export const productRowPages = editPages({
   next: (result) => result,
   layout: async ({ productRows }, visit) => {
     const intro = t('Each row unfolds a page below the description, such as a size guide or care advice.')
-    const write = html`<p>${tHtml('Write them under <a>Pages</a>.', { a: linkTo('/admin/pages') })}</p>`
+    const write = paragraph(tHtml('Write them under <a>Pages</a>.', { a: linkTo('/admin/pages') }))
     return {
       ...editorForm(visit, '/admin/home', pageLinks(visit, path), await findExamplePath(visit.shop)),
       fields: section(t('Folding rows'), [productRows, write], intro),

@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import { adminPage } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { smallText } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import { type Choice, pair, section } from '#http/core/ui/forms/fields.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
@@ -140,9 +141,9 @@ const editor = new Editor({
   next: (result) => result,
   layout: (fields, visit) => {
     const { theme } = readDraft(visit.shop)
-    const upload = html`<small
-      >${tHtml('To use your own font, <a>upload it</a>.', { a: linkTo('/admin/theme/css') })}</small
-    >`
+    const upload = smallText(
+      tHtml('To use your own font, <a>upload it</a>.', { a: linkTo('/admin/theme/css') }),
+    )
     return {
       ...editorForm(visit, path, [warningList(listColorProblems(theme)), presetForm(theme)]),
       fields: [

@@ -5,7 +5,7 @@ import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { checkQuery } from '#http/core/routes/input.ts'
+import { checkQuery, pathParameter } from '#http/core/routes/input.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
 import { indexingNotice, listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
@@ -33,8 +33,8 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { customersQuery } from './api.ts'
 import { examinedOrdersMax, type Customer } from './node/customer.ts'
-import { customersModule } from './node/module.ts'
 import { notesCard } from './notes.ts'
+import { customersOf } from './service.ts'
 
 const listPath = '/admin/customers'
 
@@ -69,9 +69,7 @@ function customerCells(shop: AppContext, customer: Customer): (Html | string)[] 
 async function listView({ shop, context }: AdminVisit): Promise<View> {
   const query = checkQuery(nonEmptyQuery(context), customersQuery)
   const { q } = query
-  const { items, next, isIndexing } = await shop.node
-    .servicesOf(customersModule)
-    .customers.list(omitUndefined(query))
+  const { items, next, isIndexing } = await customersOf(shop).list(omitUndefined(query))
   const title = t('Customers')
   const search = searchInput(q, { placeholder: t('Name, email or address'), lengthMax: queryTextLengthMax })
   const none =
@@ -116,7 +114,7 @@ function figuresHtml(shop: AppContext, customer: Customer): Html {
 
 async function customerView(visit: AdminVisit): Promise<View> {
   const { shop, context, staff } = visit
-  const customer = await shop.node.servicesOf(customersModule).customers.get(context.req.param('id') ?? '')
+  const customer = await customersOf(shop).get(pathParameter(context, 'id'))
   const { id, email, name, notes } = customer
   const page = await shop.node.orders.list({
     email,
@@ -171,9 +169,7 @@ export const foundCustomers = searchResults.fill({
   position: 20,
   permission: 'customers:read',
   async render({ shop }, q) {
-    const { items, next } = await shop.node
-      .servicesOf(customersModule)
-      .customers.list({ q, limit: resultsShownMax })
+    const { items, next } = await customersOf(shop).list({ q, limit: resultsShownMax })
     const rows = items.map((customer) => customerCells(shop, customer))
     const more = next === null ? null : t('View all customers')
     return [resultsSection(t('Customers'), rows, resultsHref(listPath, q, { items, next }), more)]

@@ -1,17 +1,18 @@
 import { z } from '@hono/zod-openapi'
-import { subscribersModule } from '#features/subscribers/node/module.ts'
 import { subscriberSchema } from '#features/subscribers/node/subscriber.ts'
+import { subscribersOf } from '#features/subscribers/service.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { encode, moneyResponse } from '#http/core/routes/money.ts'
 import { pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { addressSchema } from '#util/postal-address.ts'
 import { examinedOrdersMax, type Customer } from './node/customer.ts'
-import { customersModule } from './node/module.ts'
 import { noteResponse, serializeNote } from './notes.ts'
+import { customersOf } from './service.ts'
 
 /** The query of the list of customers. */
 export const customersQuery = pageQuery.extend({
@@ -105,7 +106,7 @@ export const customerRoutes = [
     responses: { 200: createListSchema(customerResponse) },
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, query }) => {
-      const { items, next } = await shop.node.servicesOf(customersModule).customers.list(omitUndefined(query))
+      const { items, next } = await customersOf(shop).list(omitUndefined(query))
       return { items: items.map((customer) => serializeCustomer(shop, customer)), next }
     },
   }),
@@ -114,10 +115,8 @@ export const customerRoutes = [
     responses: { 200: customerResponse },
     problems: ['not-found', 'no-primary', 'overloaded'],
     handler: async ({ shop, context }) => {
-      const customer = await shop.node
-        .servicesOf(customersModule)
-        .customers.get(context.req.param('id') ?? '')
-      const subscriber = await shop.node.servicesOf(subscribersModule).subscribers.find(customer.email)
+      const customer = await customersOf(shop).get(pathParameter(context, 'id'))
+      const subscriber = await subscribersOf(shop).find(customer.email)
       const records = await readRecords(shop, customer.email)
       return {
         ...serializeCustomer(shop, customer),

@@ -10,7 +10,7 @@ import { hasPermission, type Permission, type Staff } from '#http/core/auth/role
 import type { AppRequest } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { check, computeCommandId, idempotencyKey } from '#http/core/routes/input.ts'
+import { check, computeCommandId, idempotencyKey, pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { changeHeaders, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject, timeField } from '#http/core/routes/response-schemas.ts'
@@ -25,6 +25,7 @@ import { orderCustomerCards } from '#http/shop/orders/slots.ts'
 import { SoukError } from '#util/errors.ts'
 import { noteLengthMax, type Note } from './node/customer.ts'
 import { customersModule } from './node/module.ts'
+import { customersOf } from './service.ts'
 
 const kinds = {
   orders: { permission: 'shipments:write', noun: 'an order' },
@@ -100,25 +101,23 @@ async function add(
   text: string,
   key: string | undefined,
 ): Promise<number> {
-  const { customers } = shop.node.servicesOf(customersModule)
+  const customers = customersOf(shop)
   const subject =
-    kind === 'orders' ? pathOrder(context) : (await customers.get(context.req.param('id') ?? '')).id
+    kind === 'orders' ? pathOrder(context) : (await customers.get(pathParameter(context, 'id'))).id
   const note = { subject, isAboutCustomer: kind === 'customers', text, by: staff.name, authorId: staff.id }
   return await customers.addNote(note, key === undefined ? key : computeCommandId('note', [key, note]))
 }
 
 async function remove({ shop, context, staff }: AdminVisit, kind: Kind): Promise<void> {
-  const id = context.req.param('note') ?? ''
+  const id = pathParameter(context, 'note')
   if (!/^-?\d{1,15}$/.test(id)) throw new SoukError('not-found', 'there is no such note')
-  await shop.node
-    .servicesOf(customersModule)
-    .customers.deleteNote(Number(id), kind === 'customers', findOwnAuthor(staff))
+  await customersOf(shop).deleteNote(Number(id), kind === 'customers', findOwnAuthor(staff))
 }
 
 function createRoutes(kind: Kind) {
   const { permission, noun } = kinds[kind]
   const back = ({ shop, context }: AppRequest): Response =>
-    seeOther(shop, `/admin/${kind}/${encodeURIComponent(context.req.param('id') ?? '')}`)
+    seeOther(shop, `/admin/${kind}/${encodeURIComponent(pathParameter(context, 'id'))}`)
   return [
     adminPage(permission).post(`/admin/${kind}/:id/notes`, async (visit) => {
       const { text, key } = await readForm(visit.context)
@@ -171,14 +170,5 @@ export const noteRoutes = [
 export const orderNotes = orderCustomerCards.fill({
   permission: 'orders:read',
   render: async (visit, { order, stale }) =>
-    stale
-      ? ''
-      : [
-          notesCard(
-            visit,
-            'orders',
-            order.id,
-            await visit.shop.node.servicesOf(customersModule).customers.listNotes(order.id),
-          ),
-        ],
+    stale ? '' : [notesCard(visit, 'orders', order.id, await customersOf(visit.shop).listNotes(order.id))],
 })

@@ -27,7 +27,7 @@ import { customers } from '#http/shop/accounts/storefront/components.ts'
 import { dayMs } from '#util/durations.ts'
 import { SoukError } from '#util/errors.ts'
 import { isGuest, type UserId } from '#util/ids.ts'
-import { customersModule } from './node/module.ts'
+import { customersOf } from './service.ts'
 
 const path = '/verify-email'
 /**
@@ -52,15 +52,17 @@ async function requestLink({ shop, context, user }: UserRequest): Promise<void> 
   if (isGuest(user)) throw new SoukError('forbidden', 'a guest has no email address')
   const address = shop.clientIps.of(context)
   shop.attempts.count('passwordLinksPerHour', address)
-  await shop.node
-    .servicesOf(customersModule)
-    .customers.requestVerification(user, computeClientId(shop.signer, address), getLocaleToStore(shop))
+  await customersOf(shop).requestVerification(
+    user,
+    computeClientId(shop.signer, address),
+    getLocaleToStore(shop),
+  )
 }
 
 async function verify({ shop, user }: UserRequest, token: string): Promise<void> {
   const since = readToken(shop, user, token)
   if (since === null) throw new SoukError('forbidden', 'this link is invalid or has expired')
-  await shop.node.servicesOf(customersModule).customers.verifyEmail(user, since)
+  await customersOf(shop).verifyEmail(user, since)
 }
 
 /** Renders the offer to verify an account's address, unless it is verified or the shop sends no e-mail. */

@@ -1,12 +1,14 @@
 import { setImmediate } from 'node:timers/promises'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { formatHeader, formatRows, type Columns } from '#http/core/csv/report.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { formatPages } from '#http/core/routes/responses.ts'
 import { SoukError } from '#util/errors.ts'
 import { findLivePage, toLocalUrl } from './live-pages.ts'
 import { redirectsModule } from './node/module.ts'
 import type { BrokenLink, Redirect } from './node/redirect.ts'
 import { findLocation } from './resolve.ts'
+import { redirectsOf } from './service.ts'
 import { isOldHomeUrl } from './standard-urls.ts'
 
 /** How many broken links are listed. */
@@ -20,7 +22,7 @@ const exportPageSize = 500
  * @throws `not-found`
  */
 export function requireRedirect({ shop, context }: AppRequest): Redirect {
-  const redirect = shop.node.servicesOf(redirectsModule).redirects.get(context.req.param('id') ?? '')
+  const redirect = redirectsOf(shop).get(pathParameter(context, 'id'))
   if (redirect === null) throw new SoukError('not-found', 'there is no such redirect')
   return redirect
 }
@@ -56,8 +58,7 @@ const columns: Columns<Redirect> = {
 
 /** Responds with all redirects in Shopify's format. */
 export async function exportRedirects({ shop, context }: AppRequest): Promise<Response> {
-  const read = async (cursor?: string) =>
-    await shop.node.servicesOf(redirectsModule).redirects.list({ cursor, limit: exportPageSize })
+  const read = async (cursor?: string) => await redirectsOf(shop).list({ cursor, limit: exportPageSize })
   const format = (redirect: Redirect): string => formatRows(columns, [redirect], 'point')
   const texts = formatPages(await read(), read, ({ path }) => path, format, formatHeader(columns, 'point'))
   return shop.responses.file(context, 'redirects', 'csv', texts)

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage, nonEmptyQuery } from '#http/core/routes/admin-page.ts'
-import { checkQuery } from '#http/core/routes/input.ts'
+import { checkQuery, pathParameter } from '#http/core/routes/input.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
 import { listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
 import { buttonLink, nextPageLink, notice, smallText, textLink, toolbar } from '#http/core/ui/components.ts'
@@ -15,8 +15,8 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { exportRedirects, isShadowed, listBrokenLinks, requireRedirect } from './actions.ts'
 import { redirectsQuery } from './api.ts'
 import { parseRedirect } from './input.ts'
-import { redirectsModule } from './node/module.ts'
 import { toRedirectId, urlLengthMax } from './node/redirect.ts'
+import { redirectsOf } from './service.ts'
 
 const listPath = '/admin/redirects'
 const brokenPath = `${listPath}/broken-links`
@@ -38,7 +38,7 @@ async function listView(visit: AdminVisit): Promise<View> {
   const { shop, context } = visit
   const query = checkQuery(nonEmptyQuery(context), redirectsQuery)
   const { q } = query
-  const { items, next } = await shop.node.servicesOf(redirectsModule).redirects.list(query)
+  const { items, next } = await redirectsOf(shop).list(query)
   const shadowedNote = smallText(t('Not in use: the shop has a page at this URL.'))
   const rows = items.map(({ id, path, target }) => [
     html`${textLink(`${listPath}/${id}`, path)} ${isShadowed(shop, path) ? shadowedNote : ''}`,
@@ -60,7 +60,7 @@ async function brokenLinksView(visit: AdminVisit): Promise<View> {
   const rows = (await listBrokenLinks(visit)).map(({ path, visitors, requests }) => {
     const id = toRedirectId(path)
     const [href, label] =
-      visit.shop.node.servicesOf(redirectsModule).redirects.get(id) === null
+      redirectsOf(visit.shop).get(id) === null
         ? [`${listPath}/new${toQueryString({ path })}`, t('Create redirect')]
         : [`${listPath}/${id}`, t('Edit redirect')]
     const counts = [visitors, requests].map((count) => count.toLocaleString(getAdminLanguage()))
@@ -83,7 +83,7 @@ const formPages = editPages({
   route: { ...toRecordPaths(listPath, 'id'), read: 'catalog:read', write: 'catalog:write' },
   noun: msg('redirect'),
   load: ({ shop, context }) => {
-    const value = shop.node.servicesOf(redirectsModule).redirects.get(context.req.param('id') ?? '')
+    const value = redirectsOf(shop).get(pathParameter(context, 'id'))
     return value && { value, revision: value.revision }
   },
   initial: ({ context }) => ({ value: { path: context.req.query('path') } }),
@@ -98,19 +98,15 @@ const formPages = editPages({
     }),
   }),
   save: (fields, { shop, staff, stored, revision }) =>
-    shop.node
-      .servicesOf(redirectsModule)
-      .redirects.put(
-        parseRedirect(shop, staff, fields),
-        stored ? { id: stored.value.id, revision } : undefined,
-      ),
+    redirectsOf(shop).put(
+      parseRedirect(shop, staff, fields),
+      stored ? { id: stored.value.id, revision } : undefined,
+    ),
   // After saving, go to the list. But if the shop has a page at the redirect's path, stay on the form, which
   // warns that the redirect has no effect.
   next: ({ id, path }, { shop }) => `${listPath}${isShadowed(shop, path) ? `/${id}` : ''}?done=saved`,
   remove: async (visit, revision) =>
-    await visit.shop.node
-      .servicesOf(redirectsModule)
-      .redirects.delete({ id: requireRedirect(visit).id, revision }),
+    await redirectsOf(visit.shop).delete({ id: requireRedirect(visit).id, revision }),
   layout: (fields, { shop, stored }) => ({
     title: stored ? t('Edit redirect') : t('Create redirect'),
     listLabel: t('Redirects'),

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { AppRequest } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { administrator, JsonResult } from '#http/core/routes/endpoint.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { pageQuery, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
@@ -9,8 +10,8 @@ import type { HeaderList } from '#http/core/routes/responses.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import { exportRedirects, listBrokenLinks, requireRedirect } from './actions.ts'
 import { parseRedirect } from './input.ts'
-import { redirectsModule } from './node/module.ts'
 import { urlLengthMax, type Redirect } from './node/redirect.ts'
+import { redirectsOf } from './service.ts'
 
 const listPath = '/api/admin/redirects'
 
@@ -53,7 +54,9 @@ function toResult(redirect: Redirect, headers: HeaderList = {}): JsonResult {
 }
 
 function readStored({ context }: AppRequest) {
-  const id = (context.req.param('id') ?? '').replace(/[^\da-f]/g, '-').slice(0, 100)
+  const id = pathParameter(context, 'id')
+    .replace(/[^\da-f]/g, '-')
+    .slice(0, 100)
   return { id, revision: readIfMatch(context) ?? undefined }
 }
 
@@ -64,7 +67,7 @@ export const redirectRoutes = [
     query: redirectsQuery,
     responses: { 200: createListSchema(redirectResponse) },
     handler: async ({ shop, query }) => {
-      const { items, next } = await shop.node.servicesOf(redirectsModule).redirects.list(query)
+      const { items, next } = await redirectsOf(shop).list(query)
       return { items: items.map(serializeRedirect), next }
     },
   }),
@@ -74,9 +77,7 @@ export const redirectRoutes = [
     responses: { 201: redirectResponse },
     problems: ['conflict', ...writeProblems],
     handler: async ({ shop, staff, body }) => {
-      const redirect = await shop.node
-        .servicesOf(redirectsModule)
-        .redirects.put(parseRedirect(shop, staff, body))
+      const redirect = await redirectsOf(shop).put(parseRedirect(shop, staff, body))
       return toResult(redirect, { Location: `${listPath}/${redirect.id}` })
     },
   }),
@@ -98,11 +99,7 @@ export const redirectRoutes = [
     problems: ['not-found', 'conflict', ...replaceSpec.problems],
     handler: async (request) => {
       const { shop, staff, body } = request
-      return toResult(
-        await shop.node
-          .servicesOf(redirectsModule)
-          .redirects.put(parseRedirect(shop, staff, body), readStored(request)),
-      )
+      return toResult(await redirectsOf(shop).put(parseRedirect(shop, staff, body), readStored(request)))
     },
   }),
   administrator('catalog:write').delete(`${listPath}/{id}`, {
@@ -110,7 +107,7 @@ export const redirectRoutes = [
     headers: ifMatchHeader,
     responses: { 204: 'Deleted' },
     problems: ['not-found', 'precondition-failed', ...writeProblems],
-    handler: (request) => request.shop.node.servicesOf(redirectsModule).redirects.delete(readStored(request)),
+    handler: (request) => redirectsOf(request.shop).delete(readStored(request)),
   }),
   administrator('catalog:read').get('/api/admin/broken-links', {
     summary: 'List the 100 most frequent 404s that still lead nowhere. Each node counts since its start',

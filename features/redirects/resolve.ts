@@ -20,8 +20,8 @@ import {
   localOrigin,
   toLocalUrl,
 } from './live-pages.ts'
-import { redirectsModule } from './node/module.ts'
 import { isTrackingParameter, toCanonicalPath } from './node/redirect.ts'
+import { redirectsOf } from './service.ts'
 import { isOldHomeUrl, listStandardTargets, type Lookup } from './standard-urls.ts'
 
 /**
@@ -120,7 +120,7 @@ class Resolution {
       [url, bare].flatMap((one) => [toSourcePath(one), toCanonicalPath(one.pathname + one.search)]),
     )
     return [...spellings]
-      .flatMap((spelling) => shop.node.servicesOf(redirectsModule).redirects.match(spelling))
+      .flatMap((spelling) => redirectsOf(shop).match(spelling))
       .flatMap(({ path, target }) => {
         const parsed = URL.parse(target, localOrigin)
         if (parsed === null) return []

@@ -14,9 +14,9 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { productLink } from '#http/shop/catalog/paths.ts'
-import { remoteImagesModule } from './node/module.ts'
 import type { CopyFailure, CopyStatus } from './node/status.ts'
 import { failuresQuery } from './schemas.ts'
+import { remoteImagesOf } from './service.ts'
 
 const path = '/admin/images'
 const progressPath = `${path}/progress`
@@ -115,12 +115,10 @@ function imagesView(status: CopyStatus, cursor?: string, message: Content = ''):
 function start({ shop }: AdminVisit, scope: 'catalog' | 'failures'): PageResult {
   return attempt(
     () =>
-      shop.node
-        .servicesOf(remoteImagesModule)
-        .remoteImages.copy(scope)
+      remoteImagesOf(shop)
+        .copy(scope)
         .then(() => seeOther(shop, path)),
-    async (message) =>
-      imagesView(await shop.node.servicesOf(remoteImagesModule).remoteImages.status(), undefined, message),
+    async (message) => imagesView(await remoteImagesOf(shop).status(), undefined, message),
   )
 }
 
@@ -128,10 +126,10 @@ function start({ shop }: AdminVisit, scope: 'catalog' | 'failures'): PageResult 
 export const remoteImagePages = [
   adminPage('catalog:read').get(path, async ({ shop, context }) => {
     const { cursor } = readQuery(context, failuresQuery)
-    return imagesView(await shop.node.servicesOf(remoteImagesModule).remoteImages.status(cursor), cursor)
+    return imagesView(await remoteImagesOf(shop).status(cursor), cursor)
   }),
   adminPage('catalog:read').get(progressPath, async ({ shop }) => {
-    const line = await progressLine(await shop.node.servicesOf(remoteImagesModule).remoteImages.status())
+    const line = await progressLine(await remoteImagesOf(shop).status())
     return shop.responses.html(line.toString(), 200)
   }),
   adminPage('catalog:write').post(`${path}/copy`, (visit) => start(visit, 'catalog')),

@@ -2,9 +2,9 @@ import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { formatMessage } from '#util/message.ts'
-import { remoteImagesModule } from './node/module.ts'
 import { copyStatusSchema, failureSchema, failuresPerPageMax, type CopyStatus } from './node/status.ts'
 import { failuresQuery } from './schemas.ts'
+import { remoteImagesOf } from './service.ts'
 
 const path = '/api/admin/remote-images'
 const statusResponse = responseObject('RemoteImages', {
@@ -28,12 +28,8 @@ function startRoute(action: string, scope: 'catalog' | 'failures', summary: stri
     summary,
     responses: { 202: statusResponse },
     handler: async ({ shop }) => {
-      await shop.node.servicesOf(remoteImagesModule).remoteImages.copy(scope)
-      return shop.responses.json(
-        formatStatus(await shop.node.servicesOf(remoteImagesModule).remoteImages.status()),
-        202,
-        { Location: path },
-      )
+      await remoteImagesOf(shop).copy(scope)
+      return shop.responses.json(formatStatus(await remoteImagesOf(shop).status()), 202, { Location: path })
     },
   })
 }
@@ -45,8 +41,7 @@ export const remoteImageRoutes = [
     query: failuresQuery,
     responses: { 200: statusResponse },
     problems: ['no-primary'],
-    handler: async ({ shop, query }) =>
-      formatStatus(await shop.node.servicesOf(remoteImagesModule).remoteImages.status(query.cursor)),
+    handler: async ({ shop, query }) => formatStatus(await remoteImagesOf(shop).status(query.cursor)),
   }),
   startRoute('copy', 'catalog', 'Start copying the images of all products from other hosts'),
   startRoute('retry', 'failures', 'Try again to copy the images that failed'),

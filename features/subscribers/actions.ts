@@ -3,9 +3,9 @@ import { getLocaleToStore } from '#http/core/languages.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import { mailRunSetting, mailSetting } from '#node/shop/mail/mail.ts'
 import { SoukError } from '#util/errors.ts'
-import { subscribersModule } from './node/module.ts'
 import { wordingLengthMax, type Subscriber } from './node/subscriber.ts'
 import { mailingListSetting } from './schemas.ts'
+import { subscribersOf } from './service.ts'
 
 /**
  * Returns whether shoppers can subscribe: the mailing list is enabled, and e-mail is set up. It reads only
@@ -41,7 +41,7 @@ export async function requestSubscription(
   const address = shop.clientIps.of(context)
   shop.attempts.count('subscriptionsPerHour', address)
   const client = computeClientId(shop.signer, address)
-  const { subscribers } = shop.node.servicesOf(subscribersModule)
+  const subscribers = subscribersOf(shop)
   const consent = { source, wording: getWording(shop), client, locale: getLocaleToStore(shop) }
   // Retry automatically for a request from the checkout. The checkout does not wait for the result, so the
   // shopper never sees a failure and can't try again.

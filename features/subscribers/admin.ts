@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { check } from '#http/core/routes/input.ts'
+import { check, pathParameter } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { filterTabs, listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
@@ -17,9 +17,9 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { getWording, isListOffered } from './actions.ts'
 import { listSubscribers, subscribersQuery } from './api.ts'
 import { exportQuery, exportSubscribers } from './export.ts'
-import { subscribersModule } from './node/module.ts'
 import type { Subscriber } from './node/subscriber.ts'
 import { mailingListSetting } from './schemas.ts'
+import { subscribersOf } from './service.ts'
 import { subscriberActions } from './slots.ts'
 
 const path = '/admin/subscribers'
@@ -102,7 +102,7 @@ export const adminSubscriberPages = [
     exportSubscribers(visit, check(exportQuery, visit.context.req.query(), 'query').status),
   ),
   adminPage('customers:write').post(`${path}/:id/unsubscribe`, async ({ shop, context }) => {
-    await shop.node.servicesOf(subscribersModule).subscribers.unsubscribe(context.req.param('id') ?? '')
+    await subscribersOf(shop).unsubscribe(pathParameter(context, 'id'))
     return seeOther(shop, `${path}?done=left`)
   }),
   ...settingPages,

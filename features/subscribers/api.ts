@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, anybody, tagged } from '#http/core/routes/endpoint.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { emailField, pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
@@ -8,9 +9,9 @@ import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { getWording, isListOffered, requestSubscription } from './actions.ts'
 import { exportQuery, exportSubscribers } from './export.ts'
-import { subscribersModule } from './node/module.ts'
 import { subscriberStatuses, subscribersPerPageMax, wordingLengthMax } from './node/subscriber.ts'
 import { mailingListSchema, mailingListSetting, serializeSubscriber, subscriberResponse } from './schemas.ts'
+import { subscribersOf } from './service.ts'
 
 const path = '/api/admin/subscribers'
 
@@ -25,14 +26,14 @@ export const subscribersQuery = pageQuery.extend({
 })
 
 /** Returns a page of subscribers, newest first. */
-export async function listSubscribers({ node }: AppContext, query: z.output<typeof subscribersQuery>) {
+export async function listSubscribers(shop: AppContext, query: z.output<typeof subscribersQuery>) {
   const { status, email, cursor, limit } = query
   if (email)
     return {
-      items: [(await node.servicesOf(subscribersModule).subscribers.find(email)) ?? []].flat(),
+      items: [(await subscribersOf(shop).find(email)) ?? []].flat(),
       next: null,
     }
-  const { items, next } = await node.servicesOf(subscribersModule).subscribers.list({
+  const { items, next } = await subscribersOf(shop).list({
     status,
     limit,
     cursor: cursor ? Number(cursor) : undefined,
@@ -110,14 +111,13 @@ export const subscriberRoutes = [
       const addresses = body.subscribers.map(({ email, status, confirmedAt: at }) => {
         return { email, isSubscribed: status === 'subscribed', confirmedAt: at && new Date(at).toISOString() }
       })
-      return shop.node.servicesOf(subscribersModule).subscribers.import(addresses, body.wording)
+      return subscribersOf(shop).import(addresses, body.wording)
     },
   }),
   administrator('customers:write').post(`${path}/{id}/unsubscribe`, {
     summary: 'Unsubscribe an address. Idempotent',
     responses: { 204: 'Unsubscribed' },
     problems: ['not-found', ...writeProblems],
-    handler: ({ shop, context }) =>
-      shop.node.servicesOf(subscribersModule).subscribers.unsubscribe(context.req.param('id') ?? ''),
+    handler: ({ shop, context }) => subscribersOf(shop).unsubscribe(pathParameter(context, 'id')),
   }),
 ]

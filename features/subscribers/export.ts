@@ -5,9 +5,9 @@ import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import type { AppRequest } from '#http/core/context.ts'
 import { formatHeader, formatRows, type Columns } from '#http/core/csv/report.ts'
 import { formatPages } from '#http/core/routes/responses.ts'
-import { subscribersModule } from './node/module.ts'
 import { subscribersPerPageMax, type Subscriber } from './node/subscriber.ts'
 import { toLinkPath } from './schemas.ts'
+import { subscribersOf } from './service.ts'
 
 /**
  * The query of an export. An export has only one status, so that staff can't accidentally e-mail people who
@@ -36,8 +36,7 @@ export async function exportSubscribers(
     'Unsubscribe URL': (one) => (hasLinks ? shop.shopUrl + toLinkPath(one, 'unsubscribe') : null),
     Language: ({ locale }) => locale ?? shop.i18n.locale,
   }
-  const read = (cursor?: number) =>
-    shop.node.servicesOf(subscribersModule).subscribers.list({ status, cursor, limit: subscribersPerPageMax })
+  const read = (cursor?: number) => subscribersOf(shop).list({ status, cursor, limit: subscribersPerPageMax })
   const format = (one: Subscriber): string => formatRows(columns, [one], 'point')
   const texts = formatPages(await read(), read, ({ id }) => id, format, formatHeader(columns, 'point'))
   return shop.responses.file(context, status, 'csv', texts)

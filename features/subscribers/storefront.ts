@@ -25,6 +25,7 @@ import { getWording, isListOffered, requestSubscription } from './actions.ts'
 import { subscribersModule } from './node/module.ts'
 import { isOpen } from './node/subscriber.ts'
 import { linkPaths, toLinkPath } from './schemas.ts'
+import { subscribersOf } from './service.ts'
 
 const path = '/subscribe'
 
@@ -108,7 +109,7 @@ function resultView(shop: AppContext, result: Result, status = 200): View {
 async function linkView(visit: Visit, kind: keyof typeof linkPaths): Promise<View> {
   const { shop } = visit
   const token = readLink(visit)?.token ?? ''
-  const found = await shop.node.servicesOf(subscribersModule).subscribers.findByToken(token, kind)
+  const found = await subscribersOf(shop).findByToken(token, kind)
   if (found === null) return resultView(shop, kind === 'confirm' ? 'expired' : 'unknown', 410)
   if (kind === 'confirm' && found.request === null) return resultView(shop, 'confirmed')
   const content = html`<p><strong>${formatEmail(found.email)}</strong></p>
@@ -127,9 +128,7 @@ export const subscriberPages = [
   visitors.post(path, { cost: costs.remote }, (visit) => requestForm.submit(visit)),
   visitors.get(linkPaths.confirm, linkOptions, (visit) => linkView(visit, 'confirm')),
   visitors.post(linkPaths.confirm, { cost: costs.accountChange }, async ({ shop, context }) => {
-    const isConfirmed = await shop.node
-      .servicesOf(subscribersModule)
-      .subscribers.confirm((await readForm(context))['token'] ?? '')
+    const isConfirmed = await subscribersOf(shop).confirm((await readForm(context))['token'] ?? '')
     return isConfirmed ? resultView(shop, 'confirmed') : resultView(shop, 'expired', 410)
   }),
   visitors.get(linkPaths.unsubscribe, linkOptions, (visit) => linkView(visit, 'unsubscribe')),
@@ -139,10 +138,10 @@ export const subscriberPages = [
   // change.
   visitors.post(linkPaths.unsubscribe, { cost: costs.remote }, async ({ shop, context }) => {
     const token = context.req.query('token') ?? (await readForm(context))['token'] ?? ''
-    const found = await shop.node.servicesOf(subscribersModule).subscribers.findByToken(token, 'unsubscribe')
+    const found = await subscribersOf(shop).findByToken(token, 'unsubscribe')
     if (found === null) return resultView(shop, 'unknown', 410)
     if (found.status !== 'unsubscribed' || found.request !== null)
-      await shop.node.servicesOf(subscribersModule).subscribers.unsubscribe(found.id)
+      await subscribersOf(shop).unsubscribe(found.id)
     return resultView(shop, 'left')
   }),
 ]

@@ -9,9 +9,9 @@ import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isGuest, type OrderId } from '#util/ids.ts'
-import { withdrawalsModule } from './node/module.ts'
 import { type Statement, withdrawalsPerPageMax } from './node/withdrawal.ts'
 import { statementBody, serializeWithdrawal, withdrawalPatchBody } from './schemas.ts'
+import { withdrawalsOf } from './service.ts'
 
 /** The acknowledgment of a withdrawal. */
 export type Receipt = { readonly id: string; readonly receivedAt: string; readonly statement: Statement }
@@ -50,7 +50,7 @@ export async function submitWithdrawal(
   const id = `o${hash('sha256', JSON.stringify(['withdrawal', key, statement])).slice(0, 32)}`
   const credentials = shop.auth.tryAuthenticate(context)
   const user = credentials.kind === 'session' ? credentials.claims.user : null
-  const receivedAt = await shop.node.servicesOf(withdrawalsModule).withdrawals.receive({
+  const receivedAt = await withdrawalsOf(shop).receive({
     id,
     statement: { ...statement, locale: getLocaleToStore(shop) },
     orderNumber: findOrderNumber(statement.order),
@@ -77,7 +77,7 @@ export async function changeWithdrawal(
   { status, orderNumber }: z.output<typeof withdrawalPatchBody>,
 ): Promise<void> {
   const order = typeof orderNumber === 'string' ? await requireOrderId(shop, orderNumber) : orderNumber
-  await shop.node.servicesOf(withdrawalsModule).withdrawals.update(id, {
+  await withdrawalsOf(shop).update(id, {
     ...omitUndefined({ order, isResolved: status && status === 'resolved' }),
     periodDays: shop.node.settings.read(legalSetting).value.withdrawalDays,
   })
@@ -85,8 +85,7 @@ export async function changeWithdrawal(
 
 /** Streams all withdrawals as JSON Lines, newest first. */
 export async function exportWithdrawals({ shop, context }: AppRequest): Promise<Response> {
-  const read = (cursor?: string) =>
-    shop.node.servicesOf(withdrawalsModule).withdrawals.list({ limit: withdrawalsPerPageMax, cursor })
+  const read = (cursor?: string) => withdrawalsOf(shop).list({ limit: withdrawalsPerPageMax, cursor })
   const texts = formatPages(
     await read(),
     read,

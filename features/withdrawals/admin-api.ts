@@ -3,7 +3,6 @@ import { administrator } from '#http/core/routes/endpoint.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import { parseOrderId } from '#util/ids.ts'
 import { exportWithdrawals, changeWithdrawal } from './actions.ts'
-import { withdrawalsModule } from './node/module.ts'
 import {
   serializeWithdrawal,
   withdrawalResponse,
@@ -11,6 +10,7 @@ import {
   pathWithdrawal,
   withdrawalPatchBody,
 } from './schemas.ts'
+import { withdrawalsOf } from './service.ts'
 
 /** The admin endpoints for withdrawals. */
 export const adminWithdrawalRoutes = [
@@ -21,9 +21,7 @@ export const adminWithdrawalRoutes = [
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const order = query.order === undefined ? undefined : parseOrderId(query.order)
-      const { items, next } = await shop.node
-        .servicesOf(withdrawalsModule)
-        .withdrawals.list({ ...query, order })
+      const { items, next } = await withdrawalsOf(shop).list({ ...query, order })
       return { items: items.map(serializeWithdrawal), next }
     },
   }),
@@ -39,9 +37,7 @@ export const adminWithdrawalRoutes = [
     responses: { 200: withdrawalResponse },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) =>
-      serializeWithdrawal(
-        await shop.node.servicesOf(withdrawalsModule).withdrawals.get(pathWithdrawal(context)),
-      ),
+      serializeWithdrawal(await withdrawalsOf(shop).get(pathWithdrawal(context))),
   }),
   administrator('orders:write').patch('/api/admin/withdrawals/{id}', {
     summary: 'Resolve or reopen a withdrawal, or assign its order. Idempotent',
@@ -50,7 +46,7 @@ export const adminWithdrawalRoutes = [
     handler: async ({ shop, context, body }) => {
       const id = pathWithdrawal(context)
       await changeWithdrawal(shop, id, body)
-      return serializeWithdrawal(await shop.node.servicesOf(withdrawalsModule).withdrawals.get(id))
+      return serializeWithdrawal(await withdrawalsOf(shop).get(id))
     },
   }),
 ]

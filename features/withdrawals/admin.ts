@@ -32,9 +32,9 @@ import { orderHref } from '#http/shop/orders/admin/components.ts'
 import type { AdminOrder } from '#http/shop/orders/slots.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { changeWithdrawal, exportWithdrawals, findOrderNumber } from './actions.ts'
-import { withdrawalsModule } from './node/module.ts'
 import { openCountMax, withdrawalIdSchema, type Withdrawal } from './node/withdrawal.ts'
 import { pathWithdrawal, withdrawalPatchBody, withdrawalsQuery } from './schemas.ts'
+import { withdrawalsOf } from './service.ts'
 import { formatReceipt } from './storefront.ts'
 
 const path = '/admin/withdrawals'
@@ -51,8 +51,7 @@ function badges({ resolvedAt, order, isLate }: Withdrawal): Html {
 
 /** Renders the dashboard's line about open withdrawals, if there are any. */
 export async function openWithdrawalItems({ shop }: AdminVisit): Promise<Html[]> {
-  const count =
-    (await shop.node.servicesOf(withdrawalsModule).withdrawals.countOpen().catch(ignoreExpected)) ?? 0
+  const count = (await withdrawalsOf(shop).countOpen().catch(ignoreExpected)) ?? 0
   if (count === 0) return []
   const values = { count, a: linkTo(path) }
   const text =
@@ -71,9 +70,7 @@ function describeWithdrawal(shop: AppContext, { statement, receivedAt }: Withdra
 
 /** Renders the notices about an order's withdrawals. */
 export async function withdrawalNotices({ shop }: AdminVisit, { order: { id } }: AdminOrder): Promise<Html> {
-  const read = shop.node
-    .servicesOf(withdrawalsModule)
-    .withdrawals.list({ order: id, limit: shownPerOrder }, { stale: true })
+  const read = withdrawalsOf(shop).list({ order: id, limit: shownPerOrder }, { stale: true })
   const page = await bestEffort(read, 2_000)
   if (page === null) return quietNotice(t('Withdrawals are temporarily unavailable.'))
   return html`${page.items.map(
@@ -99,9 +96,7 @@ function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
 
 async function listView({ shop, context }: AdminVisit): Promise<View> {
   const { status = 'open', cursor } = checkQuery(nonEmptyQuery(context), listQuery)
-  const { items, next } = await shop.node
-    .servicesOf(withdrawalsModule)
-    .withdrawals.list({ status, cursor, limit: pageLength })
+  const { items, next } = await withdrawalsOf(shop).list({ status, cursor, limit: pageLength })
   const links = [
     { href: path, text: t('withdrawal|Open'), isCurrent: status === 'open' },
     { href: `${path}?status=resolved`, text: t('Resolved'), isCurrent: status === 'resolved' },
@@ -209,7 +204,7 @@ const withdrawalPages = editPages({
   route: { path: `${path}/:id`, donePath: `${path}/:id`, read: 'customers:read', write: 'orders:write' },
   noun: msg('withdrawal'),
   load: async ({ shop, context }) => {
-    const withdrawal = await shop.node.servicesOf(withdrawalsModule).withdrawals.get(pathWithdrawal(context))
+    const withdrawal = await withdrawalsOf(shop).get(pathWithdrawal(context))
     return { withdrawal, value: { orderNumber: withdrawal.order?.number ?? null } }
   },
   inputs: (input) => ({

@@ -16,6 +16,7 @@ import {
   type RedirectFields,
 } from '#features/redirects/node/redirect.ts'
 import { leadsToPage } from '#features/redirects/resolve.ts'
+import { redirectsOf } from '#features/redirects/service.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import type { ColumnFields } from '#http/core/csv/columns.ts'
@@ -154,7 +155,7 @@ function checkTargets(
     for (const [line, { path, target }] of batch) {
       const isMissing = !(await exists(target))
       if (isMissing) warnings.add('missing-target', missingTargetWarning, { handle: '', line })
-      const before = isMissing ? shop.node.servicesOf(redirectsModule).redirects.findTarget(path) : null
+      const before = isMissing ? redirectsOf(shop).findTarget(path) : null
       checked.push([
         line,
         { path, target: before !== null && (await exists(before)) ? before : target },

@@ -371,6 +371,11 @@ export function idempotencyKey(context: Context): string | undefined {
   throw invalidField('Idempotency-Key', 'not a valid idempotency key', detail)
 }
 
+/** Returns the path parameter `name`, or an empty string if the route has none. */
+export function pathParameter(context: Context, name: string): string {
+  return context.req.param(name) ?? ''
+}
+
 /**
  * Parses the path parameter `name`.
  * @throws `not-found` if it is malformed.

@@ -316,3 +316,6 @@ export function toProblemOrInternal(logger: Logger, error: unknown, about: objec
 
 /** The errors that any write to the replicated log can return. */
 export const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
+
+/** The problems of a write that can't conflict with another write. */
+export const commitProblems = ['no-primary', 'outcome-unknown'] as const

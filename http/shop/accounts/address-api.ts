@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { shopper } from '#http/core/routes/endpoint.ts'
 import { pathId, requireSameAsPath } from '#http/core/routes/input.ts'
+import { commitProblems } from '#http/core/routes/problems.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { invalidAddress, readAddress } from '#http/shop/addresses/api-input.ts'
 import { addressBody, addressResponse } from '#http/shop/addresses/schemas.ts'
@@ -40,7 +41,7 @@ export const addressRoutes = [
     summary: 'Delete a saved address. Idempotent',
     cost: costs.accountChange,
     responses: { 204: 'Deleted' },
-    problems: ['no-primary', 'outcome-unknown'],
+    problems: commitProblems,
     handler: ({ shop, context, user }) => shop.node.addresses.delete(user, pathAddressId(context)),
   }),
 ]

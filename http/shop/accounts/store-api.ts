@@ -5,6 +5,7 @@ import { toVisibleAddress } from '#http/core/routes/audience.ts'
 import { anybody, shopper, JsonResult, type ShopperRequest } from '#http/core/routes/endpoint.ts'
 import { homeHeader } from '#http/core/routes/home-header.ts'
 import { idempotencyKey } from '#http/core/routes/input.ts'
+import { commitProblems } from '#http/core/routes/problems.ts'
 import { keyHeader, flagSchema } from '#http/core/routes/request-schemas.ts'
 import { nodeResponse, responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -159,7 +160,7 @@ export const accountRoutes = [
     cost: costs.remote,
     query: logoutQuery,
     responses: { 204: 'Logged out' },
-    problems: ['no-primary', 'outcome-unknown'],
+    problems: commitProblems,
     handler: async ({ shop, context, query, session: { claims } }) => {
       if (query.everywhere === true) await logOutEverywhere(shop, claims)
       else await shop.node.users.revoke(claims.id, claims.expiresAtMs)

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { check, requireSameAsPath } from '#http/core/routes/input.ts'
+import { check, pathParameter, requireSameAsPath } from '#http/core/routes/input.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import {
   bodySchemas,
@@ -86,6 +86,6 @@ export const adminCollectionRoutes = [
     responses: { 204: 'Deleted' },
     problems: ['not-found', ...replaceSpec.problems],
     handler: ({ shop, context }) =>
-      shop.node.collections.delete(context.req.param('handle') ?? '', readIfMatch(context)),
+      shop.node.collections.delete(pathParameter(context, 'handle'), readIfMatch(context)),
   }),
 ]

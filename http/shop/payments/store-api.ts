@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppRequest } from '#http/core/context.ts'
 import { anybody } from '#http/core/routes/endpoint.ts'
-import { readBody } from '#http/core/routes/input.ts'
+import { pathParameter, readBody } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -73,6 +73,6 @@ export const paymentRoutes = [
     body: z.record(z.string(), z.unknown()).describe('As the provider defines it'),
     bodyTypes: ['application/json', 'application/x-www-form-urlencoded'],
     ...webhookSpec,
-    handler: (request) => receiveWebhook(request, request.context.req.param('gateway') ?? ''),
+    handler: (request) => receiveWebhook(request, pathParameter(request.context, 'gateway')),
   }),
 ]

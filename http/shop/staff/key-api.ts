@@ -4,7 +4,7 @@ import { roles, parseStaffName } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import { idempotencyKey, requireSameAsPath } from '#http/core/routes/input.ts'
-import { writeProblems } from '#http/core/routes/problems.ts'
+import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { keyHeader, pathField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import type { ApiKey } from '#node/shop/staff/api-key.ts'
@@ -110,7 +110,7 @@ export const keyRoutes = [
       'Revoke an API key, and the keys and invitations that it made: ' +
       'at once on this node, and within a second on all connected nodes',
     responses: { 204: 'Revoked, or did not exist' },
-    problems: ['no-primary', 'outcome-unknown'],
+    problems: commitProblems,
     handler: ({ shop: { apiKeys }, context }) => apiKeys.revoke(keyName(context)),
   }),
 ]

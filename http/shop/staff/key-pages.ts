@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import { roles } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage } from '#http/core/routes/admin-page.ts'
-import { check } from '#http/core/routes/input.ts'
+import { check, pathParameter } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
@@ -154,7 +154,7 @@ const editor = new Editor({
   },
   next: (result, submit): string | Promise<View> =>
     submit.stored ? path : editor.show(submit, newKeyNotice(result)),
-  remove: ({ shop, context }) => shop.apiKeys.revoke(context.req.param('name') ?? ''),
+  remove: ({ shop, context }) => shop.apiKeys.revoke(pathParameter(context, 'name')),
   layout: (fields, { shop, stored }) => ({
     title: stored ? t('API key for {name}', { name: stored.value.name }) : t('API keys'),
     fields: [Object.values(fields), submitButton(stored ? t('Save') : t('Create key'))],
@@ -169,7 +169,7 @@ export const keyPages = [
   adminPage('system').post(`${path}/:name/revoke`, { isSensitive: true }, editor.remove),
   adminPage('system').post(`${path}/:name/adopt`, { isSensitive: true }, (visit) =>
     editor.act(visit, async () => {
-      await visit.shop.apiKeys.adopt(visit.context.req.param('name') ?? '', visit.staff)
+      await visit.shop.apiKeys.adopt(pathParameter(visit.context, 'name'), visit.staff)
       return seeOther(visit.shop, path)
     }),
   ),

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { jobRoles } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { emailField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
@@ -91,7 +92,7 @@ export const peopleRoutes = [
   owners.get(`${path}/{id}`, {
     summary: 'Get a staff member',
     responses: { 200: personSchema },
-    handler: ({ shop, context }) => serialize(shop.people.get(context.req.param('id') ?? '')),
+    handler: ({ shop, context }) => serialize(shop.people.get(pathParameter(context, 'id'))),
   }),
   owners.patch(`${path}/{id}`, {
     isSensitive: true,
@@ -104,7 +105,7 @@ export const peopleRoutes = [
         ...(body.name !== undefined && { name: parseNewName(body.name) }),
         ...(body.role && { role: body.role }),
       }
-      return serialize(await shop.people.update(context.req.param('id') ?? '', fields, staff))
+      return serialize(await shop.people.update(pathParameter(context, 'id'), fields, staff))
     },
   }),
   owners.post(`${path}/{id}/reset`, {
@@ -115,7 +116,7 @@ export const peopleRoutes = [
     problems,
     handler: async (request) => {
       const { shop, context, staff, body } = request
-      const person = await shop.people.reset(context.req.param('id') ?? '', staff)
+      const person = await shop.people.reset(pathParameter(context, 'id'), staff)
       return { ...serialize(person), link: await deliverInvitation(request, person, body.sendEmail) }
     },
   }),
@@ -126,7 +127,7 @@ export const peopleRoutes = [
       'at once on this node, and within a second on all connected nodes',
     responses: { 204: 'Removed, or did not exist' },
     problems: writeProblems,
-    handler: ({ shop, context }) => shop.people.remove(context.req.param('id') ?? ''),
+    handler: ({ shop, context }) => shop.people.remove(pathParameter(context, 'id')),
   }),
   owners.get(`${path}-settings`, {
     summary: 'Get whether passkeys are required, and whether the staff list needs a review',

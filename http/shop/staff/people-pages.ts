@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import { jobRoles } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther, type Page, type PageResult } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { addLink, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
@@ -29,7 +30,7 @@ const owners = adminPage('system')
 const sensitive = { isSensitive: true }
 
 function getPerson({ shop, context }: AdminVisit): Person {
-  return shop.people.get(context.req.param('id') ?? '')
+  return shop.people.get(pathParameter(context, 'id'))
 }
 
 function describeLogin(
@@ -262,5 +263,5 @@ export const peoplePages = [
       sendEmail !== undefined,
     )
   }),
-  action(':id/delete', ({ shop, context }) => shop.people.remove(context.req.param('id') ?? '')),
+  action(':id/delete', ({ shop, context }) => shop.people.remove(pathParameter(context, 'id'))),
 ]

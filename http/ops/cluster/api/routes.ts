@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { administrator, anybody } from '#http/core/routes/endpoint.ts'
-import { pathId } from '#http/core/routes/input.ts'
-import { writeProblems } from '#http/core/routes/problems.ts'
+import { pathId, pathParameter } from '#http/core/routes/input.ts'
+import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -49,6 +49,7 @@ const memberChangeSpec = {
   problems: ['not-found', 'conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
 } as const
 
+const operators = administrator('system')
 const ttlSecondsMax = 30 * 86_400
 
 function serializeToken({ expiresAtMs, ...token }: ReturnType<NodeApi['joinTokens']['list']>[number]) {
@@ -63,7 +64,7 @@ export const clusterRoutes = [
     responses: { 200: clusterResponse },
     handler: ({ shop }) => shop.node.cluster.view(),
   }),
-  administrator('system').get('/api/admin/backup', {
+  operators.get('/api/admin/backup', {
     isSensitive: true,
     summary: 'Download a backup of the whole shop, for `souk restore`',
     responses: { 200: { 'application/octet-stream': z.string() } },
@@ -80,7 +81,7 @@ export const clusterRoutes = [
     responses: { 200: clusterHistoryResponse },
     handler: ({ shop }) => shop.node.statsHistory.read(),
   }),
-  administrator('system').post('/api/admin/cluster/primary', {
+  operators.post('/api/admin/cluster/primary', {
     summary: 'Transfer the primary role to the given voter, or to the best candidate',
     body: primaryTransferBody,
     isBodyOptional: true,
@@ -88,31 +89,31 @@ export const clusterRoutes = [
     problems: ['not-found', ...writeProblems],
     handler: ({ shop, body }) => shop.node.cluster.handOver(body.node ?? null),
   }),
-  administrator('system').post('/api/admin/cluster/certificate-replacement', {
+  operators.post('/api/admin/cluster/certificate-replacement', {
     summary: 'Order new certificates, with new keys and a new account, before they are due',
     responses: {
       200: z.object({ requestedAt: z.iso.datetime().describe('Each `renewsAt` passes it when done') }),
     },
-    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    problems: writeProblems,
     handler: async ({ shop }) => ({
       requestedAt: new Date(await shop.node.certificates.replace()).toISOString(),
     }),
   }),
-  administrator('system').post('/api/admin/cluster/clock-confirmation', {
+  operators.post('/api/admin/cluster/clock-confirmation', {
     summary:
       'Confirm that the members’ clocks are right after a long downtime or a jump, ' +
       'and issue the held invoices',
     responses: { 200: z.object({ now: z.iso.datetime().describe('The shop’s date and time from now on') }) },
-    problems: ['no-primary', 'outcome-unknown'],
+    problems: commitProblems,
     handler: async ({ shop }) => ({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
   }),
-  administrator('system').post('/api/admin/cluster/upgrade-finalization', {
+  operators.post('/api/admin/cluster/upgrade-finalization', {
     summary: 'Put the rules of the members’ release into effect now. After that, no host can go back',
     responses: { 200: upgradeResponse },
-    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    problems: writeProblems,
     handler: ({ shop }) => shop.node.cluster.finalizeUpgrade(),
   }),
-  administrator('system').put('/api/admin/cluster/restart-lease', {
+  operators.put('/api/admin/cluster/restart-lease', {
     summary: 'Acquire the exclusive right to restart this node, for five minutes, if the others can spare it',
     query: z.object({
       confirm: z
@@ -124,13 +125,13 @@ export const clusterRoutes = [
     problems: ['conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
     handler: ({ shop, query }) => shop.node.restartLease.acquire(query.confirm !== undefined),
   }),
-  administrator('system').delete('/api/admin/cluster/restart-lease', {
+  operators.delete('/api/admin/cluster/restart-lease', {
     summary: 'Release this node’s restart lease, so that the next node can restart',
     responses: { 204: 'Released' },
-    problems: ['no-primary', 'outcome-unknown'],
+    problems: commitProblems,
     handler: ({ shop }) => shop.node.restartLease.release(),
   }),
-  administrator('system').patch('/api/admin/cluster/members/{node}', {
+  operators.patch('/api/admin/cluster/members/{node}', {
     ...memberChangeSpec,
     summary: 'Update a member',
     body: memberBody,
@@ -141,7 +142,7 @@ export const clusterRoutes = [
       return await shop.node.cluster.patchMember(node, omitUndefined(body), ...confirmed)
     },
   }),
-  administrator('system').put('/api/admin/cluster/members/{node}/log-level', {
+  operators.put('/api/admin/cluster/members/{node}/log-level', {
     summary: 'Set a member’s log level until it restarts or reloads its configuration',
     body: logLevelBody,
     responses: { 200: logLevelBody },
@@ -150,7 +151,7 @@ export const clusterRoutes = [
       return { level }
     },
   }),
-  administrator('system').delete('/api/admin/cluster/members/{node}', {
+  operators.delete('/api/admin/cluster/members/{node}', {
     ...memberChangeSpec,
     summary:
       'Remove a member permanently. Returns `conflict` with `awaitedBy` while others still copy its data',
@@ -160,12 +161,12 @@ export const clusterRoutes = [
       await shop.node.cluster.removeMember(node, query.confirm !== undefined, query.confirm === 'data-loss')
     },
   }),
-  administrator('system').get('/api/admin/cluster/join-tokens', {
+  operators.get('/api/admin/cluster/join-tokens', {
     summary: 'List the valid join tokens, without their secrets',
     responses: { 200: createListSchema(joinTokenResponse) },
     handler: ({ shop }) => ({ items: shop.node.joinTokens.list().map(serializeToken), next: null }),
   }),
-  administrator('system').post('/api/admin/cluster/join-tokens', {
+  operators.post('/api/admin/cluster/join-tokens', {
     isSensitive: true,
     summary: 'Register a join token, whose secret `souk token create` derives from the cluster secret',
     body: requestObject('JoinTokenInput', {
@@ -175,10 +176,10 @@ export const clusterRoutes = [
     handler: async ({ shop, body }) =>
       serializeToken(await shop.node.joinTokens.create(body.ttlSeconds * 1_000)),
   }),
-  administrator('system').delete('/api/admin/cluster/join-tokens/{id}', {
+  operators.delete('/api/admin/cluster/join-tokens/{id}', {
     summary: 'Revoke a join token',
     responses: { 204: 'Revoked, or did not exist' },
-    problems: ['no-primary', 'outcome-unknown'],
-    handler: ({ shop, context }) => shop.node.joinTokens.revoke(context.req.param('id') ?? ''),
+    problems: commitProblems,
+    handler: ({ shop, context }) => shop.node.joinTokens.revoke(pathParameter(context, 'id')),
   }),
 ]

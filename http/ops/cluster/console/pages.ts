@@ -1,4 +1,5 @@
 import { html } from 'hono/html'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { operators } from '#http/core/routes/page.ts'
 import { problemKinds } from '#http/core/routes/problems.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -42,6 +43,6 @@ export const clusterPages = [
   operators.get('/docs', { cost: costs.system, isDeferrable: true }, ({ shop }) => docsView(shop)),
   operators.get('/problems', { cost: costs.system, isDeferrable: true }, problemsView),
   operators.get('/problems/:name', { cost: costs.system, isDeferrable: true }, ({ context }) =>
-    problemView(context.req.param('name') ?? ''),
+    problemView(pathParameter(context, 'name')),
   ),
 ]

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { buttonLink, narrowView, textLink, toolbar } from '#http/core/ui/components.ts'
@@ -49,7 +50,7 @@ const form = shopperForm({
   },
   invalidStatus: 422,
   async run({ address }, { shop, context, user }) {
-    await shop.node.addresses.save(user, { ...address, id: context.req.param('address') ?? '' })
+    await shop.node.addresses.save(user, { ...address, id: pathParameter(context, 'address') })
     return seeOther(shop, '/account')
   },
   errors: { conflict: 'address.many' },
@@ -79,7 +80,7 @@ export const addressPages = [
     return await (typed['step'] === 'update' ? form.show : form.submit)(visit, typed)
   }),
   customers().post(`${addressBookPath}/:address/delete`, { cost: costs.accountChange }, async (visit) => {
-    await visit.shop.node.addresses.delete(visit.user, visit.context.req.param('address') ?? '')
+    await visit.shop.node.addresses.delete(visit.user, pathParameter(visit.context, 'address'))
     return seeOther(visit.shop, '/account')
   }),
 ]

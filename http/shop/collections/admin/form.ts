@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { check, checkQuery } from '#http/core/routes/input.ts'
+import { check, checkQuery, pathParameter } from '#http/core/routes/input.ts'
 import { introText } from '#http/core/ui/components.ts'
 import { slugify } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
@@ -187,7 +187,7 @@ export const collectionFormPages = editPages({
     })
   },
   next: (saved, { stored }) => `${editHref(saved)}${stored ? '' : '/products'}?done=saved`,
-  remove: ({ shop, context }) => shop.node.collections.delete(context.req.param('handle') ?? ''),
+  remove: ({ shop, context }) => shop.node.collections.delete(pathParameter(context, 'handle')),
   layout: (fields, { stored }) => ({
     ...(stored
       ? { title: stored.value.title, head: collectionHead(stored.value, 'Details') }

@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { collectionPath } from '#http/core/paths.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import { pageHead, addLink, listTable, moveButtons } from '#http/core/ui/admin-lists.ts'
@@ -80,7 +81,7 @@ async function moveCollection(visit: AdminVisit): Promise<View | Response> {
   const move = async (): Promise<Response> => {
     if (!Number.isInteger(position) || position < 1 || position > collectionsMax)
       throw invalidField('position', t('not a position in the list'))
-    await shop.node.collections.put(context.req.param('handle') ?? '', requireFound, position)
+    await shop.node.collections.put(pathParameter(context, 'handle'), requireFound, position)
     const page = position > listPageLength ? `?page=${Math.ceil(position / listPageLength)}` : ''
     return seeOther(shop, `${listPath}${page}#collection-${position}`)
   }

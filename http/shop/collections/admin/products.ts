@@ -7,7 +7,7 @@ import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax, largeForm } from '#http/core/limits.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { checkQuery } from '#http/core/routes/input.ts'
+import { checkQuery, pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import {
   rowCheckbox,
@@ -197,7 +197,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
   const typed = await readForm(context)
   const place = readPlace(visit)
   const apply = async (): Promise<Response> => {
-    const saved = await shop.node.collections.put(context.req.param('handle') ?? '', (current) => {
+    const saved = await shop.node.collections.put(pathParameter(context, 'handle'), (current) => {
       const collection = requireFound(current)
       return { ...collection, products: applyForm(collection.products, typed) }
     })

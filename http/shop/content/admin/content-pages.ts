@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import { largeForm } from '#http/core/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { check } from '#http/core/routes/input.ts'
+import { check, pathParameter } from '#http/core/routes/input.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { submitButton, table, textLink, toolbar } from '#http/core/ui/components.ts'
@@ -98,7 +98,7 @@ const editor = new Editor({
   },
   next: (href) => href,
   remove: ({ shop, context }, revision) =>
-    shop.node.records.write((batch) => batch.delete(pageRecords, context.req.param('name') ?? '', revision)),
+    shop.node.records.write((batch) => batch.delete(pageRecords, pathParameter(context, 'name'), revision)),
   layout: (fields, edit) => ({
     ...(edit.stored ? editLayout(edit.stored.value) : listLayout(edit)),
     fields: html`<div class="box">${Object.values(fields)}</div>`,

@@ -5,6 +5,7 @@
 import { html } from 'hono/html'
 import { type AppContext, defineService, type SharedContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { securityHeaders, seeOther } from '#http/core/routes/page.ts'
 import type { SharedPage } from '#http/core/routes/shared.ts'
 import { readAsset } from '#http/core/ui/assets/routes.ts'
@@ -115,7 +116,7 @@ export async function showPreview(visit: AdminVisit, shop = withDraft(visit.shop
 async function showAsset({ shop, context }: AdminVisit): Promise<Response> {
   const { type, body, headers } = await readAsset(
     withDraft(shop).assets,
-    context.req.param('name') ?? '',
+    pathParameter(context, 'name'),
     null,
   )
   const cacheControl = headers['Cache-Control'].replace('public', 'private')

@@ -77,6 +77,15 @@ export function omitUndefined<T extends object>(parsed: T): Defined<T> {
   return Object.fromEntries(Object.entries(parsed).filter(([, value]) => value !== undefined)) as Defined<T>
 }
 
+/** An integer from 0 on, such as a count, a revision or a log index. */
+export const nonNegativeInt = z.int().min(0)
+/** An integer from 1 on. */
+export const positiveInt = z.int().min(1)
+/** A flag that is stored only if it is set. */
+export const optionalTrue = z.literal(true).optional()
+/** The body of a command, request or response that has no fields. */
+export const emptySchema = z.object({})
+
 /** Validates a `VariantId`. */
 export const variantIdSchema = idSchema(parseVariantId)
 /** Validates a `Sku`. */
@@ -120,7 +129,7 @@ export function createPageSchema<Item extends z.ZodType>(item: Item) {
 
 /** Like `createPageSchema`, for a search. `isIndexing` is set while the search index is being built. */
 export function createSearchPageSchema<Item extends z.ZodType>(item: Item) {
-  return createPageSchema(item).extend({ isIndexing: z.literal(true).optional() })
+  return createPageSchema(item).extend({ isIndexing: optionalTrue })
 }
 
 /**

@@ -13,7 +13,7 @@ import { administrator } from '#http/core/routes/endpoint.ts'
 import { check, computeCommandId, idempotencyKey, pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { changeHeaders, requestObject } from '#http/core/routes/request-schemas.ts'
-import { responseObject, timeField } from '#http/core/routes/response-schemas.ts'
+import { createItemsSchema, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { hidden, itemList } from '#http/core/ui/components.ts'
 import { disclosure, field, section } from '#http/core/ui/forms/fields.ts'
@@ -150,7 +150,7 @@ function createRoutes(kind: Kind) {
 export const noteRoutes = [
   administrator('orders:read').get('/api/admin/orders/{id}/notes', {
     summary: 'List the notes on an order, newest first',
-    responses: { 200: z.object({ items: z.array(noteResponse) }) },
+    responses: { 200: createItemsSchema(noteResponse) },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop: { node }, context }) => {
       const { order } = await node.orders.get(pathOrder(context))

@@ -7,7 +7,12 @@ import { listLanguages } from '#http/core/languages.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator, tagged } from '#http/core/routes/endpoint.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
-import { createListSchema, pickFields, responseObject } from '#http/core/routes/response-schemas.ts'
+import {
+  createItemsSchema,
+  createListSchema,
+  pickFields,
+  responseObject,
+} from '#http/core/routes/response-schemas.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { sharedEndpoint } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -86,7 +91,7 @@ export const languageRoutes = [
       summary: 'List the published languages with the paths of their home pages. The shop’s own is the first',
       cost: costs.local,
       isTranslated: false,
-      responses: { 200: z.object({ items: z.array(languageResponse) }) },
+      responses: { 200: createItemsSchema(languageResponse) },
       handler: ({ shop }) => ({
         items: listLanguages(shop as AppContext).map(({ i18n }) => ({
           locale: i18n.locale,

@@ -8,7 +8,7 @@ import type { NodeApi } from '#node/api.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
-import { text } from '#util/id-schemas.ts'
+import { optionalTrue, text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
 import type { editsKind } from './node/entries.ts'
 import { toKindName } from './node/entry-ids.ts'
@@ -38,7 +38,7 @@ export const entrySchema = z.object({
    * Set if staff have deleted the translation, and a general entry or an earlier wording would otherwise apply.
    * `translation` then repeats the original.
    */
-  isDeleted: z.literal(true).optional(),
+  isDeleted: optionalTrue,
 })
 
 /** The schema of a stored `Edit`. Only commands write edits. */

@@ -5,7 +5,7 @@ import { administrator, JsonResult } from '#http/core/routes/endpoint.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { pageQuery, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
-import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
+import { createItemsSchema, createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import type { HeaderList } from '#http/core/routes/responses.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import { exportRedirects, listBrokenLinks, requireRedirect } from './actions.ts'
@@ -111,7 +111,7 @@ export const redirectRoutes = [
   }),
   administrator('catalog:read').get('/api/admin/broken-links', {
     summary: 'List the 100 most frequent 404s that still lead nowhere. Each node counts since its start',
-    responses: { 200: z.object({ items: z.array(brokenLinkResponse) }) },
+    responses: { 200: createItemsSchema(brokenLinkResponse) },
     handler: async (request) => ({ items: await listBrokenLinks(request) }),
   }),
 ]

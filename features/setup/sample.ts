@@ -34,13 +34,14 @@ export const partsExceptRates = sampleParts.filter((part) => part !== 'shippingR
 
 type ContentPart = Exclude<SamplePart, 'products' | 'discounts' | 'languages'>
 
+const versionsSchema = z.array(z.tuple([z.string(), z.int()])).optional()
 const recordSchema = z.object({
   /** Handles with their catalog versions. */
-  products: z.array(z.tuple([z.string(), z.int()])).optional(),
+  products: versionsSchema,
   /** Codes with their revisions. */
-  discounts: z.array(z.tuple([z.string(), z.int()])).optional(),
+  discounts: versionsSchema,
   /** Locales with the revisions of their dictionaries. */
-  languages: z.array(z.tuple([z.string(), z.int()])).optional(),
+  languages: versionsSchema,
   ...Object.fromEntries(
     ['collections', ...settingParts].map((part) => [part, z.array(z.string()).optional()]),
   ),

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { hourMs } from '#util/durations.ts'
+import { emptySchema } from '#util/id-schemas.ts'
 import { indexBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { brokenLinkSchema, brokenPathLengthMax, type BrokenLink } from './redirect.ts'
@@ -23,7 +24,7 @@ const requestTimeoutMs = 2_000
 
 /** Asks a cluster member for the 404 paths that it has counted. */
 export const brokenLinksRpc = rpc('broken-links', {
-  request: z.object({}),
+  request: emptySchema,
   response: z.object({ items: z.array(brokenLinkSchema).max(2 * pathsMax) }),
 })
 

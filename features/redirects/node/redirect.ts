@@ -5,7 +5,7 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { messageSchema, text } from '#util/id-schemas.ts'
+import { messageSchema, nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
 import { withValues, type Message } from '#util/message.ts'
 
 /**
@@ -38,7 +38,7 @@ export const redirectRowSchema = z.object({
   id: text(),
   path: text(),
   target: text().nullable(),
-  revision: z.int().min(0),
+  revision: nonNegativeInt,
 })
 /** A stored redirect, or its tombstone. */
 export type RedirectRow = z.infer<typeof redirectRowSchema>
@@ -135,8 +135,8 @@ export function planImport(
 export const brokenPathLengthMax = 200
 export const brokenLinkSchema = z.object({
   path: text().max(brokenPathLengthMax),
-  visitors: z.int().min(1),
-  requests: z.int().min(1),
+  visitors: positiveInt,
+  requests: positiveInt,
 })
 /** A path that was not found, and how often. */
 export type BrokenLink = z.infer<typeof brokenLinkSchema>

@@ -4,6 +4,7 @@ import type { Core } from '#node/core/core.ts'
 import type { ChangePuller } from '#node/core/log/change-puller.ts'
 import { query } from '#node/core/module.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { emptySchema } from '#util/id-schemas.ts'
 import type { CommandId, LogIndex } from '#util/ids.ts'
 import { descending } from '#util/lists.ts'
 import { Watermark, yieldToEventLoop } from '#util/timing.ts'
@@ -33,7 +34,7 @@ export const redirectChanges = tableChanges({
   row: redirectRowSchema,
   pageSize: 2 * redirectsPerCommandMax,
 })
-const countQuery = query('redirect-count', { level: 1, request: z.object({}), response: z.int() })
+const countQuery = query('redirect-count', { level: 1, request: emptySchema, response: z.int() })
 
 type Stored = { readonly id: string; readonly revision?: number | undefined }
 type ListQuery = {

@@ -10,7 +10,7 @@ import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import { findRemoteUrls } from '#node/shop/catalog/image-urls.ts'
 import { catalogChangeItemsMax, imageCopyAuthor, type ImageCopy } from '#node/shop/catalog/product.ts'
 import { assert } from '#util/errors.ts'
-import { boundedMessage, text } from '#util/id-schemas.ts'
+import { boundedMessage, emptySchema, positiveInt, text } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
 import { parseImageUrl } from '#util/image.ts'
 import { withValues } from '#util/message.ts'
@@ -32,7 +32,7 @@ const keySchema = text().length(16)
 const resultSchema = z.union([
   z.object({ key: keySchema, copy: text().refine((url) => parseImageUrl(url) !== null) }),
   /** `retryAtMs` is cluster time, or null if the failure is final. */
-  z.object({ key: keySchema, failure: reasonSchema, retryAtMs: z.int().min(1).nullable() }),
+  z.object({ key: keySchema, failure: reasonSchema, retryAtMs: positiveInt.nullable() }),
 ])
 /** The result of one attempt to copy an image. */
 export type CopyResult = z.infer<typeof resultSchema>
@@ -112,7 +112,7 @@ export function hasRequests({ copyRequests, remoteImages }: RemoteImageRows): bo
  */
 export const scanRequests = command('remote-images.scan', {
   level: 1,
-  body: z.object({}),
+  body: emptySchema,
   apply(rows: RemoteImageRows) {
     const { copyRequests, products, remoteImages } = rows
     const { pending, stored, scanAfter, isRetrying } = remoteImages.progress()
@@ -196,7 +196,7 @@ function pruneUses({ products, remoteImages }: RemoteImageRows, handle: Handle):
  */
 export const rewriteProducts = command('remote-images.rewrite', {
   level: 1,
-  body: z.object({}),
+  body: emptySchema,
   apply(rows: RemoteImageRows, _body, { atMs }) {
     const read = readProducts(rows, rows.remoteImages.listOutdatedProducts(imagesPerCommandMax))
     const imageCopies = new Map<Handle, ImageCopy[]>()

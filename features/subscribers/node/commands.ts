@@ -3,7 +3,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
 import { describeBatch, named } from '#util/audit.ts'
 import { hourMs } from '#util/durations.ts'
-import { requestLocaleSchema, text } from '#util/id-schemas.ts'
+import { emptySchema, requestLocaleSchema, text } from '#util/id-schemas.ts'
 import {
   consentSchema,
   isOpen,
@@ -184,7 +184,7 @@ export const importSubscribers = command('subscribers.import', {
  */
 export const expireRequests = command('subscriber-requests.expire', {
   level: 1,
-  body: z.object({}),
+  body: emptySchema,
   apply({ subscribers, erasures }: SubscriberRows, _body, { atMs, index }) {
     const before = formatInstant(Math.max(0, atMs - requestLifetimeMs))
     const expired = subscribers.listRequestedBefore(before, requestsMax)

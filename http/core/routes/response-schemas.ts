@@ -6,6 +6,11 @@ export const timeField = z.string().openapi({ format: 'date-time' })
 /** The response schema of a node's name and URL. */
 export const nodeResponse = responseObject('Node', { node: z.string(), url: z.string() })
 
+/** Returns the response schema of a list that has no pages. */
+export function createItemsSchema<Item extends z.ZodType>(item: Item) {
+  return z.object({ items: z.array(item) })
+}
+
 /** Returns the response schema of a cursor-paginated list, with optional extra fields. */
 export function createListSchema(item: z.ZodType, more: z.ZodRawShape = {}): z.ZodObject {
   return z.object({ items: z.array(item), next: z.string().nullable(), ...more })

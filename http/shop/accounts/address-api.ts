@@ -1,15 +1,15 @@
-import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { shopper } from '#http/core/routes/endpoint.ts'
 import { pathId, requireSameAsPath } from '#http/core/routes/input.ts'
 import { commitProblems } from '#http/core/routes/problems.ts'
+import { createItemsSchema } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { invalidAddress, readAddress } from '#http/shop/addresses/api-input.ts'
 import { addressBody, addressResponse } from '#http/shop/addresses/schemas.ts'
 import { savedAddressSchema } from '#node/shop/accounts/account.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 
-const addressListResponse = z.object({ items: z.array(addressResponse) })
+const addressListResponse = createItemsSchema(addressResponse)
 
 function pathAddressId(context: Context): string {
   return pathId(context, 'id', (raw) => savedAddressSchema.shape.id.parse(raw), 'address')

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
 import { check, pathParameter, requireSameAsPath } from '#http/core/routes/input.ts'
+import { createItemsSchema } from '#http/core/routes/response-schemas.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import {
   bodySchemas,
@@ -59,7 +60,7 @@ async function put({ shop, context, body }: AdminRequest<typeof collectionBody>)
 export const adminCollectionRoutes = [
   administrator('catalog:read').get(listPath, {
     summary: 'List all collections, in menu order',
-    responses: { 200: z.object({ items: z.array(collectionResponse) }) },
+    responses: { 200: createItemsSchema(collectionResponse) },
     handler: async ({ shop }) => {
       const { value } = await shop.node.records.readAll(collectionRecords)
       const items = value.map((collection, index) => ({ ...collection, position: index + 1 }))

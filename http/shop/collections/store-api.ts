@@ -1,5 +1,4 @@
-import { z } from '@hono/zod-openapi'
-import { pickFields } from '#http/core/routes/response-schemas.ts'
+import { createItemsSchema, pickFields } from '#http/core/routes/response-schemas.ts'
 import { JsonText, sharedEndpoint } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { toScopedQuery } from '#http/shop/catalog/actions.ts'
@@ -20,7 +19,7 @@ export const collectionRoutes = [
   sharedEndpoint('/api/collections', {
     summary: 'List the published collections, in menu order',
     cost: costs.local,
-    responses: { 200: z.object({ items: z.array(collectionResponse) }) },
+    responses: { 200: createItemsSchema(collectionResponse) },
     handler: ({ shop }) => ({ items: shop.node.collections.published.map(serializeCollection) }),
   }),
   sharedEndpoint('/api/collections/{handle}', {

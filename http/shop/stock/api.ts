@@ -8,7 +8,7 @@ import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator, type AdminRequest } from '#http/core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, pathId } from '#http/core/routes/input.ts'
 import { keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
-import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
+import { createItemsSchema, createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import { variantFields } from '#http/shop/catalog/response-schemas.ts'
 import { catalogWriteProblems, skuField, variantField } from '#http/shop/catalog/schemas.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
@@ -235,7 +235,7 @@ export const stockRoutes = [
     headers: keyHeader,
     body: batchBody,
     bodySizeBytesMax: largeJsonSizeBytesMax,
-    responses: { 200: z.object({ items: z.array(stockResponse) }) },
+    responses: { 200: createItemsSchema(stockResponse) },
     problems: catalogWriteProblems,
     handler: async (request) => {
       const requested = await findCurrent(request.shop, () => findInBatch(request.shop, request.body))

@@ -3,7 +3,7 @@ import { administrator } from '#http/core/routes/endpoint.ts'
 import { requireSameAsPath } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
-import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { createItemsSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import {
   checkEventFilters,
   parseFeedCursor,
@@ -68,7 +68,7 @@ function serializeWebhook(view: WebhookView): z.input<typeof webhookResponseSche
 export const webhookRoutes = [
   administrator('system').get('/api/admin/webhooks', {
     summary: 'List webhooks with their delivery state',
-    responses: { 200: z.object({ items: z.array(webhookResponseSchema) }) },
+    responses: { 200: createItemsSchema(webhookResponseSchema) },
     handler: async ({ shop }) => ({ items: (await shop.node.webhooks.list()).map(serializeWebhook) }),
   }),
   administrator('system').get('/api/admin/webhooks/{name}', {

@@ -11,7 +11,7 @@ import {
 } from '#node/core/sqlite/changesets.ts'
 import { describeOldRelease } from '#node/core/sqlite/format.ts'
 import { InvariantError } from '#util/errors.ts'
-import { compiled, text } from '#util/id-schemas.ts'
+import { compiled, optionalTrue, text } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 
 /** The format of an entry's data. In version 1, that of 1.0.0-rc.2, it held the command itself. */
@@ -54,7 +54,7 @@ export const entryDataSchema = z.object({
    * Marks routine entries that even an idle shop writes. A backup that lacks only these entries has lost no
    * data.
    */
-  isHousekeeping: z.literal(true).optional(),
+  isHousekeeping: optionalTrue,
   effect: z.object({ type: text(), data: z.unknown().optional() }).optional(),
   /** The changeset, or its JSON as zstd in base64. */
   rows: z.union([changesetSchema, text()]),

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { rpc } from '#node/core/network/messages.ts'
-import { digestSchema, memberIdSchema, text } from '#util/id-schemas.ts'
+import { digestSchema, emptySchema, memberIdSchema, nonNegativeInt, text } from '#util/id-schemas.ts'
 
-const index = z.int().min(0)
+const index = nonNegativeInt
 
 /** Returns a voter's digest of the row range that starts after the primary key `after`. */
 export const scrubRangeRpc = rpc('scrub-range', {
@@ -34,7 +34,7 @@ export const scrubVerifyRpc = rpc('scrub-verify', {
 
 /** Opens a catalog snapshot at the receiver, to be downloaded with `snapshot-read`. */
 export const snapshotOpenRpc = rpc('snapshot-open', {
-  request: z.object({}),
+  request: emptySchema,
   response: z.object({
     snapshot: text(),
     sizeBytes: index,

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { text } from '#util/id-schemas.ts'
+import { emptySchema, text } from '#util/id-schemas.ts'
 
 const digest = text().max(32)
 const signatures = z.array(digest).max(64)
@@ -27,6 +27,6 @@ export const settingsHeartbeat = fields(heartbeatSchema, { settingsDigest: diges
 
 /** Returns a member's fingerprints. Its heartbeat carries only their digest. */
 export const fingerprintsRpc = rpc('setting-fingerprints', {
-  request: z.object({}),
+  request: emptySchema,
   response: fingerprintsSchema,
 })

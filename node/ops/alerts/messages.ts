@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { text } from '#util/id-schemas.ts'
+import { emptySchema, nonNegativeInt, text } from '#util/id-schemas.ts'
 
 /**
  * The most troubles (health issues) that a peer message or an alert e-mail lists. The most severe come first.
@@ -13,7 +13,7 @@ export const troubleTextLengthMax = 1_000
 /** The most addresses that get alerts. */
 export const recipientsMax = 110
 
-const count = z.int().min(0)
+const count = nonNegativeInt
 const key = text().max(150)
 const node = text().max(100)
 
@@ -96,6 +96,6 @@ export const alertsHeartbeat = fields(heartbeatSchema, { alerts: alertsReportSch
  * (`troubles`). The member's heartbeat carries only the e-mail's version and the issues' keys.
  */
 export const alertDetailsRpc = rpc('alert-details', {
-  request: z.object({}),
+  request: emptySchema,
   response: z.object({ notice: noticeSchema.nullable(), troubles: z.array(troubleSchema).max(troublesMax) }),
 })

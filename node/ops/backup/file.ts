@@ -13,7 +13,7 @@ import { z } from 'zod'
 import { formerMemberSchema } from '#node/core/cluster/timelines/timelines-table.ts'
 import { checkBackupVersion, formatVersion } from '#node/core/sqlite/format.ts'
 import { SoukError } from '#util/errors.ts'
-import { clusterIdSchema, nodeNameSchema } from '#util/id-schemas.ts'
+import { clusterIdSchema, nodeNameSchema, nonNegativeInt } from '#util/id-schemas.ts'
 import { cartCopySchema, shopContentsSchema, type CartCopy } from './messages.ts'
 
 const magic = Buffer.from('soukbak')
@@ -30,7 +30,7 @@ type PartKind = (typeof kinds)[number]
 /** One length-prefixed section of a backup file. */
 export type Part = { readonly kind: PartKind; readonly bytes: Uint8Array }
 
-const count = z.int().min(0)
+const count = nonNegativeInt
 
 /** Describes what a backup contains. */
 export const summarySchema = shopContentsSchema.extend({

@@ -3,9 +3,9 @@ import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { generationIdSchema } from '#util/generations.ts'
-import { clusterIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { clusterIdSchema, nonNegativeInt, text, userIdSchema } from '#util/id-schemas.ts'
 
-const index = z.int().min(0)
+const index = nonNegativeInt
 const base64 = text().max(6 * 1024 * 1024)
 const hash = text().max(64)
 

@@ -3,7 +3,7 @@ import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { responseSchema } from '#node/shop/events/delivery/delivery.ts'
 import { defineSenderRpcs } from '#node/shop/events/delivery/senders.ts'
-import { text } from '#util/id-schemas.ts'
+import { positiveInt, text } from '#util/id-schemas.ts'
 import { extensionsMax } from './port.ts'
 
 /** The length limit of the name of an extension's part. */
@@ -26,7 +26,7 @@ const reportSchema = z.object({
    * How many of the extension's stored records the member can't read, because they don't match the
    * extension's schema.
    */
-  invalidCount: z.int().min(1).optional(),
+  invalidCount: positiveInt.optional(),
 })
 /** What a member tells the others about one of its extensions. */
 export type ExtensionReport = z.infer<typeof reportSchema>

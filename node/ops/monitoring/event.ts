@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '#util/id-schemas.ts'
+import { nonNegativeInt, text } from '#util/id-schemas.ts'
 
 /** The number of events retained: enough for a busy night, at about 150 bytes each. */
 export const eventsMax = 200
@@ -16,7 +16,7 @@ export const clusterEventSchema = z.object({
 /** A cluster event, as shown to operators and exchanged between nodes. */
 export type ClusterEvent = z.infer<typeof clusterEventSchema>
 
-const count = z.int().min(0)
+const count = nonNegativeInt
 
 /** What a member reports about itself in its heartbeat. */
 export const selfReportSchema = z.object({

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { text } from '#util/id-schemas.ts'
+import { emptySchema, text } from '#util/id-schemas.ts'
 import { clusterEventSchema, eventsMax, selfReportSchema } from './event.ts'
 import { historySchema, memberStatsSchema } from './stats.ts'
 
@@ -13,7 +13,7 @@ export const statsHeartbeat = fields(heartbeatSchema, { stats: memberStatsSchema
 
 /** Returns the member's recent events and stats history, for a node that has just started. */
 export const clusterEventsRpc = rpc('events', {
-  request: z.object({}),
+  request: emptySchema,
   response: z.object({
     events: z.array(clusterEventSchema).max(eventsMax),
     history: historySchema,
@@ -43,4 +43,4 @@ export type LocalTroubles = z.infer<typeof localTroublesSchema>
 /** Heartbeat field that changes with the member's local troubles. Absent if there are none. */
 export const troublesHeartbeat = fields(heartbeatSchema, { troublesDigest: digest.optional() })
 /** Returns the member's local troubles. */
-export const troublesRpc = rpc('troubles', { request: z.object({}), response: localTroublesSchema })
+export const troublesRpc = rpc('troubles', { request: emptySchema, response: localTroublesSchema })

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '#util/id-schemas.ts'
+import { positiveInt, text } from '#util/id-schemas.ts'
 
 /** The number of samples retained: one hour. */
 export const samplesMax = 360
@@ -40,7 +40,7 @@ const memberSeriesSchema = z.object({
 
 /** The last hour of stats of the whole cluster. */
 export const historySchema = z.object({
-  intervalMs: z.int().min(1),
+  intervalMs: positiveInt,
   /** New orders per interval, for the whole shop. */
   orders: seriesSchema,
   members: z.array(memberSeriesSchema).max(1_000),

@@ -1,6 +1,13 @@
 import { z } from 'zod'
 import type { HomeLocation } from '#node/core/homes/homes.ts'
-import { requestLocaleSchema, omitUndefined, text, userIdSchema } from '#util/id-schemas.ts'
+import {
+  optionalTrue,
+  positiveInt,
+  requestLocaleSchema,
+  omitUndefined,
+  text,
+  userIdSchema,
+} from '#util/id-schemas.ts'
 import type { LogIndex, UserId } from '#util/ids.ts'
 import { addressSchema } from '#util/postal-address.ts'
 
@@ -15,9 +22,9 @@ export const accountRecordSchema = z.object({
   passwordHash: text().max(300),
   createdAt: text(),
   /** Set once the owner has opened a link that was sent to `email`. */
-  isEmailVerified: z.literal(true).optional(),
+  isEmailVerified: optionalTrue,
   /** Log index at which all earlier sessions were revoked. Absent if that never happened. */
-  sessionsSince: z.int().min(1).optional(),
+  sessionsSince: positiveInt.optional(),
   /** The language of the page on which the latest e-mail about the account was requested. */
   locale: requestLocaleSchema,
 })

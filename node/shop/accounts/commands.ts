@@ -2,7 +2,15 @@ import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { formatInstant, succeeded, failed, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { RunningDigest } from '#util/digest.ts'
-import { requestLocaleSchema, clientIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import {
+  nonNegativeInt,
+  optionalTrue,
+  positiveInt,
+  requestLocaleSchema,
+  clientIdSchema,
+  text,
+  userIdSchema,
+} from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type UserId } from '#util/ids.ts'
 import {
   addressesMax,
@@ -30,7 +38,7 @@ const emailChangesMax = 3
 const emailChangeWindowMs = 86_400_000
 
 /** Validates the result of a command that revokes all sessions of an account. */
-export const revocationResultSchema = z.object({ sessionsSince: z.int().min(1) })
+export const revocationResultSchema = z.object({ sessionsSince: positiveInt })
 
 /**
  * Updates the running hash of all account data for a row that changes from `before` to `after` (null: no
@@ -118,7 +126,7 @@ export const resetPassword = command('account.reset-password', {
      * The account's `sessionsSince` when the link was requested. Any later revocation of all sessions, such
      * as by a change of the e-mail address, raises the account's value and so invalidates the link.
      */
-    since: z.int().min(0),
+    since: nonNegativeInt,
     passwordHash: text().max(300),
     /** Whether the request came from a session of the account. */
     isLoggedIn: z.boolean(),
@@ -192,7 +200,7 @@ export const recordPasswordReset = command('account.record-password-reset', {
   body: z.object({
     user: userIdSchema,
     client: clientIdSchema.optional(),
-    isVerification: z.literal(true).optional(),
+    isVerification: optionalTrue,
     locale: requestLocaleSchema,
   }),
   apply(tables: AccountRows, { user, client, isVerification, locale }) {
@@ -215,7 +223,7 @@ export const recordPasswordReset = command('account.record-password-reset', {
  */
 export const verifyEmail = command('account.verify-email', {
   level: 1,
-  body: z.object({ user: userIdSchema, since: z.int().min(0) }),
+  body: z.object({ user: userIdSchema, since: nonNegativeInt }),
   apply(tables: AccountRows, { user, since }) {
     const account = tables.accounts.get(user)
     if (account === null || (account.sessionsSince ?? 0) !== since)

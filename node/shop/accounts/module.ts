@@ -1,7 +1,6 @@
-import { z } from 'zod'
 import { defineModule } from '#node/core/module.ts'
 import { cartsModule } from '#node/shop/carts/module.ts'
-import { text } from '#util/id-schemas.ts'
+import { nonNegativeInt, text } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
 import { addressSchema } from '#util/postal-address.ts'
 import { accountEventTypes, accountRecordSchema } from './account.ts'
@@ -129,12 +128,12 @@ export const accountsModule = defineModule({
        * For a password reset: the account's `sessionsSince`. Absent if its sessions were revoked after the
        * request.
        */
-      sessionsSince: z.int().min(0),
+      sessionsSince: nonNegativeInt,
       /**
        * For `account.verification-requested`: the account's `sessionsSince`. Absent if its sessions were
        * revoked after the request.
        */
-      verificationSince: z.int().min(0),
+      verificationSince: nonNegativeInt,
       /** The language of the e-mail about the event. Absent for the shop's own language. */
       accountLocale: text(),
     },

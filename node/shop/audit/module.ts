@@ -6,7 +6,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, defineModule, query, succeeded } from '#node/core/module.ts'
 import type { Actor } from '#util/actor.ts'
 import { fieldChangeSchema, type FieldChange } from '#util/audit.ts'
-import { text } from '#util/id-schemas.ts'
+import { emptySchema, text } from '#util/id-schemas.ts'
 import { auditReport } from './audit-report.ts'
 import { AuditTable } from './audit-table.ts'
 import { auditPageSchema, auditQuerySchema, type AuditPage, type AuditQuery } from './entry.ts'
@@ -34,7 +34,7 @@ const recordAction = command('audit.record', {
 /** Indexes the next range of audit entries for searching. */
 const indexEntries = command('audit.index', {
   level: 1,
-  body: z.object({}),
+  body: emptySchema,
   // Indexing does not make a backup outdated, because a restored shop simply indexes the remaining entries
   // itself.
   isHousekeeping: () => true,

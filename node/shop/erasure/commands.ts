@@ -11,7 +11,7 @@ import type { OrderRows, OrderHead } from '#node/shop/orders/orders-table.ts'
 import { personalPageLength } from '#node/shop/records/messages.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
 import { named } from '#util/audit.ts'
-import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { nonNegativeInt, orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type OrderId, type UserId } from '#util/ids.ts'
 import { buyersPerCommandMax, emailChangesSchema, ordersPerCommandMax } from './erasure.ts'
 
@@ -147,7 +147,7 @@ export const eraseRecords = command('records.erase', {
  */
 export const expireBuyers = command('invoice-buyers.expire', {
   level: 1,
-  body: z.object({ issuedBefore: text().max(40), revision: z.int().min(0) }),
+  body: z.object({ issuedBefore: text().max(40), revision: nonNegativeInt }),
   apply({ invoices, pricing, erasures }: OrderRows, { issuedBefore, revision }, { index }) {
     if (revision !== pricing.settings().revision || !invoices.hasExpiredBuyers(issuedBefore))
       return succeeded(false)

@@ -1,5 +1,5 @@
-import { z } from 'zod'
 import { defineModule } from '#node/core/module.ts'
+import { positiveInt } from '#util/id-schemas.ts'
 import { EventTable } from './events-table.ts'
 import { EventFeed } from './feed.ts'
 import type { ShopTimeline } from './timeline.ts'
@@ -42,7 +42,7 @@ export const eventsModule = defineModule({
     types: ['shop.opened', 'shop.restored'],
     payload: {
       /** For `shop.restored`: the number of the last event that the restored data contains, if any. */
-      fork: z.int().min(1),
+      fork: positiveInt,
     },
     load: ({ timelines }, { number }) => ({
       fork: timelines.all<ShopTimeline>().find(({ firstEvent }) => firstEvent === number)?.forkEvent || null,

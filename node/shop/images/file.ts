@@ -6,7 +6,7 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { text } from '#util/id-schemas.ts'
+import { positiveInt, text } from '#util/id-schemas.ts'
 import { imageSizeBytesMax, type ImageName, type ImageSize } from '#util/image.ts'
 import { tryParseJson } from '#util/json.ts'
 
@@ -24,9 +24,10 @@ const bytesPerPixelGuess = 0.3
  */
 const firstReadSizeBytesMax = 128 * 1024
 
-const positive = z.int().min(1)
 const headerSchema = z
-  .array(z.object({ width: positive, height: positive, sizeBytes: positive, hash: text().length(64) }))
+  .array(
+    z.object({ width: positiveInt, height: positiveInt, sizeBytes: positiveInt, hash: text().length(64) }),
+  )
   .min(1)
 type Header = z.infer<typeof headerSchema>
 

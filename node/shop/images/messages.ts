@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { text } from '#util/id-schemas.ts'
+import { emptySchema, nonNegativeInt, text } from '#util/id-schemas.ts'
 import { imageNameSchema } from '#util/image.ts'
 
 /** The most bytes of an image in one message. */
@@ -26,14 +26,14 @@ export const imageListRpc = rpc('image-list', {
 /** Makes a member download an image from the caller. The response is sent once the file is durable. */
 export const imageStoreRpc = rpc('image-store', {
   request: z.object({ name: imageNameSchema }),
-  response: z.object({}),
+  response: emptySchema,
 })
 
 /** Returns a part of a member's copy of an image. A part shorter than `sizeBytesMax` is the last. */
 export const imageGetRpc = rpc('image-get', {
   request: z.object({
     name: imageNameSchema,
-    offset: z.int().min(0),
+    offset: nonNegativeInt,
     sizeBytesMax: z.int().min(1).max(chunkSizeBytesMax),
   }),
   /** `bytes` is in base64, or null if the member does not have the image. */

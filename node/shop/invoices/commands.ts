@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { watch } from '#util/audit.ts'
 import type { FieldError } from '#util/field-errors.ts'
+import { nonNegativeInt } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import type { InvoiceRows, InvoiceTable } from './invoices-table.ts'
 import { formatNumber, numberingSchema, type Numbering } from './numbering.ts'
@@ -40,7 +41,7 @@ function findError(invoices: InvoiceTable, before: Numbering, after: Numbering):
  */
 export const setNumbering = command('invoices.set-numbering', {
   level: 1,
-  body: z.object({ numbering: numberingSchema, revision: z.int().min(0).optional() }),
+  body: z.object({ numbering: numberingSchema, revision: nonNegativeInt.optional() }),
   apply({ invoices }: InvoiceRows, { numbering, revision }, { index }) {
     const before = invoices.numbering()
     if (JSON.stringify(numbering) === JSON.stringify(before.value))

@@ -4,7 +4,7 @@ import { omittedText } from '#node/shop/quotes/offer.ts'
 import { sellerSchema } from '#node/shop/quotes/seller.ts'
 import { taxLineSchema } from '#node/shop/quotes/totals.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
-import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { optionalTrue, orderIdSchema, text } from '#util/id-schemas.ts'
 import { currencySchema } from '#util/money.ts'
 import { addressSchema, billingAddressSchema } from '#util/postal-address.ts'
 
@@ -31,12 +31,12 @@ export const invoiceSchema = z.object({
    * Set on a reversal: the credit note that cancels what is left of an invoice, so that a new invoice can
    * replace it.
    */
-  isReversal: z.literal(true).optional(),
+  isReversal: optionalTrue,
   /**
    * Set on a credit note that was issued again because its invoice was replaced. It has the same content as a
    * credit note of the withdrawn invoice, but corrects the new invoice.
    */
-  isRepeat: z.literal(true).optional(),
+  isRepeat: optionalTrue,
   /** For a replacement invoice: the number of the withdrawn invoice. */
   replaces: text().optional(),
   /** When the order's invoice was issued. */

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
 import { SoukError } from '#util/errors.ts'
-import { createPageSchema, orderIdSchema, text } from '#util/id-schemas.ts'
+import { createPageSchema, emptySchema, orderIdSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { setNumbering } from './commands.ts'
 import {
@@ -44,7 +44,7 @@ const logoQuery = query('invoice-logo', {
 })
 const numberingQuery = query('invoice-numbering', {
   level: 1,
-  request: z.object({}),
+  request: emptySchema,
   response: numberingStateSchema,
 })
 const monthQuery = query('invoice-month', {

@@ -6,7 +6,7 @@ import { createCheckpointSchema } from '#node/shop/events/delivery/delivery.ts'
 import type { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
-import { text } from '#util/id-schemas.ts'
+import { emptySchema, text } from '#util/id-schemas.ts'
 import {
   listExpiredMails,
   queuedCountsMax,
@@ -57,7 +57,7 @@ export const queueMail = command('mail.queue', {
 /** Deletes the next expired e-mails, and returns whether there were any. */
 export const expireMails = command('mail.expire', {
   level: 1,
-  body: z.object({}),
+  body: emptySchema,
   result: z.boolean(),
   apply(rows: Rows, _body, { index }) {
     const { records } = rows

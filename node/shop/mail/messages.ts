@@ -4,7 +4,7 @@ import { rpc } from '#node/core/network/messages.ts'
 import { readerStateSchema, recentDeliveriesMax } from '#node/shop/events/delivery/delivery.ts'
 import { defineSenderRpcs } from '#node/shop/events/delivery/senders.ts'
 import type { FeedEvent } from '#node/shop/events/event.ts'
-import { text } from '#util/id-schemas.ts'
+import { emptySchema, nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
 import { audiences } from './mail.ts'
 import { mailDeliverySchema, mailResultSchema } from './status.ts'
 
@@ -13,7 +13,7 @@ import { mailDeliverySchema, mailResultSchema } from './status.ts'
  * attempts.
  */
 export const mailReportRpc = rpc('mail-report', {
-  request: z.object({}),
+  request: emptySchema,
   response: z.object({
     node: text().max(100),
     hasSmtp: z.boolean(),
@@ -29,12 +29,12 @@ export const mailSenderRpcs = defineSenderRpcs('mail', mailResultSchema)
 
 /** Asks the primary to queue an e-mail again. */
 export const resendMailRpc = rpc('mail-resend', {
-  request: z.object({ event: z.int().min(1), audience: z.enum(audiences) }),
-  response: z.object({}),
+  request: z.object({ event: positiveInt, audience: z.enum(audiences) }),
+  response: emptySchema,
 })
 
 /** Tells the primary that a member has a new SMTP client, so that it ends every backoff. */
-export const retryMailRpc = rpc('mail-retry', { request: z.object({}), response: z.object({}) })
+export const retryMailRpc = rpc('mail-retry', { request: emptySchema, response: emptySchema })
 
 /**
  * The most events in one response to the query `mail-events`, so that large orders fit in a network frame.
@@ -48,7 +48,7 @@ export const eventsPerQuery = 10
 export function defineMailEventsQuery(event: z.ZodType<FeedEvent>) {
   return query('mail-events', {
     level: 1,
-    request: z.object({ before: z.int().min(0), limit: z.int().min(1).max(eventsPerQuery) }),
+    request: z.object({ before: nonNegativeInt, limit: z.int().min(1).max(eventsPerQuery) }),
     response: z.object({ events: z.array(event).max(eventsPerQuery), next: z.int().nullable() }),
   })
 }

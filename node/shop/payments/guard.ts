@@ -7,7 +7,7 @@ import { z } from 'zod'
 import type { Clock } from '#util/clock.ts'
 import { findIsoCurrency, type Currency } from '#util/currencies.ts'
 import type { SoukError } from '#util/errors.ts'
-import { text } from '#util/id-schemas.ts'
+import { nonNegativeInt, text } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 import { withTimeout } from '#util/timing.ts'
 import type {
@@ -111,7 +111,7 @@ function createSchemas(redact: (message: string) => string) {
       id,
       shop: text().max(200),
       order: text().max(200),
-      amount: z.int().min(0),
+      amount: nonNegativeInt,
       status: z.enum(['open', 'approved', 'processing', 'paid', 'failed', 'expired']),
       url: urlSchema.nullable(),
       payment: id.nullable(),
@@ -123,7 +123,7 @@ function createSchemas(redact: (message: string) => string) {
   const refund = refundReportSchema
     .extend({ failure: remark.nullable(), reason: remark.optional() })
     .refine((one) => one.id !== null || one.status === 'failed', 'only a refused refund has no id')
-  const dispute = disputeSchema.extend({ amount: z.int().min(0), reason: remark })
+  const dispute = disputeSchema.extend({ amount: nonNegativeInt, reason: remark })
   // Drop a `change` that has no refund status, such as that of a dispute. Without it, Souk asks the provider
   // about the payment.
   const change = z.object({ id, status: refundReportSchema.shape.status }).optional().catch(undefined)
@@ -141,7 +141,7 @@ function createSchemas(redact: (message: string) => string) {
     webhook: z.array(notice).max(10),
     page: z.object({
       notices: z.array(notice).max(1_000),
-      newestMs: z.int().min(0),
+      newestMs: nonNegativeInt,
       next: text().max(2_000).nullable(),
     }),
   }

@@ -7,7 +7,14 @@ import { z } from 'zod'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { nodeNameSchema, orderIdSchema, text } from '#util/id-schemas.ts'
+import {
+  nodeNameSchema,
+  nonNegativeInt,
+  optionalTrue,
+  orderIdSchema,
+  positiveInt,
+  text,
+} from '#util/id-schemas.ts'
 import { sum, sumBy } from '#util/lists.ts'
 
 /** The id of an object at the provider. */
@@ -39,7 +46,7 @@ const waitFields = { turn: turnSchema.optional(), reason: text().max(messageLeng
 export const sessionReportSchema = z.object({
   ...gatewayFields,
   id: providerIdSchema,
-  amount: z.int().min(1),
+  amount: positiveInt,
   isLive: z.boolean(),
   /** `processing` and `failed` occur with delayed methods, such as a direct debit. */
   status: z.enum(['open', 'processing', 'paid', 'failed', 'expired']),
@@ -55,7 +62,7 @@ export const sessionReportSchema = z.object({
    * Set if the provider rejected the address, so the session was created without it. A new session would not
    * have the address either.
    */
-  isAddressRefused: z.literal(true).optional(),
+  isAddressRefused: optionalTrue,
 })
 /** A session, as the provider reports it. */
 export type SessionReport = z.infer<typeof sessionReportSchema>
@@ -73,7 +80,7 @@ const sessionSchema = sessionReportSchema.extend({
    * Set if the shop no longer wants the session, but could not end it at the provider. It is never captured,
    * and the order may open another session.
    */
-  isAbandoned: z.literal(true).optional(),
+  isAbandoned: optionalTrue,
   /** When the command `payment.capture` last permitted taking this session's money, in cluster time. */
   captureMs: z.int().optional(),
 })
@@ -90,7 +97,7 @@ export const refundReportSchema = z.object({
    * stored with the refund at the provider. Null if the shop did not request the refund.
    */
   token: text().max(100).nullable(),
-  amount: z.int().min(1),
+  amount: positiveInt,
   status: outcomeSchema,
   failure: text().max(messageLengthMax).nullable(),
   ...waitFields,
@@ -116,7 +123,7 @@ const refundSchema = refundReportSchema.extend({
    * Set just before the primary first asks the provider to create the refund. From then on, the refund may
    * exist at the provider.
    */
-  isSent: z.literal(true).optional(),
+  isSent: optionalTrue,
 })
 /** A refund of one payment. */
 export type Refund = z.infer<typeof refundSchema>
@@ -133,7 +140,7 @@ export const disputeSchema = z.object({
   reason: text().max(messageLengthMax),
   /** Further ids under which the provider lists this dispute's money, for example among its refunds. */
   reversals: z.array(providerIdSchema).max(reversalsMax).optional(),
-  chargedBack: z.int().min(0).optional(),
+  chargedBack: nonNegativeInt.optional(),
   updatedMs: z.int().optional(),
   turn: turnSchema.optional(),
   isRefundable: z.boolean().optional(),

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { auditedSchema } from '#util/audit.ts'
-import { text } from '#util/id-schemas.ts'
+import { nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
 import { withValues, nested } from '#util/message.ts'
 import { largeSettingSizeBytesMax } from '#util/stored-size.ts'
 import { changesMax } from './messages.ts'
@@ -31,9 +31,9 @@ const conditionSchema = z.object({
    * Narrows the condition to the records of the kind that refer to `product`. Their number must be `count`,
    * and their newest revision must be `revision`. See `describeNaming`.
    */
-  naming: z.object({ product: text(), count: z.int().min(0) }).optional(),
+  naming: z.object({ product: text(), count: nonNegativeInt }).optional(),
   /** 0 for a record that must not exist. */
-  revision: z.int().min(0),
+  revision: nonNegativeInt,
 })
 /** A revision that the proposer has read, and that must still be current. */
 export type Condition = z.infer<typeof conditionSchema>
@@ -54,9 +54,9 @@ const changeSchema = z
      */
     owner: text().min(1).max(1_000).optional(),
     /** The record's new place, from 1, after the earlier changes of the command. */
-    position: z.int().min(1).optional(),
+    position: positiveInt.optional(),
     /** The maximum number of records of the kind, and the plural noun for the error message. */
-    limit: z.object({ countMax: z.int().min(1), plural: text().max(60) }).optional(),
+    limit: z.object({ countMax: positiveInt, plural: text().max(60) }).optional(),
   })
   // Reject setting names that contain a dot, and renames of settings. The state machine relies on the
   // contents of settings with a dot in their name, so each of them can be changed only by its own, validating

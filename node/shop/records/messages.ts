@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { tableChanges } from '#node/core/cluster/changes.ts'
-import { text } from '#util/id-schemas.ts'
+import { nonNegativeInt, text } from '#util/id-schemas.ts'
 
 /**
  * The most records that one log entry changes: enough to delete 1,000 content pages and create 1,000 new
@@ -10,10 +10,10 @@ export const changesMax = 2_000
 
 const rowSchema = z.object({
   kind: text(),
-  slot: z.int().min(0),
+  slot: nonNegativeInt,
   /** Null in a tombstone (the row of a deleted record), which has no content. */
   id: text().nullable(),
-  revision: z.int().min(0),
+  revision: nonNegativeInt,
   position: text(),
   json: text(),
   /** The JSON of the `detailFields`, or empty. */

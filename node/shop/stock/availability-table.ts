@@ -4,7 +4,7 @@ import { CachedMax } from '#node/core/sqlite/cached-max.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { Emitter } from '#util/emitter.ts'
-import { variantIdSchema } from '#util/id-schemas.ts'
+import { nonNegativeInt, variantIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, VariantId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { canSell, getBackorderThreshold, isLow, type StockLevel } from './stock.ts'
@@ -13,10 +13,10 @@ const rowSchema = z.object({
   variant: variantIdSchema,
   isSoldOut: z.literal([0, 1]),
   /** The log index at which the variant last sold out or became available again, or 0. */
-  soldOutIndex: z.int().min(0),
-  backorderThreshold: z.int().min(0).nullable(),
+  soldOutIndex: nonNegativeInt,
+  backorderThreshold: nonNegativeInt.nullable(),
   isLow: z.literal([0, 1]),
-  revision: z.int().min(0),
+  revision: nonNegativeInt,
 })
 type Row = z.infer<typeof rowSchema>
 

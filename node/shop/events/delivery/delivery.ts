@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '#util/id-schemas.ts'
+import { nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
 
 /**
  * The valid names of a reader. A reader is one consumer of the event feed: a webhook, or a kind of e-mail.
@@ -19,13 +19,13 @@ export const recentDeliveriesMax = 30
  * A run is one period of delivery to a reader, which starts after the event number `after`. Giving the reader
  * a run with a new `id` discards its saved progress.
  */
-export const runSchema = z.object({ id: text().max(40), after: z.int().min(0) })
+export const runSchema = z.object({ id: text().max(40), after: nonNegativeInt })
 /** One period of delivery to a reader. See `runSchema`. */
 export type Run = z.infer<typeof runSchema>
 
-const time = z.int().min(0)
+const time = nonNegativeInt
 
-const eventNumber = z.int().min(1)
+const eventNumber = positiveInt
 
 /**
  * Returns the schema of a checkpoint, which saves the delivery progress of all readers of one channel
@@ -40,10 +40,10 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
      * The feed cursor. All events up to it were delivered or dropped, except the active and the deferred
      * ones.
      */
-    cursor: z.int().min(0),
+    cursor: nonNegativeInt,
     /** Active events, as the event number and the cluster time of its first failure (0 if none). */
     active: z.array(z.tuple([eventNumber, time])).max(activeEventsMax),
-    deferredCount: z.int().min(0),
+    deferredCount: nonNegativeInt,
     /** The cluster time of the first failure since the last success, or 0. */
     failingSinceMs: time,
     /**
@@ -66,7 +66,7 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
      * The number of checkpoints that were saved before this one. The checkpoint is refused if the stored
      * count differs, because it lists only the changes since the previous checkpoint.
      */
-    revision: z.int().min(0),
+    revision: nonNegativeInt,
     /** The random id of the dispatcher that proposes this checkpoint. */
     writer: text().max(40),
     readers: z.array(reader).max(readersMax),
@@ -107,9 +107,9 @@ export type Delivery = z.infer<typeof deliverySchema>
 /** A reader's delivery state, for display. */
 export const readerStateSchema = z.object({
   /** The number of queued events that are not delivered yet. */
-  waiting: z.int().min(0),
+  waiting: nonNegativeInt,
   /** How many of them are in the deferred queue. */
-  deferred: z.int().min(0),
+  deferred: nonNegativeInt,
   /** True if the feed has later events that are not queued yet. */
   hasMore: z.boolean(),
   /** The time of the oldest queued event. */

@@ -11,7 +11,7 @@ import { rpc } from '#node/core/network/messages.ts'
 import { feedEventSchema, type FeedEvent } from '#node/shop/events/event.ts'
 import type { EventFeed } from '#node/shop/events/feed.ts'
 import { isSoukError, SoukError } from '#util/errors.ts'
-import { compiled, text } from '#util/id-schemas.ts'
+import { compiled, nonNegativeInt, text } from '#util/id-schemas.ts'
 import type { LogIndex, MemberId } from '#util/ids.ts'
 import { afterBurst, pause, yieldToEventLoop } from '#util/timing.ts'
 import { readerNamePattern } from './delivery.ts'
@@ -37,7 +37,7 @@ export function defineSenderRpcs<Result extends object>(channel: string, result:
         reader: text().regex(readerNamePattern),
         /** The sender validates the fields that modules add. */
         event: feedEventSchema.loose(),
-        settingsRevision: z.int().min(0),
+        settingsRevision: nonNegativeInt,
       }),
       response: z.object({ result: z.union([z.enum(['skipped', 'declined']), result]) }),
     }),

@@ -40,20 +40,13 @@ const cursorList = 'customers'
 
 const byEmail = `order_contacts INDEXED BY order_contacts_by_email`
 
-function parseRows<Value>(rows: readonly { json: string }[]): Value[] {
-  return rows.map(({ json }) => JSON.parse(json) as Value)
-}
-
 function listAddresses(
   reader: Reader,
   contacts: readonly Contact[],
   account: AccountRecord | undefined,
 ): Address[] {
-  const saved = reader.all<{ json: string }>(
-    'SELECT json FROM addresses WHERE account = ?',
-    account?.id ?? '',
-  )
-  const all = [...contacts.map(pickAddress), ...parseRows<Address>(saved)].filter(({ address }) => address)
+  const saved = reader.allJson<Address>('SELECT json FROM addresses WHERE account = ?', account?.id ?? '')
+  const all = [...contacts.map(pickAddress), ...saved].filter(({ address }) => address)
   const distinct = Map.groupBy(all, ({ name, address, postalCode }) =>
     `${name} ${address} ${postalCode}`.toLowerCase(),
   )
@@ -64,7 +57,7 @@ function listNotes(reader: Reader, email: string, account: AccountRecord | undef
   const sql = `SELECT json FROM staff_notes WHERE subject IN (SELECT ? UNION ALL SELECT id FROM (
     SELECT id FROM ${byEmail} CROSS JOIN orders USING (log_index) WHERE ${contactEmail} = lower(?)
     ORDER BY log_index DESC LIMIT ?))`
-  const notes = parseRows<Note>(reader.all(sql, account?.id ?? '', email, notedOrdersMax))
+  const notes = reader.allJson<Note>(sql, account?.id ?? '', email, notedOrdersMax)
   return notes
     .filter(({ isAboutCustomer }) => isAboutCustomer)
     .sort((one, other) => parseInstant(other.at) - parseInstant(one.at) || other.id - one.id)
@@ -113,7 +106,7 @@ function readCustomer(reader: Reader, email: string, isDetailed: boolean): Custo
     }))
     .filter(({ number }) => number !== null)
   const accountSql = 'SELECT json FROM accounts WHERE email_key = ?'
-  const [account] = parseRows<AccountRecord>(reader.all(accountSql, toComparableEmail(email)))
+  const [account] = reader.allJson<AccountRecord>(accountSql, toComparableEmail(email))
   const ownUsers = new Set(findOwnUsers(orders, account))
   const ownAccount = account !== undefined && ownUsers.has(account.id) ? account : undefined
   // Choose the id that represents the customer: the oldest paid or shipped order, or else the account, or

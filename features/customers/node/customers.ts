@@ -46,16 +46,14 @@ export class CustomerService {
   readonly #log: Core['log']
   readonly #random: Core['random']
 
-  constructor({ log, random, reports, stores }: Core<NoteRows>) {
+  constructor({ log, random, reports, shop }: Core<NoteRows>) {
     this.#log = log
     this.#random = random
     log.handleQuery(freeEmailsQuery, ({ emails }) =>
-      emails.map((email) => stores.shop.accounts.byEmail(email) === null),
+      emails.map((email) => shop.accounts.byEmail(email) === null),
     )
     log.handleQuery(customersQuery, (request) => reports.run(customerReport, request))
-    log.handleQuery(notesQuery, ({ order }) =>
-      stores.shop.notes.list(order).filter((note) => !note.isAboutCustomer),
-    )
+    log.handleQuery(notesQuery, ({ order }) => shop.notes.list(order).filter((note) => !note.isAboutCustomer))
   }
 
   /**

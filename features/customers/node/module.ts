@@ -11,13 +11,11 @@ export const customersModule = defineModule({
   needs: [ordersModule],
   tables: { staff_notes: 'voters' },
   migrations: {
-    shop: [
-      ...baseline(
-        { version: 3, readableSince: 3 },
-        `CREATE TABLE staff_notes (id INTEGER PRIMARY KEY, subject TEXT NOT NULL, json TEXT NOT NULL);
+    shop: baseline(
+      { version: 3, readableSince: 3 },
+      `CREATE TABLE staff_notes (id INTEGER PRIMARY KEY, subject TEXT NOT NULL, json TEXT NOT NULL);
       CREATE INDEX staff_notes_by_subject ON staff_notes (subject);`,
-      ),
-    ],
+    ),
   },
   triggers: [
     {

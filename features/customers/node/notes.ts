@@ -33,7 +33,7 @@ export class NoteTable {
   /** Returns the notes of an order or an account, newest first. */
   list(subject: string): Note[] {
     const sql = 'SELECT json FROM staff_notes WHERE subject = ? ORDER BY id DESC'
-    return this.#connection.all<{ json: string }>(sql, subject).map(({ json }) => JSON.parse(json) as Note)
+    return this.#connection.allJson(sql, subject)
   }
 
   /** Returns an unused negative id. One command imports many notes, so their ids can't be log indexes. */

@@ -33,5 +33,5 @@ export const languagesModule = defineModule({
       translate: (text, context) => dictionaries.find(locale, text, context) ?? text,
     }
   },
-  create: ({ stores: { shop } }) => ({ dictionaries: shop.dictionaries, textEdits: shop.textEdits }),
+  create: ({ shop }) => ({ dictionaries: shop.dictionaries, textEdits: shop.textEdits }),
 })

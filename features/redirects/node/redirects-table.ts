@@ -32,13 +32,13 @@ export class RedirectTable {
 
   /** Returns the path of a redirect, even of a deleted one. */
   findPath(id: string): string | null {
-    return this.#connection.oneValue<string>('SELECT path FROM redirects WHERE id = ?', id)
+    return this.#connection.oneValue('SELECT path FROM redirects WHERE id = ?', id)
   }
 
   /** Returns the redirects whose paths follow `after`, in order. */
   page(after: string, limit: number): Redirect[] {
     const sql = 'SELECT * FROM redirects WHERE target IS NOT NULL AND path > ? ORDER BY path LIMIT ?'
-    return this.#connection.all<Redirect>(sql, after, limit)
+    return this.#connection.all(sql, after, limit)
   }
 
   /**
@@ -68,6 +68,6 @@ export class RedirectTable {
 
   since(afterIndex: LogIndex, limit: number): RedirectRow[] {
     const sql = 'SELECT * FROM redirects WHERE revision > ? ORDER BY revision, id LIMIT ?'
-    return this.#connection.all<RedirectRow>(sql, afterIndex, limit)
+    return this.#connection.all(sql, afterIndex, limit)
   }
 }

@@ -54,19 +54,19 @@ export class RedirectService {
 
   constructor(core: Core<RedirectRows>) {
     this.#core = core
-    const { redirects } = core.stores.shop
+    const { redirects } = core.shop
     this.#newest = new Watermark(core.clock, () => redirects.newestIndex())
     this.#puller = core.changes.replicate(redirectChanges, redirects, () => this.#newest.notify())
     core.log.handleQuery(countQuery, () => redirects.count())
   }
 
   get(id: string): Redirect | null {
-    return this.#core.stores.shop.redirects.get(id)
+    return this.#core.shop.redirects.get(id)
   }
 
   /** Returns the target of a canonical path, or null. */
   findTarget(path: string): string | null {
-    return this.#core.stores.shop.redirects.findTarget(path)
+    return this.#core.shop.redirects.findTarget(path)
   }
 
   /**
@@ -74,7 +74,7 @@ export class RedirectService {
    * that are a subset of the URL's. Redirects with more parameters come first.
    */
   match(url: string): RedirectFields[] {
-    const { redirects } = this.#core.stores.shop
+    const { redirects } = this.#core.shop
     const [, path = '', query = ''] = /^([^?]*)\??(.*)/s.exec(url)!
     const parameters = query.split('&', parametersMax).filter(Boolean)
     const sources = new Set([url, path])
@@ -113,14 +113,14 @@ export class RedirectService {
    * @throws `invalid-request` for an unknown cursor
    */
   async list({ q = '', cursor, limit }: ListQuery): Promise<{ items: Redirect[]; next: string | null }> {
-    const { clock, stores } = this.#core
-    let after = cursor === undefined ? '' : stores.shop.redirects.findPath(cursor)
+    const { clock, shop } = this.#core
+    let after = cursor === undefined ? '' : shop.redirects.findPath(cursor)
     if (after === null)
       throw invalidField('cursor', 'the cursor does not belong to this list; start again without it')
     const wanted = q.toLowerCase()
     const found: Redirect[] = []
     for (;;) {
-      const slice: Redirect[] = stores.shop.redirects.page(after, q === '' ? limit + 1 : sliceLength)
+      const slice: Redirect[] = shop.redirects.page(after, q === '' ? limit + 1 : sliceLength)
       found.push(...slice.filter(({ path, target }) => `${path}\n${target}`.toLowerCase().includes(wanted)))
       if (found.length > limit) return { items: found.slice(0, limit), next: found[limit - 1]!.id }
       if (slice.length < sliceLength) return { items: found, next: null }

@@ -14,10 +14,9 @@ export const remoteImagesModule = defineModule({
   tables: { remote_images: 'voters', remote_image_uses: 'voters' },
   meta: { remote_images: 'voters' },
   migrations: {
-    shop: [
-      ...baseline(
-        { version: 2, readableSince: 2 },
-        `CREATE TABLE remote_images (
+    shop: baseline(
+      { version: 2, readableSince: 2 },
+      `CREATE TABLE remote_images (
         id INTEGER PRIMARY KEY,
         key TEXT NOT NULL UNIQUE,
         url TEXT NOT NULL,
@@ -39,8 +38,7 @@ export const remoteImagesModule = defineModule({
       ) WITHOUT ROWID;
       CREATE INDEX remote_image_uses_by_image ON remote_image_uses (image, handle);
       CREATE INDEX remote_image_uses_stale ON remote_image_uses (handle) WHERE is_stale = 1;`,
-      ),
-    ],
+    ),
   },
   triggers: [
     {

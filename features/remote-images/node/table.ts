@@ -136,7 +136,7 @@ export class RemoteImageTable {
   }
 
   listProducts(image: number, limit: number): Handle[] {
-    return this.#listHandles(
+    return this.#connection.column(
       'SELECT handle FROM remote_image_uses WHERE image = ? ORDER BY handle LIMIT ?',
       image,
       limit,
@@ -151,7 +151,10 @@ export class RemoteImageTable {
     const stored = `SELECT handle FROM remote_images CROSS JOIN remote_image_uses ON image = id
       WHERE state = 'stored' ORDER BY id, handle LIMIT ?`
     const changed = 'SELECT handle FROM remote_image_uses WHERE is_stale = 1 ORDER BY handle LIMIT ?'
-    return new Set([...this.#listHandles(stored, limit), ...this.#listHandles(changed, limit)])
+    return new Set([
+      ...this.#connection.column<Handle>(stored, limit),
+      ...this.#connection.column<Handle>(changed, limit),
+    ])
   }
 
   /**
@@ -162,17 +165,13 @@ export class RemoteImageTable {
     this.#connection.run('UPDATE remote_image_uses SET is_stale = 0 WHERE handle = ?', handle)
   }
 
-  #listHandles(sql: string, ...values: number[]): Handle[] {
-    return this.#connection.column<Handle>(sql, ...values)
-  }
-
   /**
    * Returns the first host with pending images that sorts after `host`, or else the first of all. Null if
    * there is none.
    */
   nextHost(host: string): string | null {
     const sql = `SELECT host FROM remote_images WHERE state = 'pending' AND host > ? ORDER BY host LIMIT 1`
-    const next = this.#connection.one<{ host: string }>(sql, host)?.host
+    const next = this.#connection.oneValue<string>(sql, host)
     return next ?? (host === '' ? null : this.nextHost(''))
   }
 

@@ -13,10 +13,6 @@ export type SubscriberRows = Pick<AccountRows, 'erasures' | 'supports'> & {
 
 type Row = { number: number; json: string }
 
-function parse(row: Row | undefined): Subscriber | null {
-  return row === undefined ? null : (JSON.parse(row.json) as Subscriber)
-}
-
 /** The `subscribers` table. `emailKey` comes from `toComparableEmail`. */
 export class SubscriberTable {
   readonly #connection: Connection
@@ -28,11 +24,11 @@ export class SubscriberTable {
   }
 
   get(id: string): Subscriber | null {
-    return parse(this.#connection.one<Row>('SELECT json FROM subscribers WHERE id = ?', id))
+    return this.#connection.oneJson('SELECT json FROM subscribers WHERE id = ?', id)
   }
 
   find(emailKey: string): Subscriber | null {
-    return parse(this.#connection.one<Row>('SELECT json FROM subscribers WHERE email_key = ?', emailKey))
+    return this.#connection.oneJson('SELECT json FROM subscribers WHERE email_key = ?', emailKey)
   }
 
   page({
@@ -43,7 +39,7 @@ export class SubscriberTable {
     const sql =
       'SELECT number, json FROM subscribers WHERE status = ? AND number < ? ORDER BY number DESC LIMIT ?'
     const rows = this.#connection.all<Row>(sql, status, cursor, limit + 1)
-    const items = rows.slice(0, limit).map((row) => parse(row)!)
+    const items = rows.slice(0, limit).map(({ json }) => JSON.parse(json) as Subscriber)
     return { items, next: rows.length > limit ? rows[limit - 1]!.number : null }
   }
 
@@ -54,13 +50,13 @@ export class SubscriberTable {
   /** Returns the subscriber with the oldest unconfirmed request, or null. */
   getOldestRequest(): Subscriber | null {
     const sql = 'SELECT json FROM subscribers WHERE requested_at IS NOT NULL ORDER BY requested_at, number'
-    return parse(this.#connection.one<Row>(`${sql} LIMIT 1`))
+    return this.#connection.oneJson(`${sql} LIMIT 1`)
   }
 
   /** Returns the subscribers with an unconfirmed request from before the instant `before`, oldest first. */
   listRequestedBefore(before: string, limit: number): Subscriber[] {
     const sql = 'SELECT json FROM subscribers WHERE requested_at < ? ORDER BY requested_at, number LIMIT ?'
-    return this.#connection.all<Row>(sql, before, limit).map((row) => parse(row)!)
+    return this.#connection.allJson(sql, before, limit)
   }
 
   insert(subscriber: Subscriber, emailKey: string, event: EventType): void {

@@ -14,10 +14,9 @@ export const withdrawalsModule = defineModule({
   needs: [ordersModule],
   tables: { withdrawals: 'voters' },
   migrations: {
-    shop: [
-      ...baseline(
-        { version: 2, readableSince: 2 },
-        `CREATE TABLE withdrawals (
+    shop: baseline(
+      { version: 2, readableSince: 2 },
+      `CREATE TABLE withdrawals (
         number INTEGER PRIMARY KEY,
         id TEXT NOT NULL UNIQUE,
         received_at_ms INTEGER NOT NULL,
@@ -38,8 +37,7 @@ export const withdrawalsModule = defineModule({
       CREATE INDEX withdrawal_receipts ON withdrawals (receipt, received_at_ms) WHERE receipt != 'none';
       CREATE INDEX withdrawal_receipts_by_email ON withdrawals (email_key, receipt, received_at_ms)
         WHERE receipt != 'none';`,
-      ),
-    ],
+    ),
   },
   triggers: [
     {

@@ -133,7 +133,7 @@ export class WithdrawalTable {
    */
   listIdsByEmail(emailKey: string, afterId: string, limit: number): OrderId[] {
     const sql = 'SELECT id FROM withdrawals WHERE email_key = ? AND id > ? ORDER BY id LIMIT ?'
-    return this.#connection.column<OrderId>(sql, emailKey, afterId, limit)
+    return this.#connection.column(sql, emailKey, afterId, limit)
   }
 
   countOpen(max: number): number {

@@ -47,10 +47,9 @@ export const coreStorage: Owner = {
     meta: ['cluster_id', 'crashes', 'hold'],
   },
   migrations: {
-    shop: [
-      ...baseline(
-        { version: 2, readableSince: 2 },
-        `${createMeta}
+    shop: baseline(
+      { version: 2, readableSince: 2 },
+      `${createMeta}
       CREATE TABLE members (id TEXT PRIMARY KEY, joined_index INTEGER NOT NULL,
         json TEXT NOT NULL) WITHOUT ROWID;
       CREATE TABLE removed_members (id TEXT PRIMARY KEY, position INTEGER NOT NULL) WITHOUT ROWID;
@@ -63,8 +62,7 @@ export const coreStorage: Owner = {
         number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, cluster_time_ms INTEGER NOT NULL,
         json TEXT NOT NULL
       );`,
-      ),
-    ],
+    ),
     local: [
       `${createMeta}
       -- Tombstones, so that a stale replica cannot bring back an erased user's data.

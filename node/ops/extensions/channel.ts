@@ -80,7 +80,7 @@ export class HandlerChannel implements Channel<ReceiverResponse> {
   }
 
   table(): ProgressTable {
-    return this.#context.stores.shop.extensions
+    return this.#context.shop.extensions
   }
 
   saveCheckpoint(checkpoint: Checkpoint): Promise<boolean> {

@@ -92,13 +92,13 @@ export class StatsHistory {
   }
 
   #measureSelf(): MemberStats {
-    const { selfId, stores, primaryTracker, diskSpace } = this.#options
+    const { selfId, shop, primaryTracker, diskSpace } = this.#options
     const slowMs = this.#latencies.count === 0 ? null : this.#latencies.percentile(latencyPercentile) / 1_000
     this.#latencies.reset()
     const { freeBytes, sizeBytes } = diskSpace()
     const isVoter = primaryTracker.voters().includes(selfId)
     return {
-      orders: isVoter ? stores.shop.orders.state().count : null,
+      orders: isVoter ? shop.orders.state().count : null,
       failures: this.#failureCount,
       slowMs,
       diskPercent: sizeBytes === 0 ? 0 : Math.round(1_000 * (1 - freeBytes / sizeBytes)) / 10,

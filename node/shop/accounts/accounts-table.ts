@@ -88,9 +88,7 @@ export class AccountTable {
   /** Returns a page of accounts ordered by id, starting after `id` (null: at the beginning). */
   after(id: UserId | null, limit: number): AccountRecord[] {
     const sql = 'SELECT json FROM accounts WHERE id > ? ORDER BY id LIMIT ?'
-    return this.#connection
-      .all<{ json: string }>(sql, id ?? '', limit)
-      .map(({ json }) => JSON.parse(json) as AccountRecord)
+    return this.#connection.allJson(sql, id ?? '', limit)
   }
 
   put(account: AccountRecord): void {
@@ -114,17 +112,17 @@ export class AccountTable {
 
   /** Returns the cluster times of the account's recent password reset requests, oldest first. */
   getResetRequestTimes(id: UserId): readonly number[] {
-    const row = this.#connection.one<{ times: string | null }>(
+    const times = this.#connection.oneValue<string>(
       'SELECT reset_request_times AS times FROM accounts WHERE id = ?',
       id,
     )
-    return JSON.parse(row?.times ?? '[]') as number[]
+    return JSON.parse(times ?? '[]') as number[]
   }
 
   /** Returns the client that last requested a password reset for the account, if it is known. */
   getResetClient(id: UserId): string | null {
     const sql = 'SELECT reset_client AS client FROM accounts WHERE id = ?'
-    return this.#connection.oneValue<string>(sql, id)
+    return this.#connection.oneValue(sql, id)
   }
 
   /**
@@ -178,7 +176,7 @@ export class AccountTable {
   /** Returns the id of the account that the account `id` replaced, or null. */
   findPredecessor(id: UserId): UserId | null {
     const sql = 'SELECT user FROM replaced_accounts WHERE successor = ?'
-    return this.#connection.oneValue<UserId>(sql, id)
+    return this.#connection.oneValue(sql, id)
   }
 
   isErased(id: UserId): boolean {
@@ -191,13 +189,13 @@ export class AccountTable {
    */
   listErasedAt(index: LogIndex): UserId[] {
     const sql = 'SELECT user FROM erased_accounts WHERE erased_index = ?'
-    return this.#connection.column<UserId>(sql, index)
+    return this.#connection.column(sql, index)
   }
 
   erasedSince(afterIndex: LogIndex, limit: number): AccountChange[] {
     const sql = `SELECT erased_index AS "index", user FROM erased_accounts WHERE erased_index > ?
       ORDER BY erased_index LIMIT ?`
-    return this.#connection.all<AccountChange>(sql, afterIndex, limit)
+    return this.#connection.all(sql, afterIndex, limit)
   }
 
   /** Returns the log index of the latest erasure or session revocation. */
@@ -214,7 +212,7 @@ export class AccountTable {
     const sql = `SELECT ${sessionsSince} AS "index", id AS user FROM accounts WHERE ${sessionsSince} > ?
       UNION ALL SELECT replaced_index, user FROM replaced_accounts WHERE replaced_index > ?
       ORDER BY 1 LIMIT ?`
-    return this.#connection.all<AccountChange>(sql, afterIndex, afterIndex, limit)
+    return this.#connection.all(sql, afterIndex, afterIndex, limit)
   }
 
   appendRevoked({ index, tokens }: RevokedTokens): void {

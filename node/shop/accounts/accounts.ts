@@ -89,7 +89,7 @@ export class UserService {
     this.#carts = carts
     this.#revocations = new Revocations(context)
     followRevocations(context, carts)
-    const { accounts, emailChanges } = context.stores.shop
+    const { accounts, emailChanges } = context.shop
     context.log.handleQuery(accountByEmail, ({ email }) => accounts.byEmail(email))
     context.log.handleQuery(accountById, ({ user }) => accounts.get(user))
     context.log.handleQuery(
@@ -430,7 +430,7 @@ export class UserService {
    */
   #acceptsTokensFrom(cluster: string): boolean {
     if (cluster === this.cluster()) return true
-    const timelines = this.#context.stores.shop.timelines.all()
+    const timelines = this.#context.shop.timelines.all()
     const recoveries = timelines.slice(timelines.findLastIndex(({ isRecovery }) => isRecovery !== true) + 1)
     return recoveries.some(({ parent }) => parent.startsWith(cluster))
   }

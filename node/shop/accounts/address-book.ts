@@ -22,7 +22,7 @@ export class AddressBook {
 
   constructor(context: AccountContext) {
     this.#context = context
-    const { addresses } = context.stores.shop
+    const { addresses } = context.shop
     context.log.handleQuery(addressesQuery, ({ user }) => addresses.addresses(user))
   }
 

@@ -40,13 +40,13 @@ export class AddressTable {
   /** Returns the guests linked to the account, newest first. */
   listGuests(account: UserId, limit: number): UserId[] {
     const sql = 'SELECT guest FROM linked_guests WHERE account = ? ORDER BY guest DESC LIMIT ?'
-    return this.#connection.column<UserId>(sql, account, limit)
+    return this.#connection.column(sql, account, limit)
   }
 
   /** Returns the linked guest with the next higher id, the first one for null, or null after the last. */
   guestAfter(account: UserId, after: UserId | null): UserId | null {
     const sql = 'SELECT guest FROM linked_guests WHERE account = ? AND guest > ? ORDER BY guest LIMIT 1'
-    return this.#connection.oneValue<UserId>(sql, account, after ?? '')
+    return this.#connection.oneValue(sql, account, after ?? '')
   }
 
   /** Returns the account that a guest is linked to, or else the user itself. */

@@ -37,20 +37,20 @@ export class EmailChangeTable {
   /** Returns the address before a change, or null if it is no longer stored. */
   getPrevious({ account, number }: EmailChangeId): string | null {
     const sql = 'SELECT previous FROM email_changes WHERE account = ? AND number = ?'
-    return this.#connection.oneValue<string>(sql, account, number)
+    return this.#connection.oneValue(sql, account, number)
   }
 
   /** Returns the account's previous addresses, oldest first. */
   listPrevious(account: UserId): string[] {
     const sql =
       'SELECT previous FROM email_changes WHERE account = ? AND previous IS NOT NULL ORDER BY number'
-    return this.#connection.column<string>(sql, account)
+    return this.#connection.column(sql, account)
   }
 
   /** Returns the e-mail changes, of any account, whose previous address is `email`. */
   findByPrevious(email: string, limit: number): EmailChangeId[] {
     const sql = 'SELECT account, number FROM email_changes WHERE previous_key = ? LIMIT ?'
-    return this.#connection.all<EmailChangeId>(sql, normalizeEmail(email), limit)
+    return this.#connection.all(sql, normalizeEmail(email), limit)
   }
 
   /**

@@ -73,7 +73,7 @@ export class RevocationTable {
   listUncommitted(afterId: string, limit: number): RevokedToken[] {
     const sql = `SELECT id, expires_at_ms AS expiresAtMs FROM revoked_tokens WHERE is_in_log = 0 AND id > ?
       ORDER BY id LIMIT ?`
-    return this.#connection.all<RevokedToken>(sql, afterId, limit)
+    return this.#connection.all(sql, afterId, limit)
   }
 
   /** Deletes up to `limit` tokens that expired before `timeMs`, and returns their number. */

@@ -57,9 +57,9 @@ class AuditService {
   }
 
   start(): void {
-    const { log, stores } = this.#core
+    const { log, shop } = this.#core
     startBatchJob(this.#core, {
-      isDue: () => stores.shop.audit.isRangeDue(),
+      isDue: () => shop.audit.isRangeDue(),
       runBatch: () => log.submit(indexEntries, {}),
       failureMessage: 'failed to index the audit log; retrying',
     })

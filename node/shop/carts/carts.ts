@@ -243,18 +243,18 @@ export class CartService {
    * `key`.
    */
   async changeAtHome(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
-    const { metrics, nodeConfig, stores } = this.#context
+    const { metrics, nodeConfig, shop } = this.#context
 
     using lock = await this.lock(user)
     using transaction = this.begin(user)
     const { document, writer } = transaction.cart
     const toKey = key === undefined ? null : (edit: CartEdit) => requestKey(user, key, edit)
-    const edit = resolveChange({ variants: stores.shop.variants, document }, change, toKey)
+    const edit = resolveChange({ variants: shop.variants, document }, change, toKey)
     const raises = edit.kind === 'add' || (edit.kind === 'set' && edit.quantity > getQuantity(document, edit))
     const { update } = document.edit(edit, writer, toKey?.(edit))
     // Check that the variant is for sale only if the edit changed the cart, so that a retry of an applied
     // change never fails. Throwing rolls the edit back.
-    if (raises && update !== null) checkForSale(edit.variant, stores.shop.variants.get(edit.variant))
+    if (raises && update !== null) checkForSale(edit.variant, shop.variants.get(edit.variant))
     // A retry of an applied change leaves the cart unchanged (`update` is null). If the cart then doesn't
     // show the change's effect, report it as incomplete. For example, the first attempt of a removal may have
     // run on a home server that lacked some of the entries to remove.

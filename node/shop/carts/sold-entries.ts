@@ -80,7 +80,7 @@ export class SoldEntries {
     context.raftDriver.applied.on(() => (this.#unsold = new WeakMap()))
     // Installing a snapshot may lose sales: when a voter becomes a non-voter, the snapshot has no table of
     // sold entries.
-    context.stores.shop.replaced.on(() => this.invalidate())
+    context.shop.replaced.on(() => this.invalidate())
   }
 
   /** Declares that this node may lack sales, for example because it has skipped order outcomes. */
@@ -92,7 +92,7 @@ export class SoldEntries {
 
   /** Returns whether this node looks up sales in its state machine. */
   appliesLog(): boolean {
-    return this.#context.stores.shop.replicationMode() === 'log'
+    return this.#context.shop.replicationMode() === 'log'
   }
 
   /** Marks the sold entries in the user's loaded document. */

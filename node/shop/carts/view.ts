@@ -34,14 +34,14 @@ function withPreviousPrice(item: CartItemView, agreed: number | undefined): Cart
   return agreed === undefined || agreed === item.unitPrice ? item : { ...item, previousPrice: agreed }
 }
 
-function labelLine({ stores }: CartContext, { variant, quantity }: CartLine): CartLineView {
-  const { sku, title } = stores.shop.variants.getLabel(variant)
+function labelLine({ shop }: CartContext, { variant, quantity }: CartLine): CartLineView {
+  const { sku, title } = shop.variants.getLabel(variant)
   return { variant, sku, title, quantity }
 }
 
-function priceLine({ stores }: CartContext, { variant, quantity }: CartLine): CartItemView {
-  const { sku, title } = stores.shop.variants.getLabel(variant)
-  const info = stores.shop.variants.get(variant)
+function priceLine({ shop }: CartContext, { variant, quantity }: CartLine): CartItemView {
+  const { sku, title } = shop.variants.getLabel(variant)
+  const info = shop.variants.get(variant)
   const unitPrice = info?.price ?? 0
   return {
     variant,
@@ -63,7 +63,7 @@ export function buildCartView(
   document: CartDocument | null,
   { complete, merged = [] }: { complete: boolean; merged?: readonly CartLine[] },
 ): CartView {
-  const { homes, members, nodeConfig, selfId, stores } = context
+  const { homes, members, nodeConfig, selfId, shop } = context
   const { lines, ordering } = document?.contents() ?? noContents
   const agreed = document === null ? noPrices : findRefusedPrices(document)
   const label = (some: readonly CartLine[]) => sortBySku(some.map((line) => labelLine(context, line)))
@@ -78,7 +78,7 @@ export function buildCartView(
     return unitsBefore === 0 ? item : { ...item, unitsBefore }
   })
   const items = sortBySku(priced)
-  const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
+  const currency = shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
   const assignment = homes.assignment(user)
   return {
     user,
@@ -92,6 +92,6 @@ export function buildCartView(
     merged: label(merged),
     home: members.address(assignment?.home ?? selfId) ?? { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     epoch: assignment?.epoch ?? 0,
-    catalogVersion: stores.shop.versions.current().version,
+    catalogVersion: shop.versions.current().version,
   }
 }

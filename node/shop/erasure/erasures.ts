@@ -78,12 +78,12 @@ export class ErasureService {
     this.#purgedAtMs = context.clock.monotonicMs()
     context.log.handleQuery(ordersOfPerson, (request) => this.#findOrders(request))
     context.log.handleQuery(claimedOrders, ({ user }) => {
-      const { accounts, orders } = context.stores.shop
+      const { accounts, orders } = context.shop
       const account = accounts.get(user)
       return account?.isEmailVerified ? orders.findGuestOrders(account.email, ordersPerCommandMax) : []
     })
     context.log.handleQuery(changesFromEmail, ({ email }) =>
-      context.stores.shop.emailChanges.findByPrevious(email, previousEmailsPerCommandMax),
+      context.shop.emailChanges.findByPrevious(email, previousEmailsPerCommandMax),
     )
   }
 
@@ -191,9 +191,9 @@ export class ErasureService {
     visit?: (data: PersonalData, ids: string[]) => Promise<unknown>,
   ): Promise<ErasureReport['rowsByModule']> {
     const emailKey = toComparableEmail(email)
-    const { log, stores } = this.#context
+    const { log, shop } = this.#context
     const counts: Record<string, number> = {}
-    for (const { name, personalData } of stores.shop.application.modules) {
+    for (const { name, personalData } of shop.application.modules) {
       if (personalData === undefined) continue
       counts[name] = 0
       let ids: string[] = []
@@ -249,13 +249,13 @@ export class ErasureService {
   }
 
   async #findOrders(request: Query): Promise<Page> {
-    const { reports, stores } = this.#context
+    const { reports, shop } = this.#context
     const { ids, next } = await reports.run(personOrdersReport, { ...request, limit: ordersPerCommandMax })
     const orders = ids
-      .flatMap((id) => stores.shop.orders.getHead(id) ?? [])
+      .flatMap((id) => shop.orders.getHead(id) ?? [])
       .map((order) => {
         const found = { id: order.id, number: order.number, isClosed: isErasable(order) }
-        const heads = stores.shop.invoices.listHeads(order.id)
+        const heads = shop.invoices.listHeads(order.id)
         const last = heads.at(-1)
         return last === undefined
           ? found
@@ -278,11 +278,11 @@ export class ErasureService {
   }
 
   async #continue(): Promise<void> {
-    const { failedItems, log, stores, logger } = this.#context
+    const { failedItems, log, shop, logger } = this.#context
     let after: UserId | undefined
     const submit = () => log.submit(continueErasure, { after }, { waitLocal: true })
     try {
-      for (let job; log.mayRunJobs() && (job = stores.shop.erasures.nextJob(after)) !== null;) {
+      for (let job; log.mayRunJobs() && (job = shop.erasures.nextJob(after)) !== null;) {
         const item = `erasure: ${job.account}`
         if (failedItems.isFailing(item) || (await failedItems.attemptAsync(item, submit)) === undefined)
           after = job.account

@@ -27,7 +27,7 @@ export class Purger {
   constructor(context: AccountContext, records: RecordService) {
     this.#records = records
     this.#context = context
-    context.stores.shop.replaced.on(() => {
+    context.shop.replaced.on(() => {
       this.#replacements += 1
     })
   }

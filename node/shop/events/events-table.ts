@@ -113,14 +113,10 @@ export class EventTable {
 
   /** Returns the events before a number, newest first. */
   before(number: number, limit: number): EventRow[] {
-    return this.#connection.all<EventRow>(
-      `${select} WHERE number < ? ORDER BY number DESC LIMIT ?`,
-      number,
-      limit,
-    )
+    return this.#connection.all(`${select} WHERE number < ? ORDER BY number DESC LIMIT ?`, number, limit)
   }
 
   after(number: number, limit: number): EventRow[] {
-    return this.#connection.all<EventRow>(`${select} WHERE number > ? ORDER BY number LIMIT ?`, number, limit)
+    return this.#connection.all(`${select} WHERE number > ? ORDER BY number LIMIT ?`, number, limit)
   }
 }

@@ -98,11 +98,11 @@ export class ImageSync {
   }
 
   start(): void {
-    const { catalogReplicator, clock, members, failureDetector, stores } = this.#context
+    const { catalogReplicator, clock, members, failureDetector, shop } = this.#context
     const wake = (): void => {
       if (this.#isBehind() || this.#isReviewDue()) this.#rounds.schedule()
     }
-    stores.shop.replaced.on(() => {
+    shop.replaced.on(() => {
       this.#scanned = null
       this.#replacements += 1
       wake()
@@ -238,8 +238,8 @@ export class ImageSync {
    * retained.
    */
   #scanVersion(version: CatalogVersion): void {
-    const { clusterTime, stores } = this.#context
-    const text = stores.shop.versions.text(version)
+    const { clusterTime, shop } = this.#context
+    const text = shop.versions.text(version)
     for (const name of findImageNames(text ?? '')) this.#want({ name, neededAtMs: clusterTime.nowMs() })
     this.#scanned = text === null ? null : version
   }

@@ -47,9 +47,7 @@ function listDeducted(connection: Connection, { isReversal, order, corrects }: D
   if (isReversal === undefined) return []
   const sql = `SELECT json FROM invoices INDEXED BY invoices_by_order
     WHERE "order" = ? AND json ->> 'corrects' = ?`
-  return connection
-    .all<{ json: string }>(sql, order, corrects)
-    .map(({ json }) => JSON.parse(json) as Document)
+  return connection.allJson(sql, order, corrects)
 }
 
 /**

@@ -157,7 +157,7 @@ export class InvoiceTable {
   listHeld(limit: number, skipped: readonly string[] = []): OrderId[] {
     const sql = `SELECT "order" FROM held_invoices WHERE "order" > ?
       AND "order" NOT IN (SELECT value FROM json_each(?)) ORDER BY "order" LIMIT ?`
-    return this.#connection.column<OrderId>(sql, '', JSON.stringify(skipped), limit)
+    return this.#connection.column(sql, '', JSON.stringify(skipped), limit)
   }
 
   /** Returns the numbers of an order's invoice and credit notes, in the order of issue. */
@@ -169,7 +169,7 @@ export class InvoiceTable {
   listHeads(order: OrderId): InvoiceHead[] {
     const sql =
       'SELECT number, kind, issued_at AS issuedAt, total FROM invoices WHERE "order" = ? ORDER BY id'
-    return this.#connection.all<InvoiceHead>(sql, order)
+    return this.#connection.all(sql, order)
   }
 
   /**

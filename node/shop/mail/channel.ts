@@ -100,7 +100,7 @@ export class MailChannel implements Channel<MailResult> {
   }
 
   table(): ProgressTable {
-    return this.#context.stores.shop.mail
+    return this.#context.shop.mail
   }
 
   saveCheckpoint(checkpoint: Checkpoint): Promise<boolean> {
@@ -222,11 +222,11 @@ export class MailChannel implements Channel<MailResult> {
   }
 
   #findOrder({ type, subject }: FeedEvent): OrderRecord | null {
-    return type.startsWith('order.') ? this.#context.stores.shop.orders.get(subject as OrderId) : null
+    return type.startsWith('order.') ? this.#context.shop.orders.get(subject as OrderId) : null
   }
 
   #findQueued({ type, subject }: Pick<FeedEvent, 'type' | 'subject'>): QueuedMail | null {
-    return type === 'mail.queued' ? findQueuedMail(this.#context.stores.shop.records, subject) : null
+    return type === 'mail.queued' ? findQueuedMail(this.#context.shop.records, subject) : null
   }
 
   #isVoidOrder(event: FeedEvent): boolean {
@@ -239,7 +239,7 @@ export class MailChannel implements Channel<MailResult> {
    * it is for a canceled order.
    */
   #findClient({ type, subject }: FeedEvent): string | null {
-    const { shop } = this.#context.stores
+    const { shop } = this.#context
     if (type === 'mail.queued') return this.#findQueued({ type, subject })?.client ?? null
     if (type === 'account.password-forgotten' || type === 'account.verification-requested')
       return shop.accounts.getResetClient(subject as UserId)

@@ -47,7 +47,7 @@ export class MailService {
       return {}
     })
     context.rpc.handle(resendMailRpc, async (_from, { event, audience }) => {
-      const [row] = context.stores.shop.events.after(event - 1, 1)
+      const [row] = context.shop.events.after(event - 1, 1)
       await this.#dispatcher.redeliver(toReader(audience, row?.type ?? ''), event)
       return {}
     })

@@ -100,9 +100,9 @@ export class MailPreviews {
   }
 
   #readLocal(before: number, limit: number): { events: FeedEvent[]; next: number | null } {
-    const { stores, feed } = this.#context
+    const { shop, feed } = this.#context
     const types = Object.values(this.#context.mailedEvents).flat()
-    const rows = stores.shop.events.before(before, rowsPerQuery)
+    const rows = shop.events.before(before, rowsPerQuery)
     const wanted = rows.filter(({ type }) => matchesTypeFilter(types, type))
     const found = wanted.slice(0, limit)
     const last = wanted.length > limit ? found.at(-1) : rows[rowsPerQuery - 1]

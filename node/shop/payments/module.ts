@@ -29,10 +29,9 @@ export const paymentsModule = defineModule({
   meta: { payment_catch_up: 'voters' },
   jsonColumns: [{ table: 'payment_orders', column: 'json', schema: paymentRecordSchema }],
   migrations: {
-    shop: [
-      ...baseline(
-        { version: 3, readableSince: 2 },
-        `CREATE TABLE payment_orders (
+    shop: baseline(
+      { version: 3, readableSince: 2 },
+      `CREATE TABLE payment_orders (
         "order" TEXT PRIMARY KEY,
         has_pending_refund INTEGER NOT NULL,
         has_failed_refund INTEGER NOT NULL,
@@ -78,8 +77,7 @@ export const paymentsModule = defineModule({
         WHERE instr(json, '"turn":"merchant"');
       CREATE INDEX payment_orders_in_test_mode ON payment_orders (changed_ms)
         WHERE instr(json, '"isLive":false');`,
-      ),
-    ],
+    ),
   },
   rows: ({ connection, meta }) => ({
     payments: new PaymentsTable(connection, meta),

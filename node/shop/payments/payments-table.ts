@@ -99,7 +99,7 @@ export class PaymentsTable {
   /** Returns the order that a payment paid for, or null. */
   findOrder(gateway: string, payment: string): OrderId | null {
     const sql = 'SELECT "order" FROM payment_ids WHERE gateway = ? AND id = ?'
-    return this.#connection.oneValue<OrderId>(sql, gateway, payment)
+    return this.#connection.oneValue(sql, gateway, payment)
   }
 
   /** Returns a gateway's payment that precedes another, or null. */
@@ -130,8 +130,8 @@ export class PaymentsTable {
     const next = 'SELECT gateway FROM payment_open WHERE gateway > ? ORDER BY gateway LIMIT 1'
     const gateways: string[] = []
     for (;;) {
-      const gateway = this.#connection.one<{ gateway: string }>(next, gateways.at(-1) ?? '')?.gateway
-      if (gateway === undefined) return gateways
+      const gateway = this.#connection.oneValue<string>(next, gateways.at(-1) ?? '')
+      if (gateway === null) return gateways
       gateways.push(gateway)
     }
   }
@@ -156,14 +156,14 @@ export class PaymentsTable {
   listAwaitingMerchant(limit: number): OrderId[] {
     const sql = `SELECT "order" FROM payment_orders INDEXED BY payment_orders_awaiting_merchant
       WHERE instr(json, '"turn":"merchant"') AND changed_ms > 0 ORDER BY changed_ms DESC LIMIT ?`
-    return this.#connection.column<OrderId>(sql, limit)
+    return this.#connection.column(sql, limit)
   }
 
   /** Returns the latest orders that have a session in test mode. */
   listInTestMode(limit: number): OrderId[] {
     const sql = `SELECT "order" FROM payment_orders INDEXED BY payment_orders_in_test_mode
       WHERE instr(json, '"isLive":false') AND changed_ms > 0 ORDER BY changed_ms DESC LIMIT ?`
-    return this.#connection.column<OrderId>(sql, limit)
+    return this.#connection.column(sql, limit)
   }
 
   /** Returns the latest orders that have a refund with this status. */
@@ -172,6 +172,6 @@ export class PaymentsTable {
       status === 'pending'
         ? 'SELECT "order" FROM payment_orders WHERE has_pending_refund = 1 ORDER BY changed_ms DESC LIMIT ?'
         : 'SELECT "order" FROM payment_orders WHERE has_failed_refund = 1 ORDER BY changed_ms DESC LIMIT ?'
-    return this.#connection.column<OrderId>(sql, limit)
+    return this.#connection.column(sql, limit)
   }
 }

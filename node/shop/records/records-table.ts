@@ -70,7 +70,7 @@ export class RecordsTable {
   /** Returns a record's JSON without its details. */
   getJson(kind: string, id: string): string | null {
     const sql = 'SELECT json FROM records WHERE kind = ? AND id = ?'
-    return this.#connection.oneValue<string>(sql, kind, id)
+    return this.#connection.oneValue(sql, kind, id)
   }
 
   /** Returns the ids and revisions of a kind, in order. It reads only an index. */

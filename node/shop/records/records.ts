@@ -66,12 +66,12 @@ export class RecordService {
 
   constructor(core: Core<RecordRows>) {
     this.#core = core
-    const { stores, announcer, changes, clock, log } = core
+    const { shop, announcer, changes, clock, log } = core
     this.#newest = new Watermark(clock, () => this.newestRevision())
-    this.#puller = changes.replicate(recordChanges, stores.shop.records, () => this.#refresh())
+    this.#puller = changes.replicate(recordChanges, shop.records, () => this.#refresh())
     log.handleQuery(revisionQuery, () => this.newestRevision())
     log.handleQuery(personalQuery, ({ emailKey, afterId }) => {
-      const { personal } = stores.shop.records
+      const { personal } = shop.records
       return { items: personal.page(emailKey, afterId), needsPurge: personal.needsPurge() }
     })
     for (const emitter of [announcer.received, announcer.announced])
@@ -106,7 +106,7 @@ export class RecordService {
    * and caches none, so it suits a large kind. The read is not tracked by the response cache or by a batch.
    */
   *scan<Summary>({ kind, summarySchema }: RecordKind<unknown, Summary>): Iterable<Summary> {
-    for (const json of this.#core.stores.shop.records.scan(kind)) {
+    for (const json of this.#core.shop.records.scan(kind)) {
       const { success, data } = summarySchema.safeParse(JSON.parse(json))
       if (success) yield data
     }
@@ -180,7 +180,7 @@ export class RecordService {
    * result is not invalidated when the position changes.
    */
   findPosition({ kind }: RecordKind<unknown>, id: string): number | null {
-    return this.#core.stores.shop.records.findPosition(kind, id)
+    return this.#core.shop.records.findPosition(kind, id)
   }
 
   /**
@@ -241,7 +241,7 @@ export class RecordService {
 
   #build<Result>(build: (batch: Batch) => Result): { value: Result; body: RecordsWrite; newestRead: number } {
     const batch = new Batch({
-      table: this.#core.stores.shop.records,
+      table: this.#core.shop.records,
       getReplica: (codec) => this.#getReplica(codec),
       followers: this.#followers,
     })
@@ -264,12 +264,12 @@ export class RecordService {
 
   /** Returns the revision of the latest change of any record or setting that the local replica has. */
   newestRevision(): LogIndex {
-    return this.#core.stores.shop.records.newestIndex()
+    return this.#core.shop.records.newestIndex()
   }
 
   /** Like `newestRevision`, but ignores the records of extensions, on which no built-in feature depends. */
   newestBuiltInRevision(): LogIndex {
-    return this.#core.stores.shop.records.newestBuiltInIndex()
+    return this.#core.shop.records.newestBuiltInIndex()
   }
 
   /** Waits up to two seconds for the local replica to have a committed revision. */
@@ -300,7 +300,7 @@ export class RecordService {
     const known = this.#replicas.get(codec)
     if (known !== undefined) return known as Replica<Value>
     const replica = new Replica(codec, {
-      table: this.#core.stores.shop.records,
+      table: this.#core.shop.records,
       logger: this.#core.logger,
       version: () => this.#version,
       onRead: (condition, revision) => this.#batch?.require(condition, revision),

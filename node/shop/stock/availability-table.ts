@@ -143,10 +143,6 @@ export class AvailabilityTable {
   }
 
   since(afterIndex: LogIndex, limit: number): Row[] {
-    return this.#connection.all<Row>(
-      `${select} WHERE revision > ? ORDER BY revision LIMIT ?`,
-      afterIndex,
-      limit,
-    )
+    return this.#connection.all(`${select} WHERE revision > ? ORDER BY revision LIMIT ?`, afterIndex, limit)
   }
 }

@@ -62,7 +62,7 @@ export class WebhookChannel implements Channel<ReceiverResponse> {
   }
 
   table(): ProgressTable {
-    return this.#context.stores.shop.webhooks
+    return this.#context.shop.webhooks
   }
 
   saveCheckpoint(checkpoint: Checkpoint): Promise<boolean> {

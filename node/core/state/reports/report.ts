@@ -1,7 +1,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 
 /** The part of a connection that a report may use. */
-export type Reader = Pick<Connection, 'one' | 'all' | 'numbers' | 'filter'>
+export type Reader = Pick<Connection, 'one' | 'all' | 'allJson' | 'numbers' | 'filter'>
 
 /**
  * A generator that yields between its steps, and returns a `Result`. Each `yield` evaluates to true if the

@@ -40,7 +40,7 @@ export type BucketContext = Core<AccountRows> &
  * cluster, the current cluster's id, and the log's generations (the random ids of its Raft terms). Call it
  * only after the node has applied the start of its log.
  */
-export function getTimelineId({ stores: { shop } }: BucketContext): WriterId {
+export function getTimelineId({ shop }: BucketContext): WriterId {
   return { origin: shop.timelines.origin()!, cluster: shop.clusterId()!, writtenBy: shop.generations() }
 }
 

@@ -96,7 +96,7 @@ export async function uploadDifferential(
   context: BucketContext,
   previous: Stored<'carts'>,
 ): Promise<boolean> {
-  const { backups, clusterTime, logger, metrics, raftDriver, stores } = context
+  const { backups, clusterTime, logger, metrics, raftDriver, shop } = context
   const start = { index: raftDriver.appliedIndex, atMs: getTrustedMs(clusterTime) }
   const digests = await readDigests(context, previous.key)
   if (digests === null || (await lacksImage(context))) return false
@@ -109,7 +109,7 @@ export async function uploadDifferential(
   // Catch up with the log only after reading the carts. A checkout may already have removed items from those
   // carts, and `changedIndex` must include the order that now has the items.
   await backups.catchUp()
-  const changedIndex = stores.shop.lastChange().index
+  const changedIndex = shop.lastChange().index
   const fields = { ...start, upload: previous.upload, number: previous.number + 1, changedIndex }
   const unreached = cartExport.unreached()
   const bytes = list.finish({ carts: cartExport.users, unreached })

@@ -103,7 +103,7 @@ export class LogShipper {
    */
   async #uploadErasures(after: LogIndex, through: LogIndex): Promise<void> {
     const context = this.#context
-    for (const page of readErasures(context.stores.shop, after)) {
+    for (const page of readErasures(context.shop, after)) {
       const erasures = page.filter(({ index, ids }) => index <= through && ids.length > 0)
       if (erasures.length > 0) {
         const fields = { from: erasures[0]!.index, through: erasures.at(-1)!.index }

@@ -37,7 +37,7 @@ export function hashBucketUrl(url: string): string {
  * `location` is that of this node's bucket.
  */
 export function toBucketStatus(
-  { clusterTime, failureDetector, stores }: Core,
+  { clusterTime, failureDetector, shop }: Core,
   reports: readonly BucketReport[],
   location: string | null,
 ): BucketStatus | null {
@@ -51,7 +51,7 @@ export function toBucketStatus(
   // Report a lag of at least 1 ms if this node has applied a change that, according to `report`, is not in
   // the bucket yet. The report's own `lagMs` may be two seconds old, and a lag of 0 must mean that everything
   // is backed up.
-  const lagMs = Math.max(report.lagMs, Number(stores.shop.lastChange().index > (copied?.index ?? 0)))
+  const lagMs = Math.max(report.lagMs, Number(shop.lastChange().index > (copied?.index ?? 0)))
   return {
     location: report.location,
     copiedAt: copied && formatInstant(copied.atMs),

@@ -153,8 +153,8 @@ export class BucketWriter {
   }
 
   #startTasks(): void {
-    const { peers, progress, tasks, stores, clock, everyMs, historyMonitor } = this.#context
-    if (clock.isStopped || stores.shop.lastChange().index === 0) return
+    const { peers, progress, tasks, shop, clock, everyMs, historyMonitor } = this.#context
+    if (clock.isStopped || shop.lastChange().index === 0) return
     const nowMs = clock.monotonicMs()
     if (!peers.isWriter('listing')) {
       peers.reportAbandoned([])
@@ -241,7 +241,7 @@ export class BucketWriter {
     // Check that the bucket has an intact, signed history record, which is the list of this log's Raft terms.
     // If the record is missing or lacks the term of the last uploaded entry, upload it again. A starting node
     // that checks the bucket for newer changes needs the record to tell which log they belong to.
-    const { shop } = this.#context.stores
+    const { shop } = this.#context
     const sinceIndex = shop.generations().findLast(({ index }) => index <= expectedIndex)?.index ?? 0
     if (
       !own.history.some(({ index, isWhole, key }) => index >= sinceIndex && isWhole && isSigned(key, signer))
@@ -331,22 +331,22 @@ export class BucketWriter {
   }
 
   async #takeIfDue(): Promise<void> {
-    const { backups, clock, clusterTime, progress, stores, everyMs, replayShareMax } = this.#context
+    const { backups, clock, clusterTime, progress, shop, everyMs, replayShareMax } = this.#context
     const { base, own } = this.#listed!
     const list = base === null ? undefined : findCartList(own, base)
     let isDifferential = false
-    if (base !== null && base.index >= stores.shop.replayBarrier() && list?.isWhole !== false) {
+    if (base !== null && base.index >= shop.replayBarrier() && list?.isWhole !== false) {
       const nowMs = getTrustedMs(clusterTime)
       const last = list ?? base
       const ageMs = nowMs - last.atMs
       // If the access key can't delete, take a full backup daily even without changes. Old objects are then
       // deleted by the bucket's lifecycle rule, which would otherwise also delete an idle shop's only backup.
       const isExpiring = !this.#canDelete && nowMs - base.atMs >= dayMs
-      const erasedIndex = stores.shop.erasedIndex()
+      const erasedIndex = shop.erasedIndex()
       const hasChanged =
         isExpiring ||
         erasedIndex > base.index ||
-        stores.shop.lastChange().index > last.index ||
+        shop.lastChange().index > last.index ||
         progress.cartsChangedAtMs > last.atMs
       // Skip the backup if nothing has changed, or the last backup is recent. A backup that a wrong clock
       // dated in the future doesn't count as recent.
@@ -363,11 +363,11 @@ export class BucketWriter {
   }
 
   async #prune(): Promise<void> {
-    const { bucket, clock, clusterTime, logger, stores, keep, keepDays, everyMs } = this.#context
+    const { bucket, clock, clusterTime, logger, shop, keep, keepDays, everyMs } = this.#context
     const listing = this.#unpruned
     if (listing === null) return
     const { own, others, abandoned, foreign, images } = listing
-    const { replaces } = stores.shop.timelines.current() ?? {}
+    const { replaces } = shop.timelines.current() ?? {}
     const {
       objects: expired,
       logThrough,
@@ -389,7 +389,7 @@ export class BucketWriter {
       expired.delete(manifest) ? 'old' : 'kept',
     )
     const isUnwanted = ({ stamp }: Stored<'log'>): boolean =>
-      belongsTo(stores.shop.generations(), stamp) &&
+      belongsTo(shop.generations(), stamp) &&
       !abandoned.some(({ cluster, generations }) => cluster === own.cluster && belongsTo(generations, stamp))
     try {
       // Delete an earlier cluster's log segments before the manifests of its backups. If this is interrupted,

@@ -78,8 +78,8 @@ export class HistoryMonitor {
    * also checks whether the bucket has changes that this node lacks, which takes a few more requests.
    */
   async #check(): Promise<void> {
-    const { hold, stores } = this.#core
-    if (stores.shop.clusterId() === null) return
+    const { hold, shop } = this.#core
+    if (shop.clusterId() === null) return
     const records = this.#checkFencingFolder()
     await Promise.all([records, hold.check(() => this.#readLaterHistories(records))])
   }
@@ -93,7 +93,7 @@ export class HistoryMonitor {
    * Returns this cluster's signed history records (lists of Raft terms), which are in the same folder.
    */
   async #checkFencingFolder(): Promise<Stored<'history'>[]> {
-    const { clock, fence, log, raftDriver, random, stores } = this.#core
+    const { clock, fence, log, raftDriver, random, shop } = this.#core
     const bucket = this.#bucket
     const { origin, cluster } = this.#getId()
     const objects = await take(bucket.list(formatFencingPrefix(origin)), listedMax)
@@ -111,7 +111,7 @@ export class HistoryMonitor {
     const records = timelines.find((one) => one.cluster === cluster)?.history ?? []
     // Compare the keys, and not their number. A clone's record can appear just as another record stops counting,
     // for example because this node has applied its own log again after a power failure.
-    const others = records.filter(({ stamp }) => !belongsTo(stores.shop.generations(), stamp))
+    const others = records.filter(({ stamp }) => !belongsTo(shop.generations(), stamp))
     if (others.some(({ key }) => !this.#otherKeys.has(key))) this.foundOtherAtMs = clock.monotonicMs()
     this.#otherKeys = new Set(others.map(({ key }) => key))
     return records
@@ -124,20 +124,20 @@ export class HistoryMonitor {
    * make the shop consider itself outdated.
    */
   async #readLaterHistories(records: Promise<Stored<'history'>[]>): Promise<StoredHistory[]> {
-    const { stores } = this.#core
-    const { index } = stores.shop.lastChange()
+    const { shop } = this.#core
+    const { index } = shop.lastChange()
     const signed = await listChangesAfter(this.#bucket, this.#getId(), index, this.#isSigned)
     if (findLastChange(signed) <= index) return []
     const history = await records
     const histories = await splitHistories(this.#bucket, { ...signed, history })
-    const own = stores.shop.generations()
+    const own = shop.generations()
     const all = [
       own,
       ...histories.flatMap(({ generations, record }) => (record === null ? [] : [generations])),
     ]
     const isUnknown = (stamp: Stamp): boolean =>
       !all.some((generations) => belongsTo(generations, stamp)) &&
-      !stores.shop.otherHistories.list().some(({ id }) => id === stamp.generation)
+      !shop.otherHistories.list().some(({ id }) => id === stamp.generation)
     // A record may be listed but unreadable, for example because the bucket has archived it. Its signed key
     // still shows where its Raft term began. If that was after this node's last change, assume that the objects
     // of unknown terms continue this node's log. Otherwise the unreadable record would hide their changes.
@@ -156,7 +156,7 @@ export class HistoryMonitor {
   }
 
   #getId() {
-    const { shop } = this.#core.stores
+    const { shop } = this.#core
     return { origin: shop.timelines.origin()!, cluster: shop.clusterId()! }
   }
 
@@ -166,7 +166,7 @@ export class HistoryMonitor {
    * @throws `no-primary`
    */
   async recordForks(others: readonly History[]): Promise<void> {
-    const { clock, hold, log, stores } = this.#core
+    const { clock, hold, log, shop } = this.#core
     for (const other of others) {
       // Don't write to the log if this node, and not the other fork, may be the outdated one. A new log entry
       // would hide that this node is outdated. It may be outdated in three cases: it has not yet compared its
@@ -175,7 +175,7 @@ export class HistoryMonitor {
       // behind.
       const isInFuture = findSpan(other).endMs > clock.wallMs() + clockStepMsMax
       if (isInFuture || hold.isCheckDue() || !hold.mayLead()) return
-      if (!stores.shop.otherHistories.list().some(({ id }) => id === other.name))
+      if (!shop.otherHistories.list().some(({ id }) => id === other.name))
         await log.submit(recordFork, { history: other.name }, { waitLocal: true })
     }
   }
@@ -187,14 +187,14 @@ export class HistoryMonitor {
    * @throws `storage-failed`
    */
   async publish({ isLost = false } = {}): Promise<void> {
-    const { clock, random, signer, stores } = this.#core
-    const generations = stores.shop.generations()
+    const { clock, random, signer, shop } = this.#core
+    const generations = shop.generations()
     const index = generations.at(-1)?.index
     if (index === undefined || (index === this.#publishedIndex && !isLost)) return
     // Tasks that run at the same time may each upload a record. The extra copies are harmless.
     const fields = { index, startedAtMs: Math.max(0, clock.wallMs()) }
     const stem = formatStem({ ...this.#getId(), writtenBy: generations }, 'history', fields)
-    const bytes = encodeObject([encodeBlock([{ generations, rivals: stores.shop.otherHistories.list() }])])
+    const bytes = encodeObject([encodeBlock([{ generations, rivals: shop.otherHistories.list() }])])
     await this.#bucket.put(createKey(stem, bytes, random, signer), bytes)
     this.#publishedIndex = index
   }

@@ -204,7 +204,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
   }
 
   #toState(queue: DeliveryQueue): ReaderState {
-    const { events } = this.#context.stores.shop
+    const { events } = this.#context.shop
     const oldest = queue.oldest === null ? undefined : this.#findEventRow(queue.oldest)
     const { failingSinceMs, dropped } = queue.progress()
     return {
@@ -324,7 +324,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
   }
 
   #findEventRow(number: number): EventRow | undefined {
-    const [row] = this.#context.stores.shop.events.after(number - 1, 1)
+    const [row] = this.#context.shop.events.after(number - 1, 1)
     return row?.number === number ? row : undefined
   }
 

@@ -217,8 +217,8 @@ export class Senders<Result extends object> {
    * primary's term ends, personal data is erased, or a setting or other built-in record changes.
    */
   #readVersion(): string {
-    const { log, stores, records } = this.#context
-    return `${log.primaryTerm()} ${stores.shop.erasedIndex()} ${records.newestBuiltInRevision()}`
+    const { log, shop, records } = this.#context
+    return `${log.primaryTerm()} ${shop.erasedIndex()} ${records.newestBuiltInRevision()}`
   }
 
   #decide(from: MemberId, id: string, recipient: string): boolean {

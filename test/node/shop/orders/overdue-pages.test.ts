@@ -58,6 +58,7 @@ function readOverdue<Request, Page extends { next: unknown }>(
   const reader: Reader = {
     one: connection.one.bind(connection),
     all: connection.all.bind(connection),
+    allJson: connection.allJson.bind(connection),
     numbers: connection.numbers.bind(connection),
     filter: (accepts, ...rest) =>
       connection.filter(

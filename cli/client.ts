@@ -4,6 +4,7 @@ import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import type { FlagTable, FlagValues } from '#server/flags/command-line.ts'
 import { duration, url } from '#server/flags/flag-values.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import type { ByName } from '#util/objects.ts'
 import { CliError, ConfirmationRequiredError, ReplicationPendingError } from './errors.ts'
 
 /** The flags shared by all commands that send requests to a cluster. */
@@ -53,7 +54,7 @@ export const retryPauseMs = 500
 
 /** Options of one HTTP request. */
 export type RequestOptions = Omit<RequestInit, 'headers'> & {
-  readonly headers?: { readonly [name: string]: string }
+  readonly headers?: ByName<string>
   readonly timeoutMs?: number
   /** If true, the body is not buffered and the caller consumes it as a stream. */
   readonly isStream?: boolean

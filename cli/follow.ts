@@ -50,7 +50,7 @@ export async function followEvents(
   const emit = (event: ClusterEvent): void => {
     last = event
     const atMs = Date.parse(event.at)
-    const isKnown = atMs - (recent.get(event.sentence) ?? Number.NEGATIVE_INFINITY) < deduplicationWindowMs
+    const isKnown = atMs - (recent.get(event.sentence) ?? -Infinity) < deduplicationWindowMs
     for (const [sentence, seenAtMs] of recent)
       if (atMs - seenAtMs > deduplicationWindowMs) recent.delete(sentence)
     recent.set(event.sentence, atMs)

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ImportResponse, ImportJobResponse } from '#features/imports/schemas.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
+import type { ByName } from '#util/objects.ts'
 import {
   tryFetch,
   parseProblem,
@@ -41,7 +42,7 @@ export type Upload = {
    * Options for reading a CSV file, passed to the API as the query parameters `kind`, `columns`, `language`,
    * `consent` and `wording`.
    */
-  readonly choice?: { readonly [name: string]: string | null }
+  readonly choice?: ByName<string | null>
   /** The author shown in the catalog history. Null uses the node's default. */
   readonly by: string | null
 }
@@ -118,7 +119,7 @@ async function waitForImport(
 async function send(
   url: string,
   { path, isDryRun, deletesVariants, linksImages, choice }: Upload,
-  headers: { readonly [name: string]: string },
+  headers: ByName<string>,
   sizeBytes: number,
 ): Promise<Response | null> {
   const formatProgress = (sentBytes: number): string =>

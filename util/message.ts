@@ -4,6 +4,7 @@
  */
 
 import type { z } from 'zod'
+import type { ByName } from './objects.ts'
 
 /** A text or number is inserted as it is, a message is translated, and a list is joined with commas. */
 export type MessageValue = string | number | MessageWithValues | readonly MessageValue[]
@@ -11,7 +12,7 @@ export type MessageValue = string | number | MessageWithValues | readonly Messag
 /** An English text with `{name}` placeholders, and their values. */
 export type MessageWithValues = {
   readonly id: string
-  readonly values: { readonly [name: string]: MessageValue }
+  readonly values: ByName<MessageValue>
 }
 
 /** A fixed sentence, which is its own id, or a text with values. */

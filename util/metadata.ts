@@ -5,7 +5,9 @@
 
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
+import { ascending } from './lists.ts'
 import { toIssue, withValues } from './message.ts'
+import type { ByName } from './objects.ts'
 
 /** The most keys of one object's metadata. */
 export const metadataKeysMax = 50
@@ -18,12 +20,12 @@ export const metadataValueLengthMax = 500
  * String values by key. The keys are in canonical order, so equal metadata has equal JSON. An object that has
  * no metadata omits its `metadata` field.
  */
-export type Metadata = { readonly [key: string]: string }
+export type Metadata = ByName<string>
 /**
  * A change of metadata. A value of null or an empty string removes its key. A patch that is null itself
  * removes all keys.
  */
-export type MetadataPatch = { readonly [key: string]: string | null } | null
+export type MetadataPatch = ByName<string | null> | null
 
 const keyRule = withValues(
   'a key has 1 to {count} characters and no square brackets, and is not __proto__, constructor or prototype',
@@ -33,7 +35,7 @@ const keyRule = withValues(
 export const tooManyKeys = withValues('metadata has at most {count} keys', { count: metadataKeysMax })
 
 function sortKeys<Value>(entries: [string, Value][]): { [key: string]: Value } {
-  return Object.fromEntries(entries.sort(([one], [other]) => (one < other ? -1 : 1)))
+  return Object.fromEntries(entries.sort(ascending(([key]) => key)))
 }
 
 /**

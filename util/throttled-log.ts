@@ -30,7 +30,7 @@ export class ThrottledLog {
    * Logs the line with a `count` of its occurrences since it was last logged, unless that was too recently.
    */
   log(level: 'info' | 'warn' | 'error', data: Fields, message: string, key = data.peer ?? ''): void {
-    const line = this.#lines.get(message + key) ?? { count: 0, loggedAtMs: Number.NEGATIVE_INFINITY }
+    const line = this.#lines.get(message + key) ?? { count: 0, loggedAtMs: -Infinity }
     const nowMs = this.#nowMs()
     line.count += 1
     if (nowMs - line.loggedAtMs < this.#intervalMs) return

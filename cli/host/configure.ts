@@ -5,15 +5,10 @@ import { waitUntil } from '#cli/wait.ts'
 import type { MemberStatus } from '#node/ops/monitoring/status.ts'
 import { readRecoveryCode } from '#server/backup/recovery-file.ts'
 import { UsageError } from '#server/flags/command-line.ts'
-import {
-  filterVariables,
-  isHostSpecific,
-  isShared,
-  listSyncedVariables,
-  toPortable,
-} from '#server/hosts/host-settings.ts'
+import { isHostSpecific, isShared, listSyncedVariables, toPortable } from '#server/hosts/host-settings.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import { filterKeys } from '#util/objects.ts'
 import { changeHost } from './change.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, Host, type Changes } from './host.ts'
@@ -55,7 +50,7 @@ export async function reconfigure(host: Host, { flags, variables }: HostCall): P
 /** Returns the changes that concern all hosts. */
 function selectShared(changes: Changes): Changes {
   const isForAll = (name: string): boolean => isShared(name) && !isHostSpecific(name, changes[name]!)
-  return filterVariables(changes, isForAll)
+  return filterKeys(changes, isForAll)
 }
 
 /**

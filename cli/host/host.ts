@@ -15,11 +15,13 @@ import { join, normalize } from 'node:path'
 import { formatRecoveryFile } from '#server/backup/recovery-file.ts'
 import { UsageError, type Variables } from '#server/flags/command-line.ts'
 import { parseFlags, type NodeFlags } from '#server/flags/flags.ts'
-import { filterVariables, isShared, mapFiles, toFileName, toPortable } from '#server/hosts/host-settings.ts'
+import { isShared, mapFiles, toFileName, toPortable } from '#server/hosts/host-settings.ts'
 import { trustAuthorities } from '#server/network/extra-ca.ts'
 import { readReloadableConfig, peekClusterId } from '#server/offline.ts'
 import { writeAtomically } from '#server/storage/atomic-write.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import { ascending } from '#util/lists.ts'
+import { filterKeys } from '#util/objects.ts'
 import type { Machine } from './machine.ts'
 import { editSettings, parseSettings, readIfPresent, settingsFileName, toLocalUrl } from './settings-file.ts'
 
@@ -131,7 +133,7 @@ export class Host {
     const isLast = (name: string): number => Number(name === settingsFileName)
     return async () => {
       const now = readAll()
-      for (const [name, content] of [...before].sort(([one], [other]) => isLast(one) - isLast(other)))
+      for (const [name, content] of [...before].sort(ascending(([name]) => isLast(name))))
         if (now.get(name)?.equals(content) !== true) await this.writeFile(name, content)
       for (const name of now.keys()) if (!before.has(name)) rmSync(toPath(name))
     }
@@ -194,7 +196,7 @@ export class Host {
    */
   deleteFiles(changes: Changes): void {
     const { settings, machine } = this
-    for (const variable of Object.keys(filterVariables(changes, (name) => !(name in settings)))) {
+    for (const variable of Object.keys(filterKeys(changes, (name) => !(name in settings)))) {
       const name = toFileName(variable)
       if (name !== null) rmSync(join(machine.configDirectory, name), { force: true })
     }
@@ -256,7 +258,7 @@ export class Host {
    * another shop's settings can replace them.
    */
   clearShared(): Changes {
-    return Object.fromEntries(Object.keys(filterVariables(this.stored, isShared)).map((name) => [name, '']))
+    return Object.fromEntries(Object.keys(filterKeys(this.stored, isShared)).map((name) => [name, '']))
   }
 
   #withDefaults(stored: Variables): Variables {

@@ -12,9 +12,10 @@ import { chooseCopy, type restoreFlags, type S3Flags } from '#server/flags/backu
 import { UsageError, type FlagValues } from '#server/flags/command-line.ts'
 import type { NodeFlags } from '#server/flags/flags.ts'
 import { canConnect } from '#server/hosts/enrollment.ts'
-import { filterVariables, isShared } from '#server/hosts/host-settings.ts'
+import { isShared } from '#server/hosts/host-settings.ts'
 import { createRestorePorts, restoreFrom } from '#server/offline.ts'
 import type { TakeoverFlags } from '#server/recovery/takeover-ports.ts'
+import { filterKeys } from '#util/objects.ts'
 import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, type Changes, Host } from './host.ts'
@@ -71,13 +72,13 @@ async function planSettings(host: Host, { flags, variables }: InitCall): Promise
     SOUK_BACKUP_KEY_FILE: flags.copy ? '' : (host.readFile('backup-key') ?? (await createBackupKey())),
   }
   const { stored } = host
-  const missing = filterVariables(defaults, (name) => !(name in stored))
+  const missing = filterKeys(defaults, (name) => !(name in stored))
   const recoveryFile = flags.takeOver ? findRecoveryFile(flags) : null
   return {
     ...(recoveryFile === null
       ? missing
       : {
-          ...filterVariables(missing, (name) => !isShared(name)),
+          ...filterKeys(missing, (name) => !isShared(name)),
           ...host.clearShared(),
           ...readRecoveryFile(recoveryFile),
         }),

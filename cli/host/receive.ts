@@ -5,12 +5,13 @@ import { dirname, join } from 'node:path'
 import { addAbortSignal, type Readable } from 'node:stream'
 import { CliError, ConfirmationRequiredError } from '#cli/errors.ts'
 import { splitHostPort } from '#server/flags/flag-values.ts'
-import { filterVariables, isHostSpecific, isShared, toFileName } from '#server/hosts/host-settings.ts'
+import { isHostSpecific, isShared, toFileName } from '#server/hosts/host-settings.ts'
 import { changeSchema, getProgressPath, type Change, type Progress } from '#server/hosts/setting-changes.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { requestSizeBytesMax } from '#util/host-services.ts'
 import { tryParseJson } from '#util/json.ts'
 import { descending } from '#util/lists.ts'
+import { filterKeys } from '#util/objects.ts'
 import { changeHost } from './change.ts'
 import { checkNames } from './flags.ts'
 import { Host, type Changes } from './host.ts'
@@ -92,7 +93,7 @@ export async function receiveChange(
     const host = new Host(open({ lockWaitMs: isUndo ? undoLockWaitMs : 0, report: (line) => update([line]) }))
     const options = { isUndo, yes, skipChecks: checkNames.filter((name) => skipChecks.includes(name)) }
     const { undo } = await changeHost(host, accept(host, changes), options)
-    return update([], { state: 'done', undo: filterVariables(undo, isShared) })
+    return update([], { state: 'done', undo: filterKeys(undo, isShared) })
   } catch (error) {
     const state = error instanceof ConfirmationRequiredError ? 'needs-confirmation' : 'failed'
     return update([getErrorMessage(error)], { state })

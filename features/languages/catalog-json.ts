@@ -5,10 +5,11 @@ import { createFilterTranslator } from '#http/shop/catalog/storefront/translated
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import type { ProductFacets, ProductQuery, VariantFacets } from '#node/shop/search/product-query.ts'
+import type { ByName } from '#util/objects.ts'
 import type { TextContext } from '#util/text-contexts.ts'
 import { findNameContext, kindsByKey } from './node/product-texts.ts'
 
-type Fields = { readonly [name: string]: unknown }
+type Fields = ByName<unknown>
 type Facets = Partial<ProductFacets & VariantFacets>
 /** Where a value is in a response. `field` is the top-level field of a product or of the facets. */
 type Position = { readonly field: string; readonly option?: string | undefined }

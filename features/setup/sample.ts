@@ -19,6 +19,7 @@ import type { Seller } from '#node/shop/quotes/seller.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { ignoreExpected, isSoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
+import { filterKeys } from '#util/objects.ts'
 
 /** The parts of the sample that live in settings. Their items are recognized by a hash of their content. */
 export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates'] as const
@@ -238,7 +239,7 @@ export async function markSample(shop: AppContext, selection: SampleSelection): 
  */
 export async function keepSample({ node }: AppContext, parts: readonly SamplePart[]): Promise<void> {
   await node.settings.update(sampleSetting, (record) =>
-    Object.fromEntries(Object.entries(record).filter(([name]) => !parts.includes(name as SamplePart))),
+    filterKeys(record, (name) => !parts.includes(name as SamplePart)),
   )
 }
 

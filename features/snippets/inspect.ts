@@ -7,9 +7,10 @@ import { hash } from 'node:crypto'
 import { Parser } from 'htmlparser2'
 import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
+import type { ByName } from '#util/objects.ts'
 import type { Placement, Snippet } from './schemas.ts'
 
-type Attributes = { readonly [name: string]: string }
+type Attributes = ByName<string>
 
 /** The parts of a snippet. */
 type Inspection = {

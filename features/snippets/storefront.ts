@@ -14,6 +14,7 @@ import type { Arrival } from '#http/shop/orders/slots.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { dayMs } from '#util/durations.ts'
 import { SoukError } from '#util/errors.ts'
+import type { ByName } from '#util/objects.ts'
 import { listEnabled } from './actions.ts'
 import { describePurchase } from './events.ts'
 import { inspect, needsBrowser } from './inspect.ts'
@@ -105,7 +106,7 @@ function withConsent(shop: SharedContext, view: ViewParts, data: object): ViewPa
   }
 }
 
-function metaHtml({ name, property, content }: { readonly [name: string]: string }): Html {
+function metaHtml({ name, property, content }: ByName<string>): Html {
   return name === undefined
     ? html`<meta property="${property}" content="${content}" />`
     : html`<meta name="${name}" content="${content}" />`

@@ -108,9 +108,11 @@ export const subscriberRoutes = [
     body: importBody,
     responses: { 200: importResponse },
     handler: ({ shop, body }) => {
-      const addresses = body.subscribers.map(({ email, status, confirmedAt: at }) => {
-        return { email, isSubscribed: status === 'subscribed', confirmedAt: at && new Date(at).toISOString() }
-      })
+      const addresses = body.subscribers.map(({ email, status, confirmedAt: at }) => ({
+        email,
+        isSubscribed: status === 'subscribed',
+        confirmedAt: at && new Date(at).toISOString(),
+      }))
       return subscribersOf(shop).import(addresses, body.wording)
     },
   }),

@@ -6,6 +6,7 @@
 import { z } from '@hono/zod-openapi'
 import { type ShopEvent, essentialEventTypes } from '#node/api.ts'
 import type { Currency } from '#util/currencies.ts'
+import type { ByName } from '#util/objects.ts'
 import { PasswordLinks } from './auth/password-links.ts'
 import { responseObject } from './routes/response-schemas.ts'
 
@@ -24,7 +25,7 @@ export type EventFormat<Event = ShopEvent> = {
    * The schemas of the fields that `serialize` returns. They are optional, because all events share one
    * schema.
    */
-  readonly fields: { readonly [name: string]: z.ZodOptional }
+  readonly fields: ByName<z.ZodOptional>
   /**
    * Returns an event's `data`. `links` is null if the recipient must not get password reset links, which
    * grant access to accounts. If `isReadOnly` is true, the result must contain no link that can change

@@ -7,6 +7,8 @@
 import { existsSync } from 'node:fs'
 import type { z } from 'zod'
 import { assert } from '#util/errors.ts'
+import { ascending } from '#util/lists.ts'
+import type { ByName } from '#util/objects.ts'
 import type { AppContext, OldUrls } from './context.ts'
 import { type EventFormat, combineEventFormats } from './events.ts'
 import { isForOperators } from './routes/audience.ts'
@@ -37,7 +39,7 @@ export type Feature = {
   /** The rules for which event triggers which e-mail, and to whom. */
   readonly mails?: readonly MailRule[]
   /** The extra fields in the feature's error responses, for the OpenAPI document. */
-  readonly problemFields?: { readonly [name: string]: z.ZodOptional }
+  readonly problemFields?: ByName<z.ZodOptional>
   /**
    * What the feature inserts into the slots (extension points) of other features' pages and of the layout.
    * Create each entry with the slot's `fill` method.
@@ -81,7 +83,7 @@ function buildMenu(items: readonly MenuItem[], routes: Feature['routes']): Menu 
     assert(page !== undefined, `a feature has the page ${item.href}, to which a menu item links`)
     return { ...item, permission: page.permission }
   })
-  return menu.toSorted((one, other) => rank(one) - rank(other))
+  return menu.toSorted(ascending(rank))
 }
 
 function joinParts(features: readonly Feature[]) {

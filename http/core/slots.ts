@@ -4,6 +4,8 @@
  * Vendure.
  */
 
+import { ascending } from '#util/lists.ts'
+
 /** One feature's contribution to a slot. List it in the feature's `fills`. */
 export type Fill = { readonly slot: object; readonly position: number; readonly part: object }
 
@@ -32,7 +34,7 @@ export function defineSlot<Part extends object>(): Slot<Part> {
 
 /** Returns the parts of each slot. Those with equal positions keep their order. */
 export function combineFills(fills: readonly Fill[]): Filled['fills'] {
-  const sorted = fills.toSorted((one, other) => one.position - other.position)
+  const sorted = fills.toSorted(ascending(({ position }) => position))
   const bySlot = Map.groupBy(sorted, ({ slot }) => slot)
   return new Map([...bySlot].map(([slot, own]) => [slot, own.map(({ part }) => part)]))
 }

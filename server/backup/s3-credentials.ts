@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { UsageError } from '#server/flags/command-line.ts'
+import type { ByName } from '#util/objects.ts'
 
 /** An access key. Temporary ones have a `sessionToken`. */
 export type S3Credentials = {
@@ -8,7 +9,7 @@ export type S3Credentials = {
   readonly sessionToken?: string
 }
 
-type Variables = { readonly [name: string]: string | undefined }
+type Variables = ByName<string | undefined>
 
 /**
  * Returns the values of the profile `default`, or else of the only profile, with their names in upper case.

@@ -2,6 +2,7 @@
 
 import { parseArgs } from 'node:util'
 import type { z } from 'zod'
+import type { ByName } from '#util/objects.ts'
 
 /** An invalid command line. The message is meant for the user. */
 export class UsageError extends Error {
@@ -26,7 +27,7 @@ type Flag = {
   readonly isRemoved?: true
 }
 /** Flag definitions by long name. */
-export type FlagTable = { readonly [name: string]: Flag }
+export type FlagTable = ByName<Flag>
 
 type CamelCase<Name extends string> = Name extends `${infer First}-${infer Rest}`
   ? `${First}${Capitalize<CamelCase<Rest>>}`
@@ -50,10 +51,10 @@ type CommandLine<Table extends FlagTable> = {
    */
   readonly operands: readonly string[]
 }
-type Environment = { readonly [name: string]: string | undefined }
+type Environment = ByName<string | undefined>
 
 /** Unparsed flags, by the names of their environment variables. An empty value stands for the default. */
-export type Variables = { readonly [name: string]: string }
+export type Variables = ByName<string>
 
 /** Returns a flag's environment variable: `cart-acks` → `SOUK_CART_ACKS`. */
 export function environmentName(flag: string): string {

@@ -8,6 +8,7 @@ import { zoneSchema } from '#util/id-schemas.ts'
 import { parseNodeName } from '#util/ids.ts'
 import { currencySchema } from '#util/money.ts'
 import type { NodeConfig } from '#util/node-config.ts'
+import type { ByName } from '#util/objects.ts'
 import { backupFlags, checkBackupFlags } from './backup-flags.ts'
 import { parseCommandLine, UsageError, type FlagTable, type FlagValues } from './command-line.ts'
 import {
@@ -284,7 +285,7 @@ type ParsedFlags = FlagValues<typeof nodeFlags>
  */
 export function parseFlags(
   args: readonly string[],
-  environment: { readonly [name: string]: string | undefined } = {},
+  environment: ByName<string | undefined> = {},
   hostName = hostname(),
 ): NodeFlags {
   return checkFlags(parseCommandLine({ flags: nodeFlags, operands: [] }, args, environment).flags, hostName)

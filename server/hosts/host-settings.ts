@@ -4,6 +4,7 @@ import { environmentName, type Variables } from '#server/flags/command-line.ts'
 import { splitHostPort } from '#server/flags/flag-values.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { isWildcard } from '#server/network/reachable.ts'
+import { filterKeys } from '#util/objects.ts'
 
 /** The flags that are specific to one host, and so are not shared with other hosts. */
 const ownFlags: readonly string[] = [
@@ -60,7 +61,7 @@ export function isHostSpecific(variable: string, value: string): boolean {
  * address keeps only its port.
  */
 export function toPortable(variables: Variables): Variables {
-  const entries = Object.entries(filterVariables(variables, isShared)).map(([name, value]) => [
+  const entries = Object.entries(filterKeys(variables, isShared)).map(([name, value]) => [
     name,
     isHostSpecific(name, value) ? `${listenHosts.get(name)}:${splitHostPort(value).port}` : value,
   ])
@@ -81,11 +82,6 @@ export function toFileName(variable: string): string | null {
   if (variable === 'SOUK_RECOVERY_FILE') return 'recovery-file'
   if (variable === 'NODE_EXTRA_CA_CERTS') return 'extra-ca-certs'
   return /^SOUK_(\w+)_FILE$/.exec(variable)?.[1]?.toLowerCase().replaceAll('_', '-') ?? null
-}
-
-/** Returns the variables that pass `keep`. */
-export function filterVariables(variables: Variables, keep: (variable: string) => boolean): Variables {
-  return Object.fromEntries(Object.entries(variables).filter(([variable]) => keep(variable)))
 }
 
 /**

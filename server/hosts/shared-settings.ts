@@ -8,6 +8,7 @@ import { readS3Credentials } from '#server/backup/s3-credentials.ts'
 import { environmentName, toCamelCase, type Variables } from '#server/flags/command-line.ts'
 import { nodeFlags, type NodeFlags } from '#server/flags/flags.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
+import { mapValues, type ByName } from '#util/objects.ts'
 import { isShared } from './host-settings.ts'
 
 /**
@@ -43,8 +44,7 @@ function toForm(value: unknown): string {
   return JSON.stringify(Array.isArray(plain) ? [...new Set(plain.map(String))].sort() : (plain ?? null))
 }
 
-const toForms = (values: object): SharedSettings =>
-  Object.fromEntries(Object.entries(values).map(([flag, value]) => [flag, [toForm(value)]]))
+const toForms = (values: ByName<unknown>): SharedSettings => mapValues(values, (value) => [toForm(value)])
 
 /**
  * Returns the values to compare for flags whose text is not enough, such as the content of a file instead of

@@ -75,7 +75,7 @@ export class StorageGuard {
   readonly #logger: Logger
   readonly #exit: (error: unknown, what: string) => never
   #watched: WatchedNode | null = null
-  #rebuiltAtMs = Number.NEGATIVE_INFINITY
+  #rebuiltAtMs = -Infinity
   #isFenced = false
   #isSafeToKill = false
   #isStopping = false

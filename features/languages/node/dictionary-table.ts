@@ -3,6 +3,7 @@
 import type { LogRows } from '#node/core/log/rows.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
+import type { ByName } from '#util/objects.ts'
 import { isCorrection } from './corrections.ts'
 import { editsKind, type ChangedRow, type Edit, type Entry, type Match } from './entries.ts'
 import { hashText, kindPrefix, toEntryId, toGeneralId, toKindName } from './entry-ids.ts'
@@ -95,7 +96,7 @@ export class DictionaryTable {
    * reworded the message. If the merchant has replaced a wording that was translated, shoppers read the new
    * wording.
    */
-  readMessages(locale: string, wordings: { readonly [key: string]: string }, keys: readonly string[]) {
+  readMessages(locale: string, wordings: ByName<string>, keys: readonly string[]) {
     const texts: { [key: string]: string } = {}
     for (const key of keys) {
       const match = this.matchMessage(locale, key, wordings[key])

@@ -4,6 +4,7 @@ import type { Collection } from '#node/shop/collections/collection.ts'
 import type { Discount } from '#node/shop/discounts/discount.ts'
 import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { ByName } from '#util/objects.ts'
 import { mapTexts } from './look.ts'
 
 /** A text in the shop's own language, which shoppers read. */
@@ -17,7 +18,7 @@ export type Original = {
   readonly isHtml?: boolean
 }
 
-type Fields = { readonly [name: string]: string | undefined }
+type Fields = ByName<string | undefined>
 
 /** Returns a text for each field that is not empty. The fields `description` and `text` hold HTML. */
 function toTexts(context: string, place: string, fields: Fields): Original[] {

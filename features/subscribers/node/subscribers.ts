@@ -9,6 +9,7 @@ import { toComparableEmail } from '#util/email.ts'
 import { SoukError, isSoukError } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
+import { ascending } from '#util/lists.ts'
 import { backoffMs, pause, repeatingTask } from '#util/timing.ts'
 import {
   confirmSubscription,
@@ -182,13 +183,13 @@ export class SubscriberService {
     const counts = { subscribed: 0, unsubscribed: 0, unchanged: 0, left: 0 }
     // Import the unsubscribed addresses first, so that an address listed in both states is never subscribed,
     // even for a moment.
-    const sorted = all.toSorted((one, other) => Number(one.isSubscribed) - Number(other.isSubscribed))
+    const sorted = all.toSorted(ascending(({ isSubscribed }) => Number(isSubscribed)))
     for (const outcome of await this.importBatch(sorted, wording)) counts[outcome] += 1
     return counts
   }
 
   #createSecret(): string {
-    return Buffer.from(this.#context.random.bytes(16)).toString('hex')
+    return this.#context.random.bytes(16).toHex()
   }
 
   #toAddress(email: string) {

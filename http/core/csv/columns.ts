@@ -6,6 +6,7 @@
 import { z } from 'zod'
 import { invalidField } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
+import type { ByName } from '#util/objects.ts'
 import { quote } from './cells.ts'
 import { normalizeTitle, type Column, type Header } from './table.ts'
 
@@ -15,7 +16,7 @@ import { normalizeTitle, type Column, type Header } from './table.ts'
  */
 type ColumnField = { readonly label: string; readonly titles: readonly string[] }
 /** The fields of one kind of file, by their names in the API. */
-export type ColumnFields = { readonly [name: string]: ColumnField }
+export type ColumnFields = ByName<ColumnField>
 
 /** A file's column titles, and the 1-based column number of each field that has a column. */
 export type ColumnMap = { readonly titles: string[]; readonly fields: { [name: string]: number } }

@@ -6,6 +6,7 @@ import { rolesByPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { errorCodes, type ErrorCode } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { mapValues } from '#util/objects.ts'
 import { type EndpointSpec, type Endpoint, type Media, type TaggedEndpoint, tags } from './endpoint.ts'
 import { problemKinds } from './problems.ts'
 
@@ -74,7 +75,7 @@ function pathParameters(path: string): { params?: z.ZodObject } {
 }
 
 function toContent(media: Media): { [type: string]: { schema: z.ZodType } } {
-  return Object.fromEntries(Object.entries(media).map(([type, schema]) => [type, { schema }]))
+  return mapValues(media, (schema) => ({ schema }))
 }
 
 function requestBody(endpoint: EndpointMetadata): Pick<NonNullable<RouteConfig['request']>, 'body'> {
@@ -96,9 +97,7 @@ function successes(shop: AppContext, endpoint: EndpointMetadata): RouteConfig['r
     const media = body instanceof z.ZodType ? { 'application/json': body } : body
     return { description: endpoint.summary, headers, content: toContent(media) }
   }
-  return Object.fromEntries(
-    Object.entries(endpoint.responses).map(([status, body]) => [status, response(body)]),
-  )
+  return mapValues(endpoint.responses, response)
 }
 
 /** The errors that any endpoint can return. */

@@ -7,6 +7,7 @@ import { metered, admit, type Handler } from '#http/core/server/rate-limits/mete
 import { invalidRequest } from '#util/field-errors.ts'
 import { KeyedMutex } from '#util/keyed-mutex.ts'
 import { ascending } from '#util/lists.ts'
+import type { ByName } from '#util/objects.ts'
 import { overloaded } from '#util/timing.ts'
 import { readHeader, type Incoming } from './input.ts'
 import { withoutLinkToken } from './link-tokens.ts'
@@ -25,7 +26,7 @@ export type Route = RouteSpec & {
    * Returns whether a page exists for these path parameters. The redirects feature calls it for routes that
    * it can't check by itself.
    */
-  readonly hasPage?: (shop: AppContext, params: { readonly [name: string]: string }) => boolean
+  readonly hasPage?: (shop: AppContext, params: ByName<string>) => boolean
 }
 
 /**

@@ -15,12 +15,13 @@ import { pageHtml, type Html, type View } from '#http/core/ui/layouts/layout.ts'
 import { sharedViews } from '#http/core/ui/layouts/slots.ts'
 import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
 import { hasErrorCode, SoukError, assert } from '#util/errors.ts'
+import type { ByName } from '#util/objects.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
 import type { PublicRouteOptions } from './options.ts'
 import { getPageHref, type Page, remoteImageHeaders, withErrorPage } from './page.ts'
 import type { HeaderList } from './responses.ts'
 
-type Parameters = { readonly [name: string]: string }
+type Parameters = ByName<string>
 
 /** The argument of a shared route's handler: the parameters of the path, and those of the query. */
 export type SharedVisit<Query = Parameters> = {

@@ -35,7 +35,7 @@ export class SharedPort {
   readonly #options: SharedPortOptions
   #canShare: boolean
   #listener: Server | null = null
-  #readyAtMs = Number.NEGATIVE_INFINITY
+  #readyAtMs = -Infinity
   #hasLoggedFailure = false
   #closed: Promise<void> | null = null
   #polling: Promise<void> = Promise.resolve()

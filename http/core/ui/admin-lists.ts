@@ -1,6 +1,7 @@
 /** The parts of the admin's lists. */
 
 import { html, raw } from 'hono/html'
+import type { ByName } from '#util/objects.ts'
 import { tabs } from './admin-components.ts'
 import { buttonLink, notice, paragraph, secondaryButton, table, textLink, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'
@@ -50,7 +51,7 @@ export function selectAllCheckbox(): Html {
 }
 
 /** Returns the ids of the rows selected in a submitted form. */
-export function selectedIds(form: { readonly [name: string]: string }): string[] {
+export function selectedIds(form: ByName<string>): string[] {
   return listChecked(form, 'pick.')
 }
 

@@ -1,4 +1,5 @@
 import { html } from 'hono/html'
+import type { ByName } from '#util/objects.ts'
 import { listParameters, toQueryString, type QueryValues } from './format.ts'
 import { type Choice, selectOptions } from './forms/fields.ts'
 import { t } from './i18n/admin.ts'
@@ -9,7 +10,7 @@ type Content = Html | string | number
 type Markup = Content | null | undefined | readonly Markup[]
 /** The cells of a table row. */
 export type Cells = readonly Content[]
-type Values = { readonly [name: string]: string | undefined }
+type Values = ByName<string | undefined>
 
 /** Renders a paragraph. */
 export function paragraph(text: Markup): Html {
@@ -157,7 +158,7 @@ export function factList(name: string, facts: readonly (Fact | false)[]): Html {
 }
 
 /** Renders names and values as a description list. */
-export function descriptionList(values: { readonly [name: string]: Content }): Html {
+export function descriptionList(values: ByName<Content>): Html {
   return factList('facts', Object.entries(values))
 }
 

@@ -12,6 +12,7 @@ import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { NodeApi } from '#node/api.ts'
 import { ignoreNotFound } from '#util/errors.ts'
 import { parseNodeName, type NodeName } from '#util/ids.ts'
+import type { ByName } from '#util/objects.ts'
 
 type Action = {
   readonly title: (node: string) => string
@@ -53,7 +54,7 @@ const actions = {
     run: (cluster, node, confirm) =>
       cluster.removeMember(node, confirm !== undefined, confirm === 'data-loss'),
   },
-} as const satisfies { readonly [name: string]: Action }
+} as const satisfies ByName<Action>
 
 const actionSchema = z.enum(Object.keys(actions) as [keyof typeof actions])
 const formSchema = z.object({ confirm: z.enum(['one-disk', 'data-loss']).optional() })

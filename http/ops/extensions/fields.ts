@@ -18,6 +18,7 @@ import { toComparableEmail } from '#util/email.ts'
 import { text } from '#util/id-schemas.ts'
 import { parseImageUrl } from '#util/image.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
+import { mapValues } from '#util/objects.ts'
 import { textSchema, translate } from './content.ts'
 
 /** The default length limits of fields, in characters. */
@@ -135,17 +136,12 @@ export function toSchema(field: Field, use: 'read' | 'write'): z.ZodType {
   return isOptional(field) ? schema.nullable().default(null) : schema
 }
 
-/** Returns an object with `map` applied to each field. */
-export function mapFields<Result>(fields: Fields, map: (field: Field, name: string) => Result) {
-  return Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, map(field, name)]))
-}
-
 /**
  * Returns the stored values that match the types of their fields. Any other value becomes undefined, so the
  * form shows an empty input.
  */
 export function pickReadable(fields: Fields, value: object): Record<string, unknown> {
-  return mapFields(fields, (field, name) => toSchema(field, 'read').safeParse(Reflect.get(value, name)).data)
+  return mapValues(fields, (field, name) => toSchema(field, 'read').safeParse(Reflect.get(value, name)).data)
 }
 
 function imageInput(shop: AppContext, name: string, label: string, options: InputOptions, field: Field) {
@@ -240,5 +236,5 @@ function toInput(input: InputTypes, shop: AppContext, field: Field, name: string
 
 /** Returns the inputs of a form. `stored` is the result of `pickReadable`. */
 export function toInputs(input: InputTypes, shop: AppContext, fields: Fields, stored: object = {}): Inputs {
-  return mapFields(fields, (field, name) => toInput(input, shop, field, name, Reflect.get(stored, name)))
+  return mapValues(fields, (field, name) => toInput(input, shop, field, name, Reflect.get(stored, name)))
 }

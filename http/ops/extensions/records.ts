@@ -6,8 +6,9 @@ import type { RecordKind } from '#node/api.ts'
 import type { Fields } from '#node/extension.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { mapValues } from '#util/objects.ts'
 import { parse } from './content.ts'
-import { fieldsSchema, mapFields, toSchema } from './fields.ts'
+import { fieldsSchema, toSchema } from './fields.ts'
 
 /** The fields of a record. */
 export type Row = Record<string, unknown>
@@ -105,11 +106,11 @@ export class ExtensionRecords {
     this.fields = fields
     this.idField = idField
     this.urlPrefix = urlPrefix
-    this.typed = define(z.object(mapFields(fields, (field) => toSchema(field, 'read'))))
-    const untyped = define(z.looseObject(mapFields(fields, () => z.unknown().optional())))
+    this.typed = define(z.object(mapValues(fields, (field) => toSchema(field, 'read'))))
+    const untyped = define(z.looseObject(mapValues(fields, () => z.unknown().optional())))
     this.untyped = personField === undefined ? untyped : toPersonal(untyped, personField)
     this.writeSchema = z
-      .strictObject(mapFields(fields, (field) => toSchema(field, 'write')))
+      .strictObject(mapValues(fields, (field) => toSchema(field, 'write')))
       // Reject the ids `.` and `..`, which a browser would resolve as path segments in the URL of the
       // record's form.
       .refine((value) => !['.', '..'].includes(value[idField] as string), { path: [idField] })

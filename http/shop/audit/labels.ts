@@ -7,8 +7,9 @@ import { html } from 'hono/html'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { statusLabels } from '#http/shop/orders/admin/components.ts'
+import type { ByName } from '#util/objects.ts'
 
-type Labels = { readonly [name: string]: string }
+type Labels = ByName<string>
 
 /** The labels for the first part of an action's name, such as `order` in `order.refunded`. */
 export const nouns: Labels = {

@@ -13,6 +13,7 @@ import { onlyOwners, listChangedPaymentTexts } from '#node/shop/theme/schema/pay
 import { SoukError } from '#util/errors.ts'
 import { invalidField, invalidRequest, requireValid } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
+import { filterKeys } from '#util/objects.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /**
@@ -42,8 +43,8 @@ export function isCatalogText(key: string): boolean {
  */
 export function pickRestricted({ texts = {}, ...fields }: Brand): Brand {
   return {
-    ...Object.fromEntries(Object.entries(fields).filter(([name]) => !catalogFields.has(name))),
-    texts: Object.fromEntries(Object.entries(texts).filter(([key]) => !isCatalogText(key))),
+    ...filterKeys(fields, (name) => !catalogFields.has(name)),
+    texts: filterKeys(texts, (key) => !isCatalogText(key)),
   }
 }
 

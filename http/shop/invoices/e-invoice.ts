@@ -15,6 +15,7 @@ import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import type { TaxLine } from '#node/shop/quotes/totals.ts'
 import { sum, sumBy } from '#util/lists.ts'
+import type { ByName } from '#util/objects.ts'
 import type { Address } from '#util/postal-address.ts'
 import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
 import { findDueAt, getListAmount } from './schemas.ts'
@@ -30,7 +31,7 @@ import {
  * The content of an XML element. A key is the name of a child element, `@_` and the name of an attribute, or
  * `#text`. An array repeats its element.
  */
-export type XmlContent = { readonly [name: string]: unknown }
+export type XmlContent = ByName<unknown>
 
 /** A line of the e-invoice. `net` and `discount` are without tax, and `net` is after the discount. */
 type Item = {

@@ -55,7 +55,7 @@ export async function requireMail(shop: AppContext, context: Context, staff: Sta
 /** Returns an e-mail's HTML with its inline attachments as data URLs, so that a browser can show it. */
 export function inlineAttachments({ html, attachments }: Mail): string {
   return attachments.reduce((text, { cid, contentType, content }) => {
-    const url = `data:${contentType};base64,${Buffer.from(content).toString('base64')}`
+    const url = `data:${contentType};base64,${content.toBase64()}`
     return text.replaceAll(`"cid:${cid}"`, `"${url}"`)
   }, html)
 }

@@ -4,6 +4,7 @@
  */
 
 import type { MemberId, UserId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
 import type { HomeContext } from './context.ts'
 import type { LoadTracker } from './load.ts'
 import { listNearest, serverSet, shouldPassOn, unitHash } from './placement.ts'
@@ -33,7 +34,7 @@ export function chooseNewHome(
     .filter(({ id, capacity }) => capacity > 0 && !excluded.has(id) && draining.acceptsUsers(id))
     .map(({ id }) => ({ id, load: loads.get(id) }))
   const pickByCapacity = (candidates: typeof all): (typeof all)[number] | undefined => {
-    let rest = random.next() * candidates.reduce((sum, { load }) => sum + load.capacity, 0)
+    let rest = random.next() * sumBy(candidates, ({ load }) => load.capacity)
     return candidates.find(({ load }) => (rest -= load.capacity) < 0) ?? candidates.at(-1)
   }
   const nearestIds = new Set(

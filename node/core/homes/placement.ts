@@ -94,7 +94,7 @@ export type Loads = {
 const loadStepPercent = 25
 
 function usersPerCapacity(load: Load): number {
-  return load.capacity > 0 ? load.users / load.capacity : Number.POSITIVE_INFINITY
+  return load.capacity > 0 ? load.users / load.capacity : Infinity
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Definitions of RPCs and gossip topics. A module lists its own in `defineModule`. */
 
 import type { z } from 'zod'
+import type { ByName } from '#util/objects.ts'
 
 /** A request and response between two nodes. Both are validated on receipt. */
 export type Rpc<Request = unknown, Response = unknown> = {
@@ -57,7 +58,7 @@ export type MessageOf<T extends Topic> = z.infer<T['message']>
 /** All RPCs by kind, and all topics by name. */
 export type Protocol = {
   readonly rpcs: { readonly [kind: string]: Rpc }
-  readonly topics: { readonly [name: string]: Topic }
+  readonly topics: ByName<Topic>
 }
 
 /** A request as it is sent: its fields, and the kind of its RPC. */

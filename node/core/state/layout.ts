@@ -3,6 +3,7 @@
 import type { Migration, TableSchemas } from '#node/core/sqlite/migrations.ts'
 import { openMemory, type Schema } from '#node/core/sqlite/open.ts'
 import { assert } from '#util/errors.ts'
+import { mapValues, type ByName } from '#util/objects.ts'
 import { readTableSchemas } from './table-schemas.ts'
 
 /**
@@ -28,7 +29,7 @@ export type Declaration = {
   readonly catalog?: 'source' | 'derived'
 }
 
-type Declarations<Value = Declaration> = { readonly [name: string]: Value }
+type Declarations<Value = Declaration> = ByName<Value>
 type PerDatabase<Value> = { readonly shop: Value; readonly local: Value }
 
 /** Tells the integrity check how to recompute a running digest (a hash of rows that every write updates). */
@@ -105,7 +106,7 @@ function toSet(names: readonly string[] = []): Declarations<true> {
 
 function normalize(declarations: Declarations<Scope | Declaration>): Declarations {
   const expand = (each: Scope | Declaration) => (typeof each === 'string' ? { scope: each } : each)
-  return Object.fromEntries(Object.entries(declarations).map(([name, each]) => [name, expand(each)]))
+  return mapValues(declarations, expand)
 }
 
 function createSchema(owners: readonly Owner[], database: 'shop' | 'local'): Schema {

@@ -72,9 +72,11 @@ export function readTableSchemas(schema: Schema): TableSchemas {
   const tables = [...Map.groupBy(readColumns(schema), ({ table }) => table)].map(([table, all]) => {
     const key = all.filter(({ isKey }) => isKey === 1).map(({ name }) => name)
     assert(key.length > 0, `table ${table} has no primary key`)
-    const columns = all.map(({ name, defaultSql }) => {
-      return { name, defaultSql, level: addedAt.get(`${table}.${name}`) ?? newest }
-    })
+    const columns = all.map(({ name, defaultSql }) => ({
+      name,
+      defaultSql,
+      level: addedAt.get(`${table}.${name}`) ?? newest,
+    }))
     return [table, { key, columns }] as const
   })
   return Object.fromEntries(tables)

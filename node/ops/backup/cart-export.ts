@@ -16,7 +16,7 @@ const pageSizeBytesMax = 1024 * 1024
  * Limits the size of each section of carts in the backup file, because a restore loads a whole section into
  * memory. Carts fetched from many members at once are split into several sections.
  */
-const partBounds = { countMax: Number.POSITIVE_INFINITY, sizeBytesMax: 8 * 1024 * 1024 }
+const partBounds = { countMax: Infinity, sizeBytesMax: 8 * 1024 * 1024 }
 const requestTimeoutMs = 5_000
 /** Most attempts to fetch a page of carts from one member. After that, the backup skips the member. */
 const attemptsMax = 4

@@ -106,7 +106,7 @@ export class EventMonitor {
   #describe({ id, term }: Primary): FormerPrimary {
     const { clock, members, failureDetector } = this.#options
     const member = members.get(id)
-    const stalledAtMs = this.#stalledAtMs.get(id) ?? Number.NEGATIVE_INFINITY
+    const stalledAtMs = this.#stalledAtMs.get(id) ?? -Infinity
     return {
       node: member?.node ?? id,
       term,

@@ -413,7 +413,7 @@ export class CartService {
   #reportPendingIntents(user: UserId): void {
     const intents = this.peek(user)?.pendingIntents() ?? []
     for (const intent of intents) {
-      this.#intentCarts.set(intent.id, (this.#intentCarts.get(intent.id) ?? new Set()).add(user))
+      this.#intentCarts.getOrInsert(intent.id, new Set()).add(user)
       this.intentPending.emit(intent)
     }
   }
@@ -440,7 +440,7 @@ export class CartService {
     this.#reportPendingIntents(user)
     // Push the cart even if all replicas are current. The push carries the new home assignment, which makes
     // the previous home server stop serving the cart.
-    this.#replication.stream.push(user, null, Number.POSITIVE_INFINITY).catch((error: unknown) => {
+    this.#replication.stream.push(user, null, Infinity).catch((error: unknown) => {
       this.#context.logger.warn({ reason: String(error) }, 'failed to replicate an activated cart')
     })
   }

@@ -3,7 +3,7 @@ import { compareLines } from '#crdt/lines.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { SoukError } from '#util/errors.ts'
 import type { VariantId, Sku } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { ascending, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { priceAmountMax } from '#util/money.ts'
@@ -133,9 +133,7 @@ export function cartTotal(lines: readonly Omit<HashedLine, 'variant'>[]): number
  */
 export function sortBySku<Line extends { readonly sku: Sku | null }>(lines: readonly Line[]): Line[] {
   const getKey = ({ sku }: Line): string => sku ?? '\uffff'
-  return lines.toSorted((one, other) =>
-    getKey(one) < getKey(other) ? -1 : Number(getKey(one) > getKey(other)),
-  )
+  return lines.toSorted(ascending(getKey))
 }
 
 /**

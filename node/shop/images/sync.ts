@@ -67,7 +67,7 @@ export class ImageSync {
    * more have gone missing since.
    */
   #reviewed: CatalogVersion | null = null
-  #reviewedAtMs = Number.NEGATIVE_INFINITY
+  #reviewedAtMs = -Infinity
   /** Counts the image sync rounds that ended with nothing left to fetch. */
   #completeRounds = 0
   readonly #caughtUp: Watermark

@@ -20,9 +20,10 @@ export function computeReversal(
   const credited = creditNotes.flatMap(({ taxes }) => taxes)
   const taxes = invoice.taxes.map(({ rate, net, tax, parts }): TaxLine => {
     const own = credited.filter((line) => line.rate === rate)
-    const left = parts?.map((part, index) => {
-      return { ...part, tax: part.tax - sumBy(own, (line) => line.parts?.[index]?.tax ?? 0) }
-    })
+    const left = parts?.map((part, index) => ({
+      ...part,
+      tax: part.tax - sumBy(own, (line) => line.parts?.[index]?.tax ?? 0),
+    }))
     return {
       rate,
       net: net - sumBy(own, (line) => line.net),

@@ -72,9 +72,11 @@ const disputedFailure = 'not sent, because a dispute may have returned this mone
 export function addUnshown(listed: Dispute[] | null, recorded: Dispute[], named?: NamedDispute): Dispute[] {
   const isUnexplained = ({ id }: Dispute): boolean => id.startsWith(unexplainedPrefix)
   const shown = listed ?? recorded.filter(isUnexplained)
-  const toUnclear = (dispute: NamedDispute): Dispute => {
-    return { ...dispute, status: 'unclear', reason: dispute.id }
-  }
+  const toUnclear = (dispute: NamedDispute): Dispute => ({
+    ...dispute,
+    status: 'unclear',
+    reason: dispute.id,
+  })
   const unresolved = recorded.filter((one) => isUnresolved(one) && !isUnexplained(one))
   const others = new Map(unresolved.map((dispute) => [dispute.id, toUnclear(dispute)]))
   if (named !== undefined) {

@@ -91,7 +91,7 @@ export class Poller {
       if (!this.#canStart()) return
       this.#after = order
       const waitMs = computeWaitMs(clusterTime.nowMs() - changedMs)
-      const waitedMs = clock.monotonicMs() - (this.#checkedMs.peek(order) ?? Number.NEGATIVE_INFINITY)
+      const waitedMs = clock.monotonicMs() - (this.#checkedMs.peek(order) ?? -Infinity)
       if (waitedMs >= waitMs && !this.#running.has(order)) void this.#check(order)
     }
     if (page.length < pageSize) this.#after = ''

@@ -84,7 +84,7 @@ export class SessionUses {
    */
   record(use: SessionUse): void {
     const { id, usedAtMs } = use
-    const writtenAtMs = this.#local.get(id)?.writtenAtMs ?? Number.NEGATIVE_INFINITY
+    const writtenAtMs = this.#local.get(id)?.writtenAtMs ?? -Infinity
     const isDue =
       usedAtMs - this.#recordedAtMs(id) >= writeIntervalMs && usedAtMs - writtenAtMs >= retryDelayMs
     this.#local.set(id, { usedAtMs, writtenAtMs: isDue ? usedAtMs : writtenAtMs })
@@ -92,7 +92,7 @@ export class SessionUses {
   }
 
   #recordedAtMs(id: string): number {
-    return this.#records.find(sessionRecords, id)?.value.usedAtMs ?? Number.NEGATIVE_INFINITY
+    return this.#records.find(sessionRecords, id)?.value.usedAtMs ?? -Infinity
   }
 
   async #write(use: SessionUse): Promise<void> {

@@ -1,9 +1,10 @@
 import type { FeedEvent } from '#node/shop/events/event.ts'
+import type { ByName } from '#util/objects.ts'
 
 /** An HTTP POST to a server outside the cluster. */
 export type OutgoingPost = {
   readonly url: string
-  readonly headers: { readonly [name: string]: string }
+  readonly headers: ByName<string>
   readonly body: string
 }
 

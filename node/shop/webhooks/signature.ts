@@ -2,6 +2,7 @@
 
 import { createHmac } from 'node:crypto'
 import type { Random } from '#util/clock.ts'
+import type { ByName } from '#util/objects.ts'
 
 const prefix = 'whsec_'
 /** The size of a signing secret. The Standard Webhooks specification requires 24 to 64 bytes. */
@@ -21,7 +22,7 @@ export function signedHeaders(
   body: string,
   secrets: readonly string[],
   nowMs: number,
-): { readonly [name: string]: string } {
+): ByName<string> {
   const seconds = String(Math.floor(nowMs / 1_000))
   const signatures = secrets.map((secret) => {
     const key = Buffer.from(secret.slice(prefix.length), 'base64')

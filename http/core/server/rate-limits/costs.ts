@@ -1,3 +1,4 @@
+import type { ByName } from '#util/objects.ts'
 import type { CountBudget, TimeBudget } from './budgets.ts'
 
 /**
@@ -47,4 +48,4 @@ export const costs = {
   accountChange: { ...remote, counts: 'accountChanges' },
   /** Hashes a password. */
   password: { ...remote, counts: 'passwords' },
-} as const satisfies { readonly [name: string]: Cost }
+} as const satisfies ByName<Cost>

@@ -4,9 +4,10 @@
  */
 
 import { Parser } from 'htmlparser2'
+import type { ByName } from '#util/objects.ts'
 
 /** The attributes of an element, with entities decoded. */
-export type Attributes = { readonly [name: string]: string | undefined }
+export type Attributes = ByName<string | undefined>
 type Visitor = {
   readonly open?: (name: string, attributes: Attributes) => void
   readonly close?: (name: string) => void

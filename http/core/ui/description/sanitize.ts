@@ -1,6 +1,7 @@
 import { raw } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { mapValues } from '#util/objects.ts'
 import { keptAttributes, rewriteMarkup, shownClasses, shownElements, voidElements } from './rewrite.ts'
 
 /**
@@ -11,7 +12,7 @@ const rules: sanitizeHtml.IOptions = {
   allowedTags: [...shownElements],
   selfClosing: [...voidElements],
   allowedAttributes: {
-    ...Object.fromEntries(Object.entries(keptAttributes).map(([name, names]) => [name, [...names]])),
+    ...mapValues(keptAttributes, (names) => [...names]),
     a: ['href', 'rel'],
     div: ['tabindex'],
     img: ['src', 'srcset', 'sizes', 'alt', 'width', 'height', 'loading'],

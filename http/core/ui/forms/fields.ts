@@ -5,13 +5,14 @@ import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { ByName } from '#util/objects.ts'
 
 /** What a template can render: markup, text, or a list of them. */
 export type Content = Html | string | readonly Content[]
 /** The submitted values, by field name. */
-export type FormValues = { readonly [name: string]: string }
+export type FormValues = ByName<string>
 /** Error messages, by field name. */
-export type Errors = { readonly [name: string]: string }
+export type Errors = ByName<string>
 /** The value and label of an option or a radio button, and a hint for the latter. */
 export type Choice<Value = string, Label = string> = readonly [
   value: Value,
@@ -227,7 +228,7 @@ export function pair(...fields: Content[]): Html {
 }
 
 /** Lays out a group of inputs in two columns. */
-export function asPair(fields: { readonly [key: string]: Content }): Html {
+export function asPair(fields: ByName<Content>): Html {
   return pair(Object.values(fields))
 }
 

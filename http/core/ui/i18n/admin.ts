@@ -8,6 +8,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { html } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
 import de from '#http/i18n/admin/de.json' with { type: 'json' }
+import type { ByName } from '#util/objects.ts'
 
 type Html = ReturnType<typeof html>
 type Tag = (content: Html) => Html
@@ -24,7 +25,7 @@ const translations: Record<AdminLanguage, Map<string, string>> = {
 const languages = new AsyncLocalStorage<AdminLanguage>()
 /** Caches compiled messages. It needs no size limit, because its keys come from texts in the source code. */
 const formats = new Map<string, IntlMessageFormat>()
-const defaultTags: { readonly [name: string]: Tag } = {
+const defaultTags: ByName<Tag> = {
   strong: (content) => html`<strong>${content}</strong>`,
   code: (content) => html`<code>${content}</code>`,
 }
@@ -68,7 +69,7 @@ export function msg<const Text extends string>(text: Text): Text {
  * Returns a text in the admin's language. `text` is a literal, or comes from `msg`. Don't call it while a
  * module loads.
  */
-export function t(text: string, values?: { readonly [name: string]: string | number }): string {
+export function t(text: string, values?: ByName<string | number>): string {
   return values === undefined ? translate(text) : (getFormat(text, true).format(values) as string)
 }
 
@@ -77,10 +78,7 @@ export function t(text: string, values?: { readonly [name: string]: string | num
  * It may also contain any other tag for which `values` has a function of the same name, such as `{ a:
  * linkTo(href) }`.
  */
-export function tHtml(
-  text: string,
-  values: { readonly [name: string]: string | number | Html | Tag } = {},
-): Html {
+export function tHtml(text: string, values: ByName<string | number | Html | Tag> = {}): Html {
   const entries = Object.entries({ ...defaultTags, ...values }).map(([name, value]) => [
     name,
     typeof value === 'function' ? (parts: unknown[]) => value(html`${parts}`) : value,

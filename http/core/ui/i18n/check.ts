@@ -3,6 +3,7 @@
 import { IntlMessageFormat } from 'intl-messageformat'
 import en from '#http/i18n/en.json' with { type: 'json' }
 import { formatMessage, nested, withValues, type Message } from '#util/message.ts'
+import type { ByName } from '#util/objects.ts'
 import type { MessageKey } from './messages.ts'
 
 function isMessageKey(name: string): name is MessageKey {
@@ -85,7 +86,7 @@ export function listLostPlaceholders(original: string, text: string): string[] {
 /**
  * Lists the messages that a language lacks, and those that are unknown, invalid, or leave out a placeholder.
  */
-export function listLanguageProblems(messages: { readonly [name: string]: string }): string[] {
+export function listLanguageProblems(messages: ByName<string>): string[] {
   return [...new Set([...Object.keys(en), ...Object.keys(messages)])].flatMap((name) => {
     const text = messages[name]
     if (!text) return `${name}: missing`

@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { table, textLink } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { ByName } from '#util/objects.ts'
 
 type Schema = { readonly $ref?: string; readonly type?: string | string[] } & {
   readonly [name: string]: unknown
@@ -24,7 +25,7 @@ type Operation = {
 type Document = {
   readonly info?: { readonly description?: string; readonly version?: string }
   readonly paths?: { readonly [path: string]: { readonly [method: string]: Operation } }
-  readonly components?: { readonly schemas?: { readonly [name: string]: Schema } }
+  readonly components?: { readonly schemas?: ByName<Schema> }
 }
 
 /** Renders text in backticks as code, the only markup in the OpenAPI descriptions. */

@@ -33,6 +33,7 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { chosenProductsMax, type Collection, requireFound } from '#node/shop/collections/collection.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Handle } from '#util/ids.ts'
+import { ascending } from '#util/lists.ts'
 import { collectionHead, editHref, listPath } from './components.ts'
 import { describeMembers } from './list.ts'
 
@@ -187,7 +188,7 @@ function applyForm(products: readonly string[], typed: FormValues): string[] {
     moves.set(handle, Number(position))
   }
   const ordered = kept.filter((handle) => !moves.has(handle))
-  for (const [handle, position] of [...moves].sort(([, a], [, b]) => a - b))
+  for (const [handle, position] of [...moves].sort(ascending(([, to]) => to)))
     ordered.splice(position - 1, 0, handle)
   return ordered
 }

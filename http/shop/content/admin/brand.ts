@@ -25,6 +25,7 @@ import {
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { findTypeMismatch } from '#util/image-types.ts'
+import type { ByName } from '#util/objects.ts'
 import { localeInput } from './locale-input.ts'
 
 /** The script that turns a chosen SVG logo into a PNG. */
@@ -115,7 +116,7 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
       if (mismatch !== null) throw invalidRequest(mismatch)
       return {
         [`${name}Type`]: file.type,
-        [`${name}Data`]: Buffer.from(bytes).toString('base64'),
+        [`${name}Data`]: bytes.toBase64(),
       }
     },
     parse: (typed) => {
@@ -185,7 +186,7 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
 
 /** Converts the form to a brand. Values that are empty, or equal to the defaults, are omitted. */
 function toOverrides(values: object): Brand {
-  const base: { readonly [key: string]: unknown } = { ...defaultBrand, footer: { text: '', links: [] } }
+  const base: ByName<unknown> = { ...defaultBrand, footer: { text: '', links: [] } }
   const own = Object.entries(values).filter(
     ([key, value]) => value !== '' && !isDeepStrictEqual(value, base[key]),
   )

@@ -20,6 +20,7 @@ import { checkBrand } from '#http/core/ui/theme/checks.ts'
 import { isCatalogText, isLimited, writeBrand } from '#http/shop/content/permissions.ts'
 import { brandFormSizeBytesMax } from '#node/shop/theme/schema/brand.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
+import type { ByName } from '#util/objects.ts'
 
 const path = '/admin/texts'
 const foundMax = 50
@@ -73,7 +74,7 @@ function listExtensionTexts(shop: AppContext): { [key: string]: string } {
 
 /** Returns the storefront texts, such as button labels, that this staff member's role may override. */
 function listTexts({ shop, staff }: AdminVisit): Text[] {
-  const own: { readonly [key: string]: string | undefined } = shop.node.themes.readBrand().value.texts ?? {}
+  const own: ByName<string | undefined> = shop.node.themes.readBrand().value.texts ?? {}
   return Object.entries({ ...getBuiltInMessages(shop.branding.brand.locale), ...listExtensionTexts(shop) })
     .filter(([key]) => !isLimited(staff) || isCatalogText(key))
     .filter(([key]) => hasPermission(staff, 'system') || !isPaymentText(key))

@@ -28,7 +28,7 @@ export function publishOnLanes(
   const links = [...new Set(peers)].map((peer) => table.openLink(peer, 'main'))
   if (links.includes(null)) return false
   const frame = { kind: 'gossip', topic, message } as const
-  const sizeBytes = encodeFrame(frame)?.length ?? Number.POSITIVE_INFINITY
+  const sizeBytes = encodeFrame(frame)?.length ?? Infinity
   if (sizeBytes > laneGossipSizeBytesMax) return false
   for (const link of links) link?.send(frame)
   return true

@@ -67,15 +67,15 @@ export class Scrubber {
   #dueAtMs: number
   #isRunning = false
   /** Start time of the latest pass over all rows that found no corruption. */
-  #verifiedAtMs = Number.NEGATIVE_INFINITY
+  #verifiedAtMs = -Infinity
   /**
    * Set when a voter with corrupt rows wants a snapshot from this node. The voter waits until a pass that
    * began after this time has found this node's rows intact.
    */
-  #wantedAfterMs = Number.NEGATIVE_INFINITY
-  #fileReplacedAtMs = Number.NEGATIVE_INFINITY
-  #entryFailedAtMs = Number.NEGATIVE_INFINITY
-  #catalogReplacedAtMs = Number.NEGATIVE_INFINITY
+  #wantedAfterMs = -Infinity
+  #fileReplacedAtMs = -Infinity
+  #entryFailedAtMs = -Infinity
+  #catalogReplacedAtMs = -Infinity
   /** Why this non-voter needs a catalog snapshot, or null. */
   #catalogDamage: string | null = null
   /** The checks whose last run found corruption that could not be repaired. */

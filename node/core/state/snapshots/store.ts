@@ -115,7 +115,7 @@ export class SnapshotStore {
     }
     if (this.#readers.size >= readersMax) throw tooMany()
     const snapshot = (kind === 'backup' ? undefined : this.#findShareable(kind)) ?? this.#create(kind)
-    const id = Buffer.from(this.#options.random.bytes(12)).toString('hex')
+    const id = this.#options.random.bytes(12).toHex()
     const reader: Reader = {
       id,
       member,

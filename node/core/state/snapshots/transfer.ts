@@ -82,7 +82,7 @@ export class SnapshotTransfer {
     })
     options.rpc.handle(snapshotReadRpc, async (from, { snapshot, offset, sizeBytesMax }) => {
       const bytes = await this.snapshotStore.read(from, snapshot, offset, sizeBytesMax)
-      return { bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64') }
+      return { bytes: bytes.toBase64() }
     })
     options.rpc.handle(snapshotInstallRpc, async (from, request) => {
       if (!this.#isPrimary(from)) throw new SoukError('forbidden', 'only the primary sends full snapshots')

@@ -21,6 +21,7 @@ import { SoukError } from '#util/errors.ts'
 import { findGeneration, type Generations } from '#util/generations.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
+import type { ByName } from '#util/objects.ts'
 import { ignoreRefused, type Bucket, type ListedObject } from './port.ts'
 
 /** The numbers in the key of each kind of object. The first is always a log index. */
@@ -139,7 +140,7 @@ export function formatFolder({ origin, cluster }: TimelineId, kind: Kind): strin
   return `${root}${origin}/${kind === 'history' ? 'fencing/' : ''}${cluster}/${kind}/`
 }
 
-function getStampIndex(fields: { readonly [name: string]: number | undefined }): LogIndex {
+function getStampIndex(fields: ByName<number | undefined>): LogIndex {
   return Math.max(fields['through'] ?? fields['index'] ?? 0, fields['changedIndex'] ?? 0)
 }
 

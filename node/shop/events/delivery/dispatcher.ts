@@ -338,7 +338,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
     const { connectionsMax, countsSlow } = this.#channel.connectionLimit()
     const attemptsMax = (this.#channel.attemptsPerTick * (others.length || 1)) / this.#subscriptions.size
     const waiting = subscriptions.map((own) => ({ own, busyCount: own.queue.countBusy(nowMs, countsSlow) }))
-    let freeCount = waiting.reduce((free, { busyCount }) => free - busyCount, connectionsMax)
+    let freeCount = connectionsMax - sumBy(waiting, ({ busyCount }) => busyCount)
     while (freeCount > 0 && waiting.length > 0) {
       waiting.sort((a, b) => a.busyCount - b.busyCount || a.own.attemptCount - b.own.attemptCount)
       const { own, busyCount } = waiting.shift()!

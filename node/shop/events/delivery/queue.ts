@@ -1,4 +1,5 @@
 import { dayMs } from '#util/durations.ts'
+import { sumBy } from '#util/lists.ts'
 import { backoffMs } from '#util/timing.ts'
 import { DeferredQueue, type DeferredEvent, type DeferredRows } from './deferred.ts'
 import { activeEventsMax, type Progress } from './delivery.ts'
@@ -96,14 +97,14 @@ export class DeliveryQueue {
   /** How many retries in a row found the receiver unavailable. Retries then pause until `#backoffUntilMs`. */
   #unavailableCount = 0
   #backoffUntilMs = 0
-  #firstAttemptAtMs = Number.NEGATIVE_INFINITY
+  #firstAttemptAtMs = -Infinity
   /**
    * Deferred events with a number above this get one early retry, without waiting until they are due. The
    * initial value is 0, so a new primary retries all deferred events once.
    */
   #sweepAfter = 0
   /** The lowest number of an event whose first attempt has failed since the last successful delivery. */
-  #firstFailed = Number.POSITIVE_INFINITY
+  #firstFailed = Infinity
 
   /** Resumes from a checkpoint. `findSubject` returns null for an event that has expired from the feed. */
   constructor(
@@ -202,7 +203,7 @@ export class DeliveryQueue {
   countBusy(nowMs: number, countsSlow: boolean): number {
     const isBusy = ({ startedAtMs }: ActiveEvent): boolean =>
       startedAtMs !== null && (countsSlow || nowMs - startedAtMs < slowAttemptMs)
-    return this.#active.values().reduce((count, event) => count + Number(isBusy(event)), 0)
+    return sumBy(this.#active.values(), (event) => Number(isBusy(event)))
   }
 
   /** Returns whether an earlier attempt of an active event has failed. */

@@ -13,6 +13,7 @@ import type { EventFeed } from '#node/shop/events/feed.ts'
 import { isSoukError, SoukError } from '#util/errors.ts'
 import { compiled, nonNegativeInt, text } from '#util/id-schemas.ts'
 import type { LogIndex, MemberId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
 import { afterBurst, pause, yieldToEventLoop } from '#util/timing.ts'
 import { readerNamePattern } from './delivery.ts'
 
@@ -148,7 +149,7 @@ export class Senders<Result extends object> {
 
   /** Returns how many attempts a member is making. */
   countAttempts(sender: MemberId): number {
-    return this.#assignments.values().reduce((count, one) => count + Number(one.sender === sender), 0)
+    return sumBy(this.#assignments.values(), (one) => Number(one.sender === sender))
   }
 
   /**

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { lengthsMax, trimmed } from '#util/content-fields.ts'
 import { type FieldError, requireValid } from '#util/field-errors.ts'
 import { omitUndefined, text } from '#util/id-schemas.ts'
+import { sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand, listLogoErrors } from './brand.ts'
 import { presets } from './presets.ts'
@@ -197,7 +198,7 @@ function* checkFonts({ fonts, headingFont, bodyFont }: Theme): Generator<FieldEr
   for (const [index, { name, base64 }] of fonts.entries())
     if (!atob(base64.slice(0, 8)).startsWith('wOF2'))
       yield { path: `fonts.${index}`, message: withValues('{name} is not a WOFF2 font', { name }) }
-  const sizeBytes = fonts.reduce((sum, { base64 }) => sum + Buffer.byteLength(base64, 'base64'), 0)
+  const sizeBytes = sumBy(fonts, ({ base64 }) => Buffer.byteLength(base64, 'base64'))
   if (sizeBytes > themeLimits.fontsSizeBytes)
     yield {
       path: 'fonts',

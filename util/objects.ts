@@ -1,0 +1,20 @@
+/** Functions on plain objects that the standard library lacks. */
+
+/** An object that maps any names to values of one type. */
+export type ByName<Value> = { readonly [name: string]: Value }
+
+/** Returns an object with the same keys, and the value `map(value, key)` for each key. */
+export function mapValues<Value, Result>(
+  object: ByName<Value>,
+  map: (value: Value, key: string) => Result,
+): Record<string, Result> {
+  return Object.fromEntries(Object.entries(object).map(([key, value]) => [key, map(value, key)]))
+}
+
+/** Returns a copy of `object` with only the keys that `keep` accepts. */
+export function filterKeys<Value>(
+  object: ByName<Value>,
+  keep: (key: string) => boolean,
+): Record<string, Value> {
+  return Object.fromEntries(Object.entries(object).filter(([key]) => keep(key)))
+}

@@ -74,7 +74,7 @@ async function streamFromNode(
   last: ClusterEvent | null,
   emit: (event: ClusterEvent) => void,
 ): Promise<void> {
-  const headers = { accept: 'text/event-stream', ...(last === null ? {} : { 'last-event-id': last.at }) }
+  const headers = { accept: 'text/event-stream', ...(last !== null && { 'last-event-id': last.at }) }
   const response = await client.getStream('/api/cluster/events?limit=200', {
     headers,
     timeoutMs: 2 ** 31 - 1,

@@ -75,7 +75,7 @@ export async function importFile(client: ClusterClient, upload: Upload): Promise
     'content-length': String(sizeBytes),
     'idempotency-key': randomUUID(),
     prefer: 'respond-async',
-    ...(upload.by === null ? {} : { 'souk-admin': encodeURIComponent(upload.by) }),
+    ...(upload.by !== null && { 'souk-admin': encodeURIComponent(upload.by) }),
   }
   let lastResponseAtMs = performance.now()
   for (let attempt = 1; ;) {

@@ -86,6 +86,9 @@ export const optionalTrue = z.literal(true).optional()
 /** The body of a command, request or response that has no fields. */
 export const emptySchema = z.object({})
 
+/** Validates 16 bytes in hexadecimal notation. */
+export const hexIdSchema = text().regex(/^[0-9a-f]{32}$/)
+
 /** Validates a `VariantId`. */
 export const variantIdSchema = idSchema(parseVariantId)
 /** Validates a `Sku`. */
@@ -112,9 +115,9 @@ export const tagSchema = text().min(1).max(200) as unknown as z.ZodType<Tag>
 /** Validates a `Digest`. */
 export const digestSchema = text().regex(/^[0-9a-f]{64}$/) as unknown as z.ZodType<Digest>
 /** Validates a `ClusterId`. */
-export const clusterIdSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as z.ZodType<ClusterId>
+export const clusterIdSchema = hexIdSchema as unknown as z.ZodType<ClusterId>
 /** Validates an `IncarnationId`. */
-export const incarnationIdSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as z.ZodType<IncarnationId>
+export const incarnationIdSchema = hexIdSchema as unknown as z.ZodType<IncarnationId>
 
 /** A client's id: a keyed hash of its IPv4 address or IPv6 /48. */
 export const clientIdSchema = text().min(1).max(64)

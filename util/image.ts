@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { text } from './id-schemas.ts'
+import { hexIdSchema } from './id-schemas.ts'
 
 /** The content hash that identifies an image: 32 lowercase hex digits. */
 export type ImageName = string & { readonly __brand: 'ImageName' }
 /** Validates an `ImageName`. */
-export const imageNameSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as z.ZodType<ImageName>
+export const imageNameSchema = hexIdSchema as unknown as z.ZodType<ImageName>
 
 /**
  * The widths in pixels to which an image is resized. An image is never enlarged. The header of a stored image

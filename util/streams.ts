@@ -19,3 +19,8 @@ export async function readAtMost(chunks: Chunks, sizeBytesMax: number): Promise<
   const bytes = await readPrefix(chunks, sizeBytesMax + 1)
   return bytes.length > sizeBytesMax ? null : bytes
 }
+
+/** Returns a Buffer that shares the memory of `bytes`. */
+export function asBuffer(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+}

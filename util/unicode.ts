@@ -27,3 +27,16 @@ export const plainSpellings: { readonly [letter: string]: string } = {
 export function normalizeUnicode(text: string, form: 'NFC' | 'NFKC' | 'NFKD'): string {
   return text.length > normalizedLengthMax ? text : text.normalize(form)
 }
+
+/** Replaces line breaks and other control characters with spaces, as the header of an e-mail requires. */
+export function toOneLine(text: string): string {
+  return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').trim()
+}
+
+/** Returns the start of a text from outside, well-formed and with spaces in place of control characters. */
+export function toExcerpt(text: string, lengthMax: number): string {
+  return text
+    .slice(0, lengthMax)
+    .toWellFormed()
+    .replaceAll(/\p{Cc}+/gu, ' ')
+}

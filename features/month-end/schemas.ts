@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { moneyResponse } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { reportQuery } from '#http/shop/orders/schemas.ts'
-import { monthPattern, yearPattern } from '#node/shop/invoices/month.ts'
+import { monthPattern, monthSummarySchema, yearPattern } from '#node/shop/invoices/month.ts'
 import { euSaleSchema, reasonSchema } from '#node/shop/quotes/exemption.ts'
 
 const monthQuery = z.object({
@@ -76,9 +76,7 @@ export const monthEndResponse = responseObject('MonthEnd', {
     .string()
     .describe('A document belongs to the month of its printed date. For a year, its last month'),
   year: z.string().optional().describe('Set if the sums are those of this whole year'),
-  documents: z
-    .object({ sales: z.int(), refunds: z.int(), reissues: z.int() })
-    .describe('The number of documents behind each amount'),
+  documents: monthSummarySchema.shape.documents.describe('The number of documents behind each amount'),
   total: z.object(amountFields),
   rows: z
     .array(z.object({ destinationCountry: z.string().nullable(), ...rateFields, ...amountFields }))

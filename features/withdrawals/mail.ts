@@ -27,7 +27,7 @@ function describeReceipt(shop: AppContext, withdrawal: Withdrawal, typed: Statem
         name: '',
         email: typed.email,
         order: findOrderNumber(typed.order) ?? '',
-        ...(typed.items === undefined ? {} : { items: i18n.t('mail.withdrawal.someItems') }),
+        ...(typed.items !== undefined && { items: i18n.t('mail.withdrawal.someItems') }),
       }
   return {
     subject: i18n.t('mail.withdrawal.subject'),

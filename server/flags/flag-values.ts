@@ -63,7 +63,8 @@ export const url = z
   .refine(isReachable, 'an address that others can connect to')
   .transform((text) => toAsciiUrl(text).replace(/\/$/, ''))
 
-const commaSeparated = z.string().transform((text) => text.split(',').map((part) => part.trim()))
+/** Splits a list at its commas, and trims the parts. */
+export const commaSeparated = z.string().transform((text) => text.split(',').map((part) => part.trim()))
 
 /**
  * A comma-separated list of origins, normalized as browsers do: `https://Shop.example:443/` →

@@ -3,7 +3,7 @@ import { domainToASCII } from 'node:url'
 import { z } from 'zod'
 import { aliasesMax } from '#node/ops/certificates/state.ts'
 import { UsageError, type FlagTable, type FlagValues } from './command-line.ts'
-import { hostPort, splitHostPort } from './flag-values.ts'
+import { commaSeparated, hostPort, splitHostPort } from './flag-values.ts'
 
 const letsEncryptUrl = 'https://acme-v02.api.letsencrypt.org/directory'
 
@@ -44,10 +44,7 @@ export const httpsFlags = {
     help:
       'other names of the shop, such as that with www, which get ' +
       'certificates and redirect to --public-url',
-    schema: z
-      .string()
-      .transform((text) => text.split(',').map((name) => name.trim()))
-      .pipe(z.array(domainName).max(aliasesMax, `at most ${aliasesMax} names`)),
+    schema: commaSeparated.pipe(z.array(domainName).max(aliasesMax, `at most ${aliasesMax} names`)),
     optional: true,
   },
   'acme-url': {
@@ -76,14 +73,9 @@ export const httpsFlags = {
   'public-paths': {
     value: 'PATH[,…]',
     help: 'which of /cluster, /metrics and /docs need no login or API key at --https (default: none)',
-    schema: z
-      .string()
-      .transform((text) => text.split(',').map((path) => path.trim()))
-      .pipe(
-        z.array(
-          z.enum(['/cluster', '/metrics', '/docs'], '/cluster, /metrics or /docs, separated by commas'),
-        ),
-      ),
+    schema: commaSeparated.pipe(
+      z.array(z.enum(['/cluster', '/metrics', '/docs'], '/cluster, /metrics or /docs, separated by commas')),
+    ),
     optional: true,
   },
 } as const satisfies FlagTable

@@ -83,7 +83,7 @@ export async function toMessage({
     // Pass the addresses as objects, so that nodemailer doesn't parse them as comma-separated lists.
     from: { name: senderName, address: from },
     to: { name: '', address: to },
-    ...(replyTo === undefined ? {} : { replyTo: { name: '', address: replyTo } }),
+    ...(replyTo !== undefined && { replyTo: { name: '', address: replyTo } }),
     attachments: await Promise.all(attachments.map(toAttachment)),
     // Mark the e-mail as automatic, so that out-of-office assistants don't reply to it (RFC 3834).
     headers: { 'Auto-Submitted': 'auto-generated' },

@@ -63,7 +63,7 @@ async function openTransport({ host, port, tls, auth }: SmtpServer, name: string
     opportunisticTLS: tls === 'opportunistic',
     // Share one TLS context among the connections, because Node.js would otherwise build one for each.
     tls: { rejectUnauthorized: tls !== 'opportunistic', secureContext: createSecureContext() },
-    ...(auth === null ? {} : { auth }),
+    ...(auth !== null && { auth }),
     ...timeouts,
     ...options,
     disableFileAccess: true,

@@ -197,7 +197,7 @@ function toSessionParams(
     locale: languages.has(language) ? language : 'auto',
     success_url: paidUrl,
     cancel_url: unpaidUrl,
-    ...(email === null ? {} : { customer_email: email }),
+    ...(email !== null && { customer_email: email }),
   }
 }
 
@@ -351,8 +351,8 @@ class StripeGateway implements PaymentGateway {
       sdk.events.list({
         types: listedEvents,
         limit: pageSize,
-        ...(sinceMs > 0 ? { created: { gte: Math.floor(sinceMs / 1_000) } } : {}),
-        ...(cursor === null ? {} : { starting_after: cursor }),
+        ...(sinceMs > 0 && { created: { gte: Math.floor(sinceMs / 1_000) } }),
+        ...(cursor !== null && { starting_after: cursor }),
       }),
     )
     return {

@@ -3,6 +3,7 @@ import { replicasMin, type ImageService } from '#node/shop/images/images.ts'
 import { isSoukError } from '#util/errors.ts'
 import { formatImageUrl, type ImageSize } from '#util/image.ts'
 import { formatMessage, nested, withValues, type Message, type MessageValue } from '#util/message.ts'
+import { toExcerpt } from '#util/unicode.ts'
 import type { DownloadResult, RemoteImagePorts } from './port.ts'
 import type { RemoteImageRows } from './table.ts'
 
@@ -40,11 +41,7 @@ const noReplica: Attempt = {
 /** Truncates an error message, which may quote a remote host, to one line of well-formed text. */
 function cleanDetail(message: Message): MessageValue {
   const text = formatMessage(message)
-  const clean = text
-    .slice(0, detailLengthMax)
-    .toWellFormed()
-    .replaceAll(/\p{Cc}+/gu, ' ')
-    .trim()
+  const clean = toExcerpt(text, detailLengthMax).trim()
   return clean === text ? nested(message) : clean
 }
 

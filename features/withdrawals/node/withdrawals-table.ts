@@ -46,7 +46,7 @@ function toWithdrawal(row: WithdrawalRow): Withdrawal {
   return {
     id: row.id,
     receivedAt: formatInstant(row.receivedAtMs),
-    ...(row.statement === null ? {} : { statement: JSON.parse(row.statement) as Statement }),
+    ...(row.statement !== null && { statement: JSON.parse(row.statement) as Statement }),
     order: row.order === null ? null : { id: row.order, number: row.orderNumber ?? '' },
     isLate: row.isLate === 1,
     receipt: row.receipt,

@@ -274,8 +274,8 @@ function createHeaders(code: ErrorCode, data: ErrorData, retryAfterSeconds?: num
   const list = (name: string, values: unknown): object =>
     Array.isArray(values) ? { [name]: values.join(', ') } : {}
   return {
-    ...(retry === undefined ? {} : { 'Retry-After': String(Math.max(1, Math.ceil(retry))) }),
-    ...(code === 'unauthorized' ? { 'WWW-Authenticate': 'Bearer realm="souk"' } : {}),
+    ...(retry !== undefined && { 'Retry-After': String(Math.max(1, Math.ceil(retry))) }),
+    ...(code === 'unauthorized' && { 'WWW-Authenticate': 'Bearer realm="souk"' }),
     ...(code === 'method-not-allowed' ? list('Allow', data['allow']) : {}),
     ...(code === 'unsupported-type' ? list('Accept', data['accepts']) : {}),
     ...(code === 'unsupported-type' ? list('Accept-Encoding', data['acceptsEncodings']) : {}),

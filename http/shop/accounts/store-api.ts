@@ -42,7 +42,7 @@ function serializeSession(shop: AppContext, token: string | null, session: Sessi
   const { epoch } = session.assignment
   const home = toVisibleAddress(shop, session.assignment.home)
   const serverSet = session.assignment.serverSet.map((member) => toVisibleAddress(shop, member))
-  return { ...(token === null ? {} : { token }), user: session.user, home, epoch, serverSet }
+  return { ...(token !== null && { token }), user: session.user, home, epoch, serverSet }
 }
 
 const sessionResponse = responseObject('Session', {

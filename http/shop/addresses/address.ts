@@ -141,7 +141,7 @@ export function validateAddress(
   const { address, problems } = checkAddress(
     {
       ...omitUndefined({ name: read('name') || undefined, phone: phone ?? undefined }),
-      ...(isCountry(country) ? { country } : {}),
+      ...(isCountry(country) && { country }),
       address: read('address'),
       city: read('city'),
       region: isUnlisted ? (typed['otherRegion'] ?? '') : readRegion(typed, country),

@@ -93,7 +93,7 @@ export function decidesPrice(shop: AppContext, address: Address, name: string): 
 function normalizeContact<Given extends Contact>(given: Given): Given {
   const phone = normalizePhone(given.phone ?? '')
   const email = toStoredEmail(given.email ?? '')
-  return { ...given, ...(phone === null ? {} : { phone }), ...(isEmail(email) ? { email } : {}) }
+  return { ...given, ...(phone !== null && { phone }), ...(isEmail(email) && { email }) }
 }
 
 function describeInvalid(name: string, country: string): Message {

@@ -41,7 +41,7 @@ export function validateBilling(
     billing: omitUndefined({ company, vatId: vatId ?? undefined, billingAddress: other?.address }),
     errors: {
       ...(isTooLong ? { company: i18n.t('address.tooLong', { length: companyLengthMax }) } : {}),
-      ...(vatId === null ? { vatId: i18n.t('billing.vatIdWrong') } : {}),
+      ...(vatId === null && { vatId: i18n.t('billing.vatIdWrong') }),
       ...other?.errors,
     },
   }

@@ -11,6 +11,7 @@ import type { ShopEvent } from '#node/api.ts'
 import { mailSetting, type Attachment, type ComposeMail } from '#node/shop/mail/mail.ts'
 import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
 import { isSoukError } from '#util/errors.ts'
+import { toOneLine } from '#util/unicode.ts'
 import { draftMail } from './merge.ts'
 import { attachPhotos } from './photos.ts'
 
@@ -22,10 +23,6 @@ type AttachedLogo = Logo & { readonly attachment: Attachment }
  */
 function toAddress(text: string | null | undefined): string | null {
   return emailField.safeParse(text).data ?? null
-}
-
-function toHeaderText(text: string): string {
-  return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').trim()
 }
 
 function attachImages(block: Block): Attachment[] {
@@ -61,9 +58,9 @@ export function createMailComposer(own: AppContext, rules: readonly MailRule[]):
     const logo = await logos.getOrInsertComputed(brand, () => attachLogo(shop, brand))
     return {
       to,
-      ...(replyTo === null ? {} : { replyTo }),
-      senderName: toHeaderText(brand.name),
-      subject: toHeaderText(content.subject),
+      ...(replyTo !== null && { replyTo }),
+      senderName: toOneLine(brand.name),
+      subject: toOneLine(content.subject),
       text: renderText(shop.i18n, content, frame),
       html: renderHtml(
         content,

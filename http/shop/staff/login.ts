@@ -123,7 +123,7 @@ async function readTicket(
 }
 
 function otherFormHref(form: 'token' | 'password', { next = '' }: FormValues): string {
-  return `${path}${toQueryString({ with: form, ...(next === '' ? {} : { next }) })}`
+  return `${path}${toQueryString({ with: form, ...(next !== '' && { next }) })}`
 }
 
 const passwordForm = actionForm({

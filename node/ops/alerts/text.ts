@@ -3,6 +3,7 @@
 import { formatMinute } from '#node/core/log/outcome.ts'
 import type { Mail } from '#node/shop/mail/mail.ts'
 import { formatDuration } from '#util/durations.ts'
+import { toOneLine } from '#util/unicode.ts'
 import type { Alert, Notice } from './messages.ts'
 import type { ShopProfile } from './port.ts'
 import { waitingKey } from './troubles.ts'
@@ -31,11 +32,10 @@ function toHtml([first = '', ...rest]: Paragraph): string {
 }
 
 function render({ name }: ShopProfile, subject: string, paragraphs: readonly Paragraph[]): AlertMail {
-  const oneLine = (text: string): string => text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').trim()
   const short = subject.length > subjectLengthMax ? `${subject.slice(0, subjectLengthMax)}…` : subject
   return {
-    senderName: oneLine(name),
-    subject: oneLine(`[${name}] ${short}`).toWellFormed(),
+    senderName: toOneLine(name),
+    subject: toOneLine(`[${name}] ${short}`).toWellFormed(),
     text: `${paragraphs.map((lines) => lines.join('\n')).join('\n\n')}\n`,
     html: `<!doctype html><html lang="en"><body>${paragraphs.map(toHtml).join('')}</body></html>`,
     attachments: [],

@@ -5,6 +5,7 @@
 
 import type { HealthIssue } from '#node/ops/monitoring/health.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
+import { toExcerpt } from '#util/unicode.ts'
 import { troublesMax, troubleTextLengthMax, type Trouble } from './messages.ts'
 
 /**
@@ -40,10 +41,7 @@ const flappingFactor = 12
 
 function join(texts: readonly (string | null)[]): string {
   const joined = [...new Set(texts)].filter((text) => text !== null).join(' ')
-  return joined
-    .slice(0, troubleTextLengthMax)
-    .toWellFormed()
-    .replaceAll(/\p{Cc}+/gu, ' ')
+  return toExcerpt(joined, troubleTextLengthMax)
 }
 
 /**

@@ -14,6 +14,7 @@ import { formerMemberSchema } from '#node/core/cluster/timelines/timelines-table
 import { checkBackupVersion, formatVersion } from '#node/core/sqlite/format.ts'
 import { SoukError } from '#util/errors.ts'
 import { clusterIdSchema, nodeNameSchema, nonNegativeInt } from '#util/id-schemas.ts'
+import { asBuffer } from '#util/streams.ts'
 import { cartCopySchema, shopContentsSchema, type CartCopy } from './messages.ts'
 
 const magic = Buffer.from('soukbak')
@@ -107,7 +108,7 @@ function* readParts(read: (sizeBytes: number) => Uint8Array): Generator<Part> {
   const readExactly = (sizeBytes: number): Buffer => {
     const bytes = read(sizeBytes)
     if (bytes.byteLength < sizeBytes) throw corruptBackup('it is truncated')
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+    return asBuffer(bytes)
   }
   if (!readExactly(magic.length).equals(magic)) throw corruptBackup('it has the wrong magic number')
   const version = readExactly(1)

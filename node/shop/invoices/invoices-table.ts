@@ -62,7 +62,7 @@ function toInvoice({ json, buyer, offered, is_erased: isErased }: Row): Invoice 
     ...(JSON.parse(json) as Invoice),
     ...(offered !== null && (JSON.parse(offered) as Pick<Invoice, 'shipping' | 'exemption'>)),
     buyer: buyer === null ? null : (JSON.parse(buyer) as Invoice['buyer']),
-    ...(isErased === 1 ? { erasure: 'retained' } : {}),
+    ...(isErased === 1 && { erasure: 'retained' }),
   }
 }
 

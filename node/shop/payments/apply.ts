@@ -69,7 +69,7 @@ export function byProvider(
   reference: string | null,
   atMs: number,
 ) {
-  return { ...bySystem(status, atMs), amount, ...(reference === null ? {} : { reference }) }
+  return { ...bySystem(status, atMs), amount, ...(reference !== null && { reference }) }
 }
 
 /**

@@ -26,9 +26,9 @@ export async function readAsset(assets: Assets, name: string, accepted: Encoding
     ETag: `"${asset.hash}${encoding === null ? '' : `-${encoding}`}"`,
     'Cache-Control': cacheControl,
     Vary: 'Accept-Encoding',
-    ...(asset.type === 'image/svg+xml' ? { 'Content-Security-Policy': svgPolicy } : {}),
+    ...(asset.type === 'image/svg+xml' && { 'Content-Security-Policy': svgPolicy }),
     // Lets the service worker control all pages, not only those under /assets.
-    ...(name.startsWith('worker') ? { 'Service-Worker-Allowed': '/' } : {}),
+    ...(name.startsWith('worker') && { 'Service-Worker-Allowed': '/' }),
   }
   const body = encoding === null ? asset.bytes : await asset.compress(encoding)
   return { type: asset.type, body, encoding, headers }

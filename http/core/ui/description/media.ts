@@ -37,7 +37,7 @@ export function toImageAttributes(src: string, attributes: Attributes): Attribut
   }
   return {
     src: findImageUrl(src) ?? src,
-    ...(own === null ? {} : { srcset: formatSourceSet(own), sizes: `min(100vw, 44rem, ${width}px)` }),
+    ...(own !== null && { srcset: formatSourceSet(own), sizes: `min(100vw, 44rem, ${width}px)` }),
     alt: attributes['alt'] ?? '',
     width: width?.toString(),
     height: height?.toString(),

@@ -54,7 +54,7 @@ type Period = { readonly from?: string | undefined; readonly to?: string | undef
 /** Converts the bounds of a period, which are days or timestamps, to stored instants. */
 export function resolvePeriod({ from, to }: Period, timeZone: string): { from?: string; to?: string } {
   return {
-    ...(from === undefined ? {} : { from: toStoredInstant(from, timeZone) }),
-    ...(to === undefined ? {} : { to: toStoredInstant(to, timeZone) }),
+    ...(from !== undefined && { from: toStoredInstant(from, timeZone) }),
+    ...(to !== undefined && { to: toStoredInstant(to, timeZone) }),
   }
 }

@@ -163,7 +163,7 @@ function collectionPage(visit: SharedVisit): View {
     ...view,
     body,
     description: plainText(description),
-    ...(image === null ? {} : { image: fullImageUrl(image.src) }),
+    ...(image !== null && { image: fullImageUrl(image.src) }),
     structuredData: toCollectionData(shop, collection, products),
   }
 }

@@ -103,7 +103,7 @@ function toChange(row: StockRow, locale: string): StockChange | string | null {
     ...(quantity === seen?.quantity
       ? { mustBeTracked: true }
       : { quantity, expectedQuantity: seen?.quantity ?? null }),
-    ...(allowsOversell === seen?.allowsOversell ? {} : { allowsOversell }),
+    ...(allowsOversell !== seen?.allowsOversell && { allowsOversell }),
   }
 }
 

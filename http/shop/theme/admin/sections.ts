@@ -209,7 +209,7 @@ function sectionForm(listPath: string, read: Permission, write: Permission): Pag
           [warningList(listSectionProblems(edit.shop, [section])), breadcrumb(page.listPath, page.title)],
           `${page.href}#section-${section.id}`,
         ),
-        ...(edit.stored === null ? { action: `${page.listPath}/add?type=${section.type}` } : {}),
+        ...(edit.stored === null && { action: `${page.listPath}/add?type=${section.type}` }),
         buttons: html`<button>${t('Save draft')}</button> ${edit.stored && remove}`,
         fields: [
           box(t(sectionNames[section.type]), Object.values(fields), hint),

@@ -5,6 +5,7 @@
 
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { SoukError } from '#util/errors.ts'
+import { asBuffer } from '#util/streams.ts'
 
 const magic = Buffer.from('soukcop1')
 /**
@@ -69,7 +70,7 @@ export function* decompressBlocks(read: (sizeBytes: number) => Uint8Array): Gene
   const exactly = (sizeBytes: number): Buffer => {
     const bytes = read(sizeBytes)
     if (bytes.byteLength < sizeBytes) throw snapshotRejected('it is truncated')
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+    return asBuffer(bytes)
   }
   if (!exactly(magic.length).equals(magic)) throw snapshotRejected('it has an unknown format')
   for (;;) {

@@ -10,6 +10,7 @@ import { checkBackupVersion, formatVersion } from '#node/core/sqlite/format.ts'
 import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
 import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex } from '#util/ids.ts'
+import { asBuffer } from '#util/streams.ts'
 
 /**
  * The format of 1.0.0-rc.1, whose objects have the same layout. A shop that began with that release may still
@@ -59,7 +60,7 @@ export function* decodeObject<Item>(
   schema: z.ZodType<Item>,
   sizeBytesMax = blockSizeBytesMax,
 ): Generator<Item> {
-  const bytes = Buffer.from(object.buffer, object.byteOffset, object.byteLength)
+  const bytes = asBuffer(object)
   if (bytes[0] !== firstFormatVersion) checkBackupVersion(bytes.readUInt8())
   for (let offset = 1; offset < bytes.byteLength;) {
     const start = offset + lengthSizeBytes

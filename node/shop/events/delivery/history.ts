@@ -2,6 +2,7 @@ import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { Rpc } from '#node/core/network/messages.ts'
 import { descending } from '#util/lists.ts'
+import { toExcerpt } from '#util/unicode.ts'
 import { recentDeliveriesMax, type Delivery } from './delivery.ts'
 
 /** Characters of a response retained for diagnosis. */
@@ -39,11 +40,7 @@ export function timeAttempt(
 
 /** Truncates a response to one line of well-formed text without control characters. */
 export function sanitizeResponse(text: string): string {
-  return text
-    .slice(0, responseLengthMax)
-    .toWellFormed()
-    .replaceAll(/\p{Cc}+/gu, ' ')
-    .trim()
+  return toExcerpt(text, responseLengthMax).trim()
 }
 
 /**

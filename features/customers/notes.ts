@@ -133,7 +133,6 @@ function createRoutes(kind: Kind) {
       headers: changeHeaders,
       body: noteBody,
       responses: { 201: noteResponse.pick({ id: true }) },
-      problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
       handler: async (request) => ({
         id: await add(request, kind, request.body.text, idempotencyKey(request.context)),
       }),

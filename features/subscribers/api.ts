@@ -119,7 +119,6 @@ export const subscriberRoutes = [
   administrator('customers:write').post(`${path}/{id}/unsubscribe`, {
     summary: 'Unsubscribe an address. Idempotent',
     responses: { 204: 'Unsubscribed' },
-    problems: ['not-found', ...writeProblems],
     handler: ({ shop, context }) => subscribersOf(shop).unsubscribe(pathParameter(context, 'id')),
   }),
 ]

@@ -12,7 +12,6 @@ import { deliverInvitation } from './links.ts'
 
 const path = '/api/admin/staff'
 const owners = administrator('system')
-const problems = [...writeProblems, 'not-found'] as const
 
 const name = z.string().describe('Shown in change histories. No two people have the same')
 const role = z.enum(jobRoles)
@@ -79,7 +78,6 @@ export const peopleRoutes = [
     summary: 'Invite a person. If the response is lost, reset them for a new link',
     body: requestObject('StaffInvitation', { name, email: emailField, role, sendEmail }),
     responses: { 201: invitedSchema },
-    problems: writeProblems,
     handler: async (request) => {
       const { shop, staff, body } = request
       const person = await shop.people.invite(
@@ -99,7 +97,6 @@ export const peopleRoutes = [
     summary: 'Change a person’s name or role. It applies to their open sessions too',
     body: requestObject('StaffChange', { name: name.optional(), role: role.optional() }),
     responses: { 200: personSchema },
-    problems,
     handler: async ({ shop, context, staff, body }) => {
       const fields = {
         ...(body.name !== undefined && { name: parseNewName(body.name) }),
@@ -113,7 +110,6 @@ export const peopleRoutes = [
     summary: 'End a person’s password, passkeys, sessions and links, and invite them again',
     body: requestObject('StaffReset', { sendEmail }),
     responses: { 200: invitedSchema },
-    problems,
     handler: async (request) => {
       const { shop, context, staff, body } = request
       const person = await shop.people.reset(pathParameter(context, 'id'), staff)
@@ -139,7 +135,6 @@ export const peopleRoutes = [
     summary: 'Require passkeys, or make them optional. An owner must have one first',
     body: requestObject('StaffSettingsChange', { requirePasskeys: z.boolean(), needsReview: readOnlyField }),
     responses: { 200: settingsSchema },
-    problems: writeProblems,
     handler: async ({ shop, staff, body }) => {
       await shop.people.setRequiresPasskeys(body.requirePasskeys, staff)
       return serializeSettings(shop)
@@ -149,7 +144,6 @@ export const peopleRoutes = [
     isSensitive: true,
     summary: 'Confirm the staff and the API keys after a restore or recovery. It needs the admin token',
     responses: { 200: settingsSchema },
-    problems: writeProblems,
     handler: async ({ shop, staff }) => {
       await shop.people.finishReview(staff)
       return serializeSettings(shop)

@@ -94,7 +94,6 @@ export const clusterRoutes = [
     responses: {
       200: z.object({ requestedAt: z.iso.datetime().describe('Each `renewsAt` passes it when done') }),
     },
-    problems: writeProblems,
     handler: async ({ shop }) => ({
       requestedAt: new Date(await shop.node.certificates.replace()).toISOString(),
     }),
@@ -110,7 +109,6 @@ export const clusterRoutes = [
   operators.post('/api/admin/cluster/upgrade-finalization', {
     summary: 'Put the rules of the members’ release into effect now. After that, no host can go back',
     responses: { 200: upgradeResponse },
-    problems: writeProblems,
     handler: ({ shop }) => shop.node.cluster.finalizeUpgrade(),
   }),
   operators.put('/api/admin/cluster/restart-lease', {

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { notice } from '#http/core/ui/components.ts'
+import { notice, submitButton, toolbar } from '#http/core/ui/components.ts'
 import { checkbox, type Content, field, section } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { attempt, readFormWithFiles } from '#http/core/ui/forms/submission.ts'
@@ -43,8 +43,7 @@ function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '',
     section(
       t('Import theme'),
       html`<form method="post" action="${path}" enctype="multipart/form-data">
-        ${file} ${offersSnippets ? snippets : ''}
-        <div class="toolbar"><button>${t('Import into draft')}</button></div>
+        ${file} ${offersSnippets ? snippets : ''} ${toolbar(submitButton(t('Import into draft')))}
       </form>`,
       t('It replaces these parts of your draft. Shoppers see nothing of it until you publish.'),
     ),

@@ -1,19 +1,18 @@
 /** The form for `theme.css` and the font files. */
 
 import { html } from 'hono/html'
-import { check } from '#http/core/routes/input.ts'
 import { hidden } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { checkbox, field, section } from '#http/core/ui/forms/fields.ts'
 import { Input } from '#http/core/ui/forms/input.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
-import { pickFields, readDraft, replaceInDraft, withRevision } from '#http/shop/theme/draft.ts'
+import { readDraft } from '#http/shop/theme/draft.ts'
 import { listCssProblems } from '#http/shop/theme/problems.ts'
 import { brandFormSizeBytesMax } from '#node/shop/theme/schema/brand.ts'
-import { type Theme, themeBody, themeLimits } from '#node/shop/theme/schema/theme.ts'
+import { type Theme, themeLimits } from '#node/shop/theme/schema/theme.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { editorForm, notices, saveDraft, warningList } from './frame.ts'
+import { draftFields, editorForm, warningList } from './frame.ts'
 
 const path = '/admin/theme/css'
 const cssFields = ['css', 'fonts'] as const
@@ -74,8 +73,7 @@ export const cssPages = editPages({
     limits: { uploadSizeBytesMax: brandFormSizeBytesMax },
   },
   noun: msg('custom styles'),
-  notices,
-  load: ({ shop }) => withRevision(pickFields(readDraft(shop).theme, cssFields)),
+  ...draftFields(cssFields, path),
   inputs: (input, { stored }) => ({
     css: input
       .text('theme.css', {
@@ -91,12 +89,6 @@ export const cssPages = editPages({
       .default(''),
     fonts: fontsInput(stored.value.fonts),
   }),
-  save: (values, submit) =>
-    saveDraft(submit, path, async () => {
-      await replaceInDraft(submit, cssFields, check(themeBody, values, 'form'))
-      return path
-    }),
-  next: (result) => result,
   layout: ({ css, fonts }, visit) => ({
     ...editorForm(visit, path, warningList(listCssProblems(readDraft(visit.shop).theme))),
     fields: [section(t('Custom CSS'), css), section(t('Fonts'), fonts)],

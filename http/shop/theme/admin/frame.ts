@@ -3,17 +3,27 @@
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { hidden, itemList, notice, submitButton } from '#http/core/ui/components.ts'
+import { badge, hidden, itemList, notice, submitButton } from '#http/core/ui/components.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, type FormPage } from '#http/core/ui/forms/form-page.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { discardDraft, mayChange, publishDraft, readDraft } from '#http/shop/theme/draft.ts'
+import {
+  discardDraft,
+  mayChange,
+  pickFields,
+  publishDraft,
+  readDraft,
+  replaceInDraft,
+  withRevision,
+} from '#http/shop/theme/draft.ts'
+import { themeBody, type ThemeField } from '#node/shop/theme/schema/theme.ts'
 import { SoukError } from '#util/errors.ts'
 import { toPreviewHref } from './preview.ts'
 
@@ -108,7 +118,7 @@ function draftActions(visit: AdminVisit, tab: Tab, hasForm: boolean): Html {
   const warning = t('This can’t be undone. You lose the unpublished changes to: {parts}.', { parts: own })
   const state =
     names.length === 0
-      ? html`<span class="badge active">${t('Published')}</span>`
+      ? badge(t('Published'), 'active')
       : html`<span class="muted">${t('Unpublished: {parts}', { parts: nameParts(names) })}</span>`
   const discard = confirmButton(
     '/admin/theme/discard',
@@ -215,6 +225,23 @@ export async function saveDraft(
   }
   const savedNotice = notice(t('Your changes are saved in the draft, but not published.'))
   return await attempt(publish, (message) => editorView(submit, tab, [message, savedNotice]))
+}
+
+/**
+ * Returns the parts of a form that load and save the fields `names` of the draft. The form is at `path`, and
+ * belongs to `tab`.
+ */
+export function draftFields<Name extends ThemeField>(names: readonly Name[], tab: Tab, path: string = tab) {
+  return {
+    notices,
+    load: ({ shop }: AdminVisit) => withRevision(pickFields(readDraft(shop).theme, names)),
+    save: (values: object, submit: AdminVisit & { readonly typed: FormValues; readonly revision: number }) =>
+      saveDraft(submit, tab, async () => {
+        await replaceInDraft(submit, names, check(themeBody, values, 'form'))
+        return path
+      }),
+    next: (result: string | View) => result,
+  }
 }
 
 function draftAction(name: string, done: keyof typeof notices, act: typeof publishDraft) {

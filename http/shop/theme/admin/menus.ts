@@ -2,17 +2,16 @@
 
 import { html } from 'hono/html'
 import { largeForm } from '#http/core/limits.ts'
-import { check } from '#http/core/routes/input.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { type Input, Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
-import { pickFields, readDraft, replaceInDraft, withRevision } from '#http/shop/theme/draft.ts'
+import { readDraft } from '#http/shop/theme/draft.ts'
 import { listMenuProblems } from '#http/shop/theme/problems.ts'
 import { createFooterColumns, createMenu } from '#http/shop/theme/storefront/navigation.ts'
 import { themeBody, themeLimits } from '#node/shop/theme/schema/theme.ts'
-import { editorForm, notices, saveDraft, warningList } from './frame.ts'
+import { draftFields, editorForm, warningList } from './frame.ts'
 import { hrefInput, linkTargets, treeInput } from './links.ts'
 
 const path = '/admin/menus'
@@ -64,8 +63,7 @@ function socialLinksInput(input: InputTypes): Input<string[]> {
 export const menuPages = editPages({
   route: { path, read: 'settings:read', write: 'settings:write', limits: largeForm },
   noun: msg('menus'),
-  notices,
-  load: ({ shop }) => withRevision(pickFields(readDraft(shop).theme, menuFields)),
+  ...draftFields(menuFields, path),
   inputs: (input, { shop }) => ({
     announcement: input
       .group({
@@ -96,12 +94,6 @@ export const menuPages = editPages({
     ),
     socialLinks: socialLinksInput(input),
   }),
-  save: (values, submit) =>
-    saveDraft(submit, path, async () => {
-      await replaceInDraft(submit, menuFields, check(themeBody, values, 'form'))
-      return path
-    }),
-  next: (result) => result,
   layout: ({ announcement, menu, footerColumns, socialLinks }, visit) => ({
     ...editorForm(visit, path, warningList(listMenuProblems(visit.shop, readDraft(visit.shop).theme))),
     fields: [

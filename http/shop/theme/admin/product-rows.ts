@@ -4,18 +4,16 @@
  */
 
 import type { AppContext } from '#http/core/context.ts'
-import { check } from '#http/core/routes/input.ts'
 import { paragraph } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { asPair, type Choice, section } from '#http/core/ui/forms/fields.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
-import { pickFields, readDraft, replaceInDraft, withRevision } from '#http/shop/theme/draft.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { type Theme, themeBody, themeLimits } from '#node/shop/theme/schema/theme.ts'
+import { type Theme, themeLimits } from '#node/shop/theme/schema/theme.ts'
 import { lengthsMax } from '#util/content-fields.ts'
-import { editorForm, notices, pageLinks, productRowsPath as path, saveDraft } from './frame.ts'
+import { draftFields, editorForm, pageLinks, productRowsPath as path } from './frame.ts'
 
 const rowFields = ['productRows'] as const
 
@@ -49,15 +47,8 @@ async function findExamplePath({ node }: AppContext): Promise<string> {
 export const productRowPages = editPages({
   route: { path, read: 'catalog:read', write: 'catalog:write' },
   noun: msg('folding rows'),
-  notices,
-  load: ({ shop }) => withRevision(pickFields(readDraft(shop).theme, rowFields)),
+  ...draftFields(rowFields, '/admin/home', path),
   inputs: (input, { shop, stored }) => ({ productRows: rowsInput(input, shop, stored.value.productRows) }),
-  save: (values, submit) =>
-    saveDraft(submit, '/admin/home', async () => {
-      await replaceInDraft(submit, rowFields, check(themeBody, values, 'form'))
-      return path
-    }),
-  next: (result) => result,
   layout: async ({ productRows }, visit) => {
     const intro = t('Each row unfolds a page below the description, such as a size guide or care advice.')
     const write = paragraph(tHtml('Write them under <a>Pages</a>.', { a: linkTo('/admin/pages') }))

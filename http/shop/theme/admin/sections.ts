@@ -7,7 +7,7 @@ import { check } from '#http/core/routes/input.ts'
 import { type Page, readForm, seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { moveButtons } from '#http/core/ui/admin-lists.ts'
-import { hidden, itemList } from '#http/core/ui/components.ts'
+import { buttonLink, hidden, itemList } from '#http/core/ui/components.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { type Edit, editPages } from '#http/core/ui/forms/editor.ts'
 import { type Content, section as box } from '#http/core/ui/forms/fields.ts'
@@ -89,9 +89,8 @@ function listView(visit: AdminVisit, message: Content = doneNotice(visit, '', no
         ${hidden({ id: section.id })}${moveButtons(type, index + 1, sections.length, 'link')}
       </form>`
   }
-  const adds = Object.entries(sectionNames).map(
-    ([type, label]) =>
-      html`<a role="button" class="secondary" href="${listPath}/add?type=${type}">${t(label)}</a>`,
+  const adds = Object.entries(sectionNames).map(([type, label]) =>
+    buttonLink(`${listPath}/add?type=${type}`, t(label), 'secondary'),
   )
   const intro =
     name === null

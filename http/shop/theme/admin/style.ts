@@ -2,7 +2,6 @@
 
 import { html } from 'hono/html'
 import { adminPage } from '#http/core/routes/admin-page.ts'
-import { check } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { smallText } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
@@ -12,12 +11,12 @@ import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { computePalette } from '#http/core/ui/theme/colors.ts'
 import { builtInFonts } from '#http/core/ui/theme/fonts.ts'
-import { editDraft, pickFields, readDraft, replaceInDraft, withRevision } from '#http/shop/theme/draft.ts'
+import { editDraft, readDraft } from '#http/shop/theme/draft.ts'
 import { listColorProblems } from '#http/shop/theme/problems.ts'
 import { presets } from '#node/shop/theme/schema/presets.ts'
-import { type Theme, themeBody } from '#node/shop/theme/schema/theme.ts'
+import type { Theme } from '#node/shop/theme/schema/theme.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { editorForm, notices, saveDraft, warningList } from './frame.ts'
+import { draftFields, editorForm, warningList } from './frame.ts'
 
 const path = '/admin/theme'
 type Preset = keyof typeof presets
@@ -130,15 +129,8 @@ function styleInputs(input: InputTypes, theme: Theme) {
 const editor = new Editor({
   route: { path },
   noun: msg('style settings'),
-  notices,
-  load: ({ shop }) => withRevision(pickFields(readDraft(shop).theme, styleFields)),
+  ...draftFields(styleFields, path),
   inputs: (input, { shop }) => styleInputs(input, readDraft(shop).theme),
-  save: (values, submit) =>
-    saveDraft(submit, path, async () => {
-      await replaceInDraft(submit, styleFields, check(themeBody, values, 'form'))
-      return path
-    }),
-  next: (result) => result,
   layout: (fields, visit) => {
     const { theme } = readDraft(visit.shop)
     const upload = smallText(

@@ -11,7 +11,7 @@ import { writeDeb } from './deb.ts'
 import { copyNativePackages, formatLicenses, readManifest } from './dependencies.ts'
 
 /** The interfaces that operators write code against, as `souk/extension` and so on. */
-const typings = ['node/extension.ts', 'node/shop/payments/gateway.ts']
+const typings = ['node/extension.ts', 'node/extension-data.ts', 'node/shop/payments/gateway.ts']
 
 const source = readManifest(root)
 const { values: flags } = parseArgs({
@@ -52,7 +52,7 @@ mkdirSync(join(program, 'types'))
 for (const path of typings) {
   // Turn each file into a declaration file by rewriting its imports. That is enough, because these files have
   // only types, and import only each other.
-  const text = readFileSync(join(root, path), 'utf8').replaceAll(/'[.#][\w/]*\/(\w+)\.ts'/g, "'./$1.js'")
+  const text = readFileSync(join(root, path), 'utf8').replaceAll(/'[.#][\w/]*\/([\w-]+)\.ts'/g, "'./$1.js'")
   writeFileSync(join(program, 'types', `${basename(path, '.ts')}.d.ts`), text)
 }
 console.log(program)

@@ -10,7 +10,9 @@ import { install, installExport } from '#test/fixtures/extensions.ts'
 import { openGateway } from '#test/fixtures/gateways.ts'
 import { connectMollie } from '#test/fixtures/mollie.ts'
 
-const typings = readFileSync(new URL('../../../../node/extension.ts', import.meta.url), 'utf8')
+const typings = ['extension.ts', 'extension-data.ts']
+  .map((name) => readFileSync(new URL(`../../../../node/${name}`, import.meta.url), 'utf8'))
+  .join('\n')
 
 function listMembers(type: string): string {
   const body = new RegExp(String.raw`^export type ${type} = (\w+ & )?\{$.*?^\}`, 'ms').exec(typings)![0]
@@ -44,22 +46,25 @@ const frozen = {
 
 test('the type and member names of the extension interface don’t change', async () => {
   expect(Object.fromEntries(Object.keys(frozen).map((type) => [type, listMembers(type)]))).toEqual(frozen)
-  expect(typings.match(/(?<=^export type )\w+/gm)!.join(' ')).toBe(
+  const names =
     'Extension Souk Shop WritableShop Batch Text Html Content Field Fields Values Summary Stored ' +
-      'InvalidRecord RecordsDefinition Records UrlParts HttpRequest Handler Reply Page Json File ' +
-      'Permission MenuItem AdminAccess AdminPages AdminRecords RecordsFilter ' +
-      'AdminForm PrivatePart Slots Product Line ' +
-      'Order ShopEvent EventHandler Role ApiResponse Shopper Download Mail ShopperFields FieldValues ' +
-      'QuoteHook QuoteRequest QuoteResult ShippingOption',
-  )
+    'InvalidRecord RecordsDefinition Records UrlParts HttpRequest Handler Reply Page Json File ' +
+    'Permission MenuItem AdminAccess AdminPages AdminRecords RecordsFilter ' +
+    'AdminForm PrivatePart Slots Product Line ' +
+    'Order ShopEvent EventHandler Role ApiResponse Shopper Download Mail ShopperFields FieldValues ' +
+    'QuoteHook QuoteRequest QuoteResult ShippingOption'
+  expect(typings.match(/(?<=^export type )\w+/gm)!.toSorted()).toEqual(names.split(' ').toSorted())
+  expect(typings).toContain("export type * from './extension-data.ts'")
   let given = ''
   await install((souk) => void (given = Object.keys(souk).join(' ')))
   expect(given).toBe(frozen.Souk)
 })
 
-test('the typings for extensions export only types, and import only the types of payment gateways', () => {
+test('the typings for extensions export only types, and import only each other and the types of payment gateways', () => {
   expect(typings.match(/^(import|export) (?!type ).*/gm)).toBeNull()
-  expect(typings.match(/(?<= from ').+(?=')/g)).toEqual(['#node/shop/payments/gateway.ts'])
+  expect(new Set(typings.match(/(?<= from ').+(?=')/g))).toEqual(
+    new Set(['#node/shop/payments/gateway.ts', './extension-data.ts']),
+  )
 })
 
 const nothing = (): null => null

@@ -10,13 +10,29 @@ const longWordLength = 7
 
 /** Matches the target of a link. */
 const targetPattern = /(?<=href=["'])[^"']*/g
-/**
- * Matches what a translation repeats, so that a change makes the translation false: a number with its sign
- * and a unit of up to three letters, a symbol such as €, % or +, an e-mail address or a URL, and a
- * placeholder.
- */
-const factPattern =
-  /(?:(?<![\p{L}\p{N}])-)?\p{N}+(?:[.,:/]\p{N}+)*(?:\s?\p{L}{1,3}(?!\p{L}))?|[\p{Sc}\p{Sm}\p{So}%]|(?:@|:\/\/|www\.)[\w./-]*\w|[\w.-]{1,64}(?=@)|\{\w+/gu
+/** Matches a number, such as "-1,5" or "24/7". A hyphen after a letter or a digit is not a minus sign. */
+const numberPattern = /(?:(?<![\p{L}\p{N}])-)?\p{N}+(?:[.,:/]\p{N}+)*/u
+/** Matches a unit of up to three letters after a number, such as " kg". */
+const unitPattern = /\s?\p{L}{1,3}(?!\p{L})/u
+/** Matches a symbol, such as €, % or +. */
+const symbolPattern = /[\p{Sc}\p{Sm}\p{So}%]/u
+/** Matches the domain of an e-mail address, or the host and the path of a URL. */
+const hostPattern = /(?:@|:\/\/|www\.)[\w./-]*\w/
+/** Matches the part of an e-mail address before the @. */
+const mailboxPattern = /[\w.-]{1,64}(?=@)/
+/** Matches the start of a placeholder, such as "{count". */
+const placeholderPattern = /\{\w+/
+/** Matches what a translation repeats, so that a change makes the translation false. */
+const factPattern = new RegExp(
+  [
+    `${numberPattern.source}(?:${unitPattern.source})?`,
+    symbolPattern.source,
+    hostPattern.source,
+    mailboxPattern.source,
+    placeholderPattern.source,
+  ].join('|'),
+  'gu',
+)
 
 function listFacts(markup: string, text: string): string {
   const facts = [...(markup.match(targetPattern) ?? []), ...(text.match(factPattern) ?? [])]

@@ -120,7 +120,10 @@ export function withSnippets(shop: SharedContext, given: ViewParts): ViewParts {
   const metas = listEnabled(shop).flatMap((snippet) => inspect(snippet).metas)
   const view = metas.length === 0 ? given : { ...given, head: html`${given.head}${metas.map(metaHtml)}` }
   const { snippetData } = view
-  const snippets = listRunning(shop, snippetData ? ['head', 'product', 'footer'] : ['head', 'footer'])
+  const snippets = listRunning(
+    shop,
+    snippetData?.['product'] ? ['head', 'product', 'footer'] : ['head', 'footer'],
+  )
   if (snippets.length === 0) return listConsentPurposes(shop).length > 0 ? withConsent(shop, view, {}) : view
   const headers = { ...view.headers, ...createPageHeaders(snippets) }
   return withConsent(shop, { ...view, headers }, { ...snippetData, snippets: snippets.map(toRunnable) })

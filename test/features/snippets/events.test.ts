@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { toFeedId } from '#http/shop/catalog/storefront/structured-data.ts'
 import { putCode } from '#test/fixtures/checkout.ts'
 import { buyerContact, configure, invoicingSettings } from '#test/fixtures/invoices.ts'
-import { asAdmin, fetchFrom, guest, startShop } from '#test/fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, startShop, stockedShop } from '#test/fixtures/shop.ts'
 import { putSnippets } from '#test/fixtures/snippets.ts'
 
 const id = 'jacket-with-an-id-that-is-longer-than-google-allows-it-to-be'
@@ -56,3 +56,19 @@ test.each([
     expect(value + shipping + event.params.tax).toBeCloseTo(order.total, 6)
   },
 )
+
+test('a search reports its words and the number of its results, and runs no snippet of a product page', async () => {
+  const { app } = await stockedShop()
+  await putSnippets(app, [
+    { html: '<script>track()</script>' },
+    { html: '<p>Stars</p>', placement: 'product' },
+  ])
+  const readData = async (path: string) =>
+    JSON.parse(/id="snippet-data">([^<]*)/.exec((await fetchFrom(app, path)).text)![1]!) as unknown
+  expect(await readData('/products?q=lamp')).toMatchObject({
+    event: { name: 'search', params: { search_term: 'lamp', results: 1 } },
+    snippets: [{ html: '<script>track()</script>' }],
+  })
+  expect(await readData('/?q=zzzz')).toMatchObject({ event: { params: { search_term: 'zzzz', results: 0 } } })
+  expect(await readData('/products')).not.toHaveProperty('event')
+})

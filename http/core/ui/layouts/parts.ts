@@ -64,7 +64,7 @@ export type ViewParts = {
   readonly head?: ReturnType<typeof html>
   /** HTML that is inserted after the footer. */
   readonly end?: ReturnType<typeof html>
-  /** Data that a product page exposes to the merchant's snippets (third-party scripts). */
+  /** Data that a product page or a search exposes to the merchant's snippets (third-party scripts). */
   readonly snippetData?: ByName<object>
 }
 

@@ -216,7 +216,10 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   const headers: HeaderList = isWhole ? {} : { 'X-Robots-Tag': 'noindex, nofollow' }
   const canonical = isIndexable ? { canonical: path + toQueryString(filter) } : {}
   const menuPath = collection !== null || (q === '' && named === undefined) ? { menuPath: listPath } : {}
-  const view = { title, q, headers, ...canonical, ...menuPath }
+  // Only the first page of results reports a search to the merchant's analytics, so that a search counts once.
+  const event = { name: 'search', params: { search_term: q, results: found.total } }
+  const tracked = q !== '' && query.cursor === undefined && { snippetData: { event } }
+  const view = { title, q, headers, ...canonical, ...menuPath, ...tracked }
   return { view, heading, results, products }
 }
 

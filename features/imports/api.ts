@@ -45,37 +45,40 @@ export const importRoutes = [
       const { id, ended } = await jobs.start(() => receiveImport(shop, streamUpload(context), options))
       if (!wantsAsync(context)) return formatReport(await ended)
       const headers = { Location: `/api/admin/imports/${id}`, 'Preference-Applied': 'respond-async' }
-      return shop.responses.json(formatJob(await jobs.get(id)), 202, headers)
+      return shop.responses.json(formatJob(await jobs.get(id), staff), 202, headers)
     },
   }),
   administrator('catalog:read').get('/api/admin/imports', {
     summary: 'List recent imports, newest first, without the lists in their results',
     responses: { 200: createListSchema(importJobResponse) },
-    handler: async ({ shop }) => ({
-      items: (await getImportJobs(shop).newestFirst()).map(formatJob),
+    handler: async ({ shop, staff }) => ({
+      items: (await getImportJobs(shop).newestFirst()).map((job) => formatJob(job, staff)),
       next: null,
     }),
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}', {
     summary: 'Get an import’s progress, and its result or problem once it has finished',
     responses: { 200: importJobResponse },
-    handler: async ({ shop, context }) =>
-      formatJob(await getImportJobs(shop).get(context.req.param('id') ?? '')),
+    handler: async ({ shop, context, staff }) =>
+      formatJob(await getImportJobs(shop).get(context.req.param('id') ?? ''), staff),
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}/events', {
     ...streamEndpoint,
     summary: 'Stream an import’s `progress` events, starting with its current state',
     problems: ['not-found', 'overloaded'],
-    handler: async ({ shop, context }) => {
+    handler: async ({ shop, context, staff }) => {
       const imports = getImportJobs(shop)
       const { id } = await imports.get(context.req.param('id') ?? '')
       return await eventStreamResponse(shop, context, {
         kind: 'administrator',
-        subject: `import ${id}`,
+        // Streams with the same subject share their events, and what a job shows depends on the role.
+        subject: `import ${id} ${staff.role}`,
         isAuthorized: () => true,
         subscribe: (channel) =>
-          imports.subscribe(id, (job) => channel.publish('progress', JSON.stringify(formatJob(job)))),
-        snapshot: async () => [{ event: 'progress', data: JSON.stringify(formatJob(await imports.get(id))) }],
+          imports.subscribe(id, (job) => channel.publish('progress', JSON.stringify(formatJob(job, staff)))),
+        snapshot: async () => [
+          { event: 'progress', data: JSON.stringify(formatJob(await imports.get(id), staff)) },
+        ],
       })
     },
   }),

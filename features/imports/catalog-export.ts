@@ -2,8 +2,9 @@ import { setImmediate } from 'node:timers/promises'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import type { ExportPart, FileFormat } from '#http/core/routes/responses.ts'
-import { toApiProduct } from '#http/shop/catalog/serializers.ts'
+import { toApiProduct, toAudience } from '#http/shop/catalog/serializers.ts'
 import type { NodeApi } from '#node/api.ts'
+import type { Audience } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { StockLevel } from '#node/shop/stock/stock.ts'
 import { hasErrorCode } from '#util/errors.ts'
@@ -57,8 +58,8 @@ async function readLevels({ stock }: NodeApi, products: Product[], tracking: Tra
   return new Map((await stock.getLevels(ids)).map(({ variant, level }) => [variant, level]))
 }
 
-function formatJsonLine(node: NodeApi, product: Product, levels: Levels): string {
-  const shown = toApiProduct(node, product, 'staff')
+function formatJsonLine(node: NodeApi, product: Product, levels: Levels, audience: Audience): string {
+  const shown = toApiProduct(node, product, audience)
   for (const [index, { id }] of product.variants.entries()) shown.variants[index]!['stock'] = levels.get(id)
   return `${JSON.stringify(shown)}\n`
 }
@@ -67,13 +68,14 @@ async function* exportChunks(
   node: NodeApi,
   format: FileFormat,
   tracking: Tracking,
+  audience: Audience,
 ): AsyncGenerator<ExportPart> {
   const { digits } = node.catalog.currency()
   let columns = optionColumnsMin
   if (format === 'csv') {
     for await (const products of readProducts(node))
       columns = Math.max(columns, ...products.map(({ options }) => options.length))
-    yield formatCsvHeader(columns)
+    yield formatCsvHeader(columns, audience)
   }
   for await (const products of readProducts(node)) {
     const levels = await readLevels(node, products, tracking)
@@ -82,8 +84,8 @@ async function* exportChunks(
         id: product.handle,
         format: () =>
           format === 'csv'
-            ? formatCsvProduct(product, columns, digits, levels)
-            : formatJsonLine(node, product, levels),
+            ? formatCsvProduct(product, columns, digits, levels, audience)
+            : formatJsonLine(node, product, levels, audience),
       }
   }
 }
@@ -92,8 +94,12 @@ async function* exportChunks(
  * Streams the whole catalog as a CSV or JSON Lines download. If no quorum of voters responds, the export
  * omits the stock levels, and its headers mark it as stale.
  */
-export async function exportCatalog({ shop, context }: AdminVisit, format: FileFormat): Promise<Response> {
+export async function exportCatalog(
+  { shop, context, staff }: AdminVisit,
+  format: FileFormat,
+): Promise<Response> {
   const tracking = await readTracking(shop.node)
   const headers = staleHeaders({ stale: tracking === 'unknown' })
-  return shop.responses.file(context, 'catalog', format, exportChunks(shop.node, format, tracking), headers)
+  const parts = exportChunks(shop.node, format, tracking, toAudience(staff))
+  return shop.responses.file(context, 'catalog', format, parts, headers)
 }

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { wordingLengthMax } from '#features/subscribers/node/subscriber.ts'
+import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import { createColumnsSchema } from '#http/core/csv/columns.ts'
 import type { Problem } from '#http/core/routes/problems.ts'
 import { dryRunQuery, flagSchema } from '#http/core/routes/request-schemas.ts'
@@ -226,7 +227,18 @@ export type ImportJob = Omit<z.output<typeof importJobResponse>, 'answer' | 'pro
 /** An import job as the API returns it. */
 export type ImportJobResponse = z.output<typeof importJobResponse>
 
-/** Converts an import job to the API's response, with its messages formatted in English. */
-export function formatJob(job: ImportJob): ImportJobResponse {
+/**
+ * Returns an import job as a staff member may see it. Staff who may not see costs get only the job's state
+ * and counts. Its report and its error quote cells of the file, and any column of a file may hold costs.
+ */
+export function toVisibleJob(job: ImportJob, staff: Staff): ImportJob {
+  return hasPermission(staff, 'costs:read')
+    ? job
+    : { ...job, answer: null, problem: null, columns: undefined }
+}
+
+/** Converts an import job to the API's response for a staff member, with its messages in English. */
+export function formatJob(given: ImportJob, staff: Staff): ImportJobResponse {
+  const job = toVisibleJob(given, staff)
   return { ...job, answer: job.answer && formatReport(job.answer), problem: job.problem && job.problem.body }
 }

@@ -7,6 +7,7 @@ import { getImportJobs } from '#features/imports/jobs.ts'
 import { fileKinds } from '#features/imports/kinds.ts'
 import { importFormSizeBytesMax } from '#features/imports/limits.ts'
 import {
+  toVisibleJob,
   columnChoiceSchema,
   type ColumnChoice,
   type ImportJob,
@@ -313,8 +314,8 @@ export const importPages = [
     const start = async () => seeOther(shop, importHref((await getImportJobs(shop).start(receive)).id))
     return await attempt(start, (message) => importsView(shop, message))
   }),
-  adminPage('catalog:read').get('/admin/imports/:id', async ({ shop, context }) =>
-    jobView(shop, await getImportJobs(shop).get(context.req.param('id') ?? '')),
+  adminPage('catalog:read').get('/admin/imports/:id', async ({ shop, context, staff }) =>
+    jobView(shop, toVisibleJob(await getImportJobs(shop).get(context.req.param('id') ?? ''), staff)),
   ),
   adminPage('catalog:write').post('/admin/imports/:id', async ({ shop, context, staff }) => {
     const preview = context.req.param('id') ?? ''

@@ -8,6 +8,7 @@ import {
 } from '#features/imports/formats/shopify-columns.ts'
 import { escapeCode, escapeText } from '#http/core/csv/cells.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import type { Audience } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import type { StockLevel } from '#node/shop/stock/stock.ts'
@@ -17,17 +18,25 @@ import { getCustomTitle } from './patch.ts'
 
 type Cells = { [field in ShopifyField]?: string }
 
-const fields = Object.keys(shopifyTitles) as ShopifyField[]
-/** The index in `fields` at which the option columns are inserted: just before the SKU. */
-const optionsAt = fields.indexOf('sku')
+const allFields = Object.keys(shopifyTitles) as ShopifyField[]
+/** The index in `allFields` at which the option columns are inserted: just before the SKU. */
+const optionsAt = allFields.indexOf('sku')
+
+/**
+ * Returns the fields that an audience gets. A hidden cost has no column at all, because importing its empty
+ * cells would remove the costs.
+ */
+function listFields(audience: Audience): ShopifyField[] {
+  return allFields.filter((field) => field !== 'cost' || audience === 'cost-readers')
+}
 
 /**
  * Returns the header row for `optionColumns` options. Without the byte order mark, Excel would not read
  * UTF-8.
  */
-export function formatCsvHeader(optionColumns: number): string {
+export function formatCsvHeader(optionColumns: number, audience: Audience = 'staff'): string {
   const options = Array.from({ length: optionColumns }, (_, index) => getOptionTitles(index))
-  const titles = fields.map((field): string => shopifyTitles[field][0])
+  const titles = listFields(audience).map((field): string => shopifyTitles[field][0])
   return stringify([titles.toSpliced(optionsAt, 0, ...options.flat())], { bom: true })
 }
 
@@ -62,6 +71,7 @@ function formatVariant(variant: Variant, digits: number): Cells {
     variantImage: escapeText(variant.image ?? ''),
     variantTitle: escapeText(getCustomTitle(variant)),
     taxClass: escapeText(variant.taxClass ?? ''),
+    cost: variant.cost ? formatPrice(variant.cost.amount, digits) : '',
     ...(sale && {
       salePrice: formatPrice(sale.price.amount, digits),
       saleStart: sale.startsAt,
@@ -110,6 +120,7 @@ export function formatCsvProduct(
   optionColumns: number,
   digits: number,
   levels?: ReadonlyMap<VariantId, StockLevel | null>,
+  audience: Audience = 'staff',
 ): string {
   if (product.options.length > optionColumns)
     throw new InvariantError(`${product.handle} gained options during the export`)
@@ -127,7 +138,7 @@ export function formatCsvProduct(
         imageAlt: escapeText(image.alt),
       }),
     }
-    return fields
+    return listFields(audience)
       .map((field) => cells[field] ?? '')
       .toSpliced(optionsAt, 0, ...formatOptions(product, row, optionColumns))
   })

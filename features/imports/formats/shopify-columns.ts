@@ -56,6 +56,7 @@ export const shopifyTitles = {
   salePrice: ['Scheduled Sale Price'],
   saleStart: ['Scheduled Sale Start'],
   saleEnd: ['Scheduled Sale End'],
+  cost: ['Cost per item', 'Cost', 'Variant Cost'],
   status: ['Status'],
 } as const
 
@@ -99,6 +100,7 @@ export const shopifyFields: ColumnFields = {
   barcode: { label: msg('Barcode'), titles: shopifyTitles.barcode },
   price: { label: msg('Price'), titles: shopifyTitles.price },
   compareAtPrice: { label: msg('Compare-at price'), titles: shopifyTitles.compareAtPrice },
+  cost: { label: msg('Cost'), titles: shopifyTitles.cost },
   stock: { label: msg('Stock'), titles: shopifyTitles.quantity },
   grams: { label: msg('Weight in grams'), titles: shopifyTitles.grams },
   taxClass: { label: msg('Tax class'), titles: shopifyTitles.taxClass },

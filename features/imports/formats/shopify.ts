@@ -40,6 +40,7 @@ const attributeColumns = [
   'policy',
   'compareAtPrice',
   'salePrice',
+  'cost',
   'barcode',
   'grams',
   'weight',
@@ -256,6 +257,7 @@ function readVariant(reading: Reading, row: Row): VariantPatch {
     price: values.price(row, columns.price),
     compareAtPrice: values.optionalPrice(row, columns.compareAtPrice),
     scheduledSale: readScheduledSale(reading, row),
+    cost: values.optionalPrice(row, columns.cost),
     image: image === '' ? null : image,
     barcode: readBarcode(reading, row),
     weightGrams:
@@ -336,10 +338,10 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
  * columns are typical of such a list (price, barcode, quantity and so on), or if staff chose the columns.
  */
 function namesVariantsBySku(header: Header, isChosen: boolean): boolean {
-  const { sku, price, compareAtPrice, barcode, tracker, quantity, policy } = shopifyTitles
+  const { sku, price, compareAtPrice, cost, barcode, tracker, quantity, policy } = shopifyTitles
   const { totalMeasure, totalMeasureUnit, baseMeasure, baseMeasureUnit } = shopifyTitles
   const measures = [totalMeasure, totalMeasureUnit, baseMeasure, baseMeasureUnit]
-  const count = [sku, price, compareAtPrice, barcode, tracker, quantity, policy, ...measures].filter(
+  const count = [sku, price, compareAtPrice, cost, barcode, tracker, quantity, policy, ...measures].filter(
     (titles) => header.has(...titles),
   ).length
   const isOnlyList = count === header.titles.filter(Boolean).length
@@ -353,7 +355,7 @@ export const shopify: CsvFormat = (header, context) => {
   if (!isPriceList && !header.has(...handle) && !(header.has(...title) && header.has(...price))) return null
   const columns = findShopifyColumns(header)
   return {
-    priceColumns: [columns.price, columns.compareAtPrice, columns.salePrice],
+    priceColumns: [columns.price, columns.compareAtPrice, columns.salePrice, columns.cost],
     identify: isPriceList ? (row) => identifyBySku(context, row, columns.sku) : createIdentifier(columns),
     read: (rows, values, before) =>
       readProduct({ columns, values, timeZone: context.timeZone }, rows, before),

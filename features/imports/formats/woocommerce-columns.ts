@@ -56,6 +56,8 @@ const translations = {
   regularPrice:
     'Regular price|Regulärer Preis|Tarif régulier|Precio normal|Prezzo di listino|Preço|' +
     'Reguliere prijs|Базовая цена',
+  /** WooCommerce's own cost of goods sold, and the columns of two plugins. */
+  cost: 'Cost of goods|cogs_value|Meta: _wc_cog_cost|Meta: _alg_wc_cog_cost',
   categories: 'Categories|Kategorien|Categorías|Categorie|Categorieën|Категории|category_ids',
   tags: 'Tags|Schlagwörter|Étiquettes|Etiquetas|Tag|Etichette|Метки|tag_ids',
   images: 'Images|Bilder|Imágenes|Immagini|Immagine|Imagens|Afbeeldingen|Изображения',
@@ -187,6 +189,7 @@ const labels = {
   barcode: msg('Barcode'),
   price: msg('Price'),
   salePrice: msg('Sale price'),
+  cost: msg('Cost'),
   stock: msg('Stock'),
   taxClass: msg('Tax class'),
   categories: msg('Category'),

@@ -149,8 +149,8 @@ function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch[
 }
 
 /**
- * Reads what a simple product and a variation have in common. A variation inherits its weight, its tax status
- * and the measures of its unit price.
+ * Reads what a simple product and a variation have in common. A variation inherits its weight, its cost, its tax
+ * status and the measures of its unit price.
  */
 export function readVariant(reading: WooReading, row: Row, parent = row): VariantPatch {
   const { columns, values } = reading
@@ -168,6 +168,7 @@ export function readVariant(reading: WooReading, row: Row, parent = row): Varian
     sku: values.sku(row, columns.sku),
     options: {},
     ...readPrices(reading, row),
+    cost: values.optionalPrice(inherited, columns.cost),
     barcode: values.code(row, barcodeColumn),
     weightGrams: values.grams(weighed, columns.weight, columns.gramsPerUnit),
     taxable: taxStatus ? !/^(none|shipping)$/i.test(taxStatus) : undefined,
@@ -210,11 +211,12 @@ export function readKnownVariants(reading: WooReading, rows: readonly Row[]): Fi
   unread.push(columns.seoTitle, columns.seoDescription, ...columns.attributes.map(({ value }) => value))
   return rows.map((row) => {
     for (const column of unread) values.ignore(row, column)
-    const { options: _options, weightGrams, unitPriceMeasurement, ...patch } = readVariant(reading, row)
+    const { options: _options, cost, weightGrams, unitPriceMeasurement, ...patch } = readVariant(reading, row)
     return {
       line: row.line,
       patch: {
         ...patch,
+        cost: cost ?? undefined,
         weightGrams: weightGrams ?? undefined,
         unitPriceMeasurement: unitPriceMeasurement ?? undefined,
       },

@@ -325,7 +325,7 @@ export function openWooCommerce(header: Header, context: FormatContext): FormatR
     )
   const parents = new Parents(columns, context)
   return {
-    priceColumns: [columns.regularPrice, columns.salePrice],
+    priceColumns: [columns.regularPrice, columns.salePrice, columns.cost],
     // A file with these two columns comes from WooCommerce's exporter. A hand-written list rarely has both.
     hasPlainNumbers: columns.id !== undefined && columns.type !== undefined,
     selectRows: (rows, warnings) => selectLanguage(rows, header, columns, context, warnings),

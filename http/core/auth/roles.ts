@@ -30,6 +30,9 @@ const managers = [...owners, 'manager'] as const
 export const rolesByPermission = {
   'catalog:read': roles,
   'catalog:write': [...managers, 'catalog'],
+  // See what variants cost the shop. Every role that may write products has it, so that no form hides a cost
+  // from somebody who can save that form.
+  'costs:read': [...managers, 'catalog', 'accountant', 'orders', 'reader'],
   'stock:read': roles,
   'stock:write': [...managers, 'catalog', 'packer'],
   // Packers may not read discount codes, because anybody who sees a code can redeem it.

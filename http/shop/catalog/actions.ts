@@ -1,7 +1,10 @@
 import { z } from '@hono/zod-openapi'
+import { hasPermission } from '#http/core/auth/roles.ts'
 import type { SharedContext, AppContext } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import type { SharedVisit } from '#http/core/routes/shared.ts'
 import type { ProductChange, ProductOutcome, Product } from '#node/shop/catalog/product.ts'
+import type { CatalogHistoryQuery } from '#node/shop/catalog/queries.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import { type Collection, toCollectionQuery } from '#node/shop/collections/collection.ts'
 import type { ProductPage, ProductQuery } from '#node/shop/search/product-query.ts'
@@ -27,6 +30,20 @@ export async function commitProductChange(
   if (outcome === undefined) throw new Error('a change has no outcome')
   if (outcome.outcome !== 'rejected') return { ...outcome, version }
   throw new SoukError(outcome.code ?? 'invalid-request', outcome.reason ?? 'the change was rejected')
+}
+
+/**
+ * Returns a page of the catalog's change history, without the changes of costs if staff may not see costs.
+ * @throws `no-primary`, `invalid-request`
+ */
+export async function readHistory({ shop, staff }: AdminVisit, query: CatalogHistoryQuery) {
+  const page = await shop.node.catalog.history(query)
+  if (hasPermission(staff, 'costs:read')) return page
+  const items = page.items.map((entry) => ({
+    ...entry,
+    fields: entry.fields.filter(({ field }) => !field.endsWith('.cost')),
+  }))
+  return { ...page, items }
 }
 
 /**

@@ -9,7 +9,7 @@ import { hasErrorCode, SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseHandle, type Handle } from '#util/ids.ts'
-import { commitProductChange, toProductQuery, requireProduct, toHandles } from './actions.ts'
+import { commitProductChange, readHistory, toProductQuery, requireProduct, toHandles } from './actions.ts'
 import { toProductFields, toProductPatch } from './product-input.ts'
 import { productResponse, productListResponse, catalogHistoryResponse } from './response-schemas.ts'
 import {
@@ -20,7 +20,7 @@ import {
   productPatchBody,
   historyQuery,
 } from './schemas.ts'
-import { serializeProductList, toProductResponse } from './serializers.ts'
+import { serializeProductList, toAudience, toProductResponse } from './serializers.ts'
 
 /**
  * Returns the catalog version in a product's ETag, or null for any other tag. It ignores the ETag's optional
@@ -63,16 +63,15 @@ async function commit({ shop, context, staff }: AdminRequest, change: ProductCha
  * changed again since.
  */
 async function write(request: AdminRequest, change: ProductChange): Promise<Response> {
-  const { shop, context } = request
   const { version } = await commit(request, change)
-  const { catalog } = shop.node
+  const { catalog } = request.shop.node
   const product = catalog.productAt(change.handle, version) ?? catalog.product(change.handle)
   if (product === null || catalog.version() < version)
     throw new SoukError(
       'outcome-unknown',
       `change saved in catalog version ${version}, but this node cannot return the product`,
     )
-  return toProductResponse(shop, context, product)
+  return toProductResponse(request, product)
 }
 
 function productNotFound(cause?: unknown): SoukError {
@@ -97,17 +96,17 @@ export const productRoutes = [
     search: 'either',
     query: adminProductsQuery,
     responses: { 200: productListResponse },
-    handler: ({ shop, query }) =>
+    handler: ({ shop, query, staff }) =>
       shop.responses.jsonText(
-        serializeProductList(shop.node, query, toProductQuery(query, query.status), 'staff'),
+        serializeProductList(shop.node, query, toProductQuery(query, query.status), toAudience(staff)),
       ),
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}', {
     summary: 'Get a product of any status',
     cacheControl: 'no-cache',
     responses: { 200: productResponse, 304: 'Not modified' },
-    handler: ({ shop, context }) =>
-      toProductResponse(shop, context, requireProduct(shop, pathHandle(context))),
+    handler: (request) =>
+      toProductResponse(request, requireProduct(request.shop, pathHandle(request.context))),
   }),
   administrator('catalog:write').put('/api/admin/products/{handle}', {
     ...changeEndpoint,
@@ -161,14 +160,14 @@ export const productRoutes = [
     query: historyQuery,
     responses: { 200: createListSchema(catalogHistoryResponse) },
     problems: ['no-primary'],
-    handler: ({ shop, query }) => shop.node.catalog.history(omitUndefined(query)),
+    handler: (request) => readHistory(request, omitUndefined(request.query)),
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}/history', {
     summary: 'List the changes of a product, even a deleted one, newest first',
     query: pageQuery,
     responses: { 200: createListSchema(catalogHistoryResponse) },
     problems: ['not-found', 'no-primary'],
-    handler: ({ shop, context, query }) =>
-      shop.node.catalog.history({ ...omitUndefined(query), handle: pathHandle(context) }),
+    handler: (request) =>
+      readHistory(request, { ...omitUndefined(request.query), handle: pathHandle(request.context) }),
   }),
 ]

@@ -52,6 +52,7 @@ export const variantResponse = z.object({
     .object({ price: moneyResponse, startsAt: timeField, endsAt: timeField.nullable() })
     .optional()
     .describe('Staff only. A sale that has not begun'),
+  cost: moneyResponse.optional().describe('What a unit costs the shop. Not for shoppers, packers or events'),
   metadata: metadataResponse.describe('Staff only'),
   priorPrice: moneyResponse
     .optional()

@@ -153,6 +153,10 @@ export const variantPatchBody = z.strictObject({
     .nullable()
     .optional()
     .describe('A sale that begins later. Null cancels it. Without this field, it stays'),
+  cost: priceBody
+    .nullable()
+    .optional()
+    .describe('Without tax. Null removes it. Without this field, it stays'),
   priorPrice: readOnlyField,
   image: z.string().trim().min(1).max(2_000).nullable().optional().describe('The URL of its own image'),
   barcode: name.nullable().optional(),

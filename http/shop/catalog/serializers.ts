@@ -1,8 +1,9 @@
 import { hash } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
-import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
+import type { SharedContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { JsonText } from '#http/core/routes/shared.ts'
 import { isUnchanged } from '#http/core/routes/versions.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
@@ -29,8 +30,17 @@ const alwaysAvailable: Availability = { isSoldOut: () => false, isBackordered: (
 
 /** Returns, for each audience, the names of the fields of a response that the audience may see. */
 function listVisibleFields({ shape }: z.ZodObject, rules: FieldRules): Record<Audience, string[]> {
-  const staff = Object.keys(shape)
-  return { staff, shoppers: staff.filter((name) => rules[name] !== 'private') }
+  const all = Object.keys(shape)
+  return {
+    'cost-readers': all,
+    staff: all.filter((name) => name !== 'cost'),
+    shoppers: all.filter((name) => rules[name] !== 'private'),
+  }
+}
+
+/** Returns the audience to which a staff member or an API key belongs. */
+export function toAudience(staff: Staff): Audience {
+  return hasPermission(staff, 'costs:read') ? 'cost-readers' : 'staff'
 }
 
 const productNames = listVisibleFields(productResponse, productRules)
@@ -70,7 +80,7 @@ function buildApiProduct(product: Product, audience: Audience, currency: Currenc
  */
 export function toApiProduct(node: SharedContext['node'], product: Product, audience: Audience) {
   const { catalog, stock } = node
-  const shown = audience === 'staff' ? product : limitToPriorPrices(node, product)
+  const shown = audience === 'shoppers' ? limitToPriorPrices(node, product) : product
   return buildApiProduct(shown, audience, catalog.currency(), stock.wasAnySoldOut() ? stock : alwaysAvailable)
 }
 
@@ -120,10 +130,14 @@ export function serializeProduct(node: SharedContext['node'], product: Product) 
 }
 
 /** Responds with the product and its ETag, or with 304 if the client's copy is current. */
-export function toProductResponse(shop: AppContext, context: Context, product: Product): Response {
+export function toProductResponse({ shop, context, staff }: AdminVisit, product: Product): Response {
   const headers = { ETag: formatProductEtag(shop.node, product) }
   if (isUnchanged(context, headers.ETag)) return shop.responses.empty(304, headers)
-  return shop.responses.jsonText(JSON.stringify(toApiProduct(shop.node, product, 'staff')), 200, headers)
+  return shop.responses.jsonText(
+    JSON.stringify(toApiProduct(shop.node, product, toAudience(staff))),
+    200,
+    headers,
+  )
 }
 
 /** The `data` of the `product.*` events. */

@@ -203,6 +203,11 @@ function put(
   const created = new Set<VariantId>()
   const merged = mergeFields(change, before?.product ?? null, () => createVariantId(batch, created))
   if ('reason' in merged) return rejected(handle, merged)
+  if (merged.named.some(({ cost }) => cost) && !batch.tables.supports({ level: 3 }))
+    return rejected(handle, {
+      code: 'conflict',
+      reason: 'costs are not available until the upgrade is finalized',
+    })
   const { othersCount } = merged
   const added = batch.body.imageCopies?.get(handle)
   const { fields, copies } = applyImageCopies(merged.fields, before?.stored.imageCopies, added)

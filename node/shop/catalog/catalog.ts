@@ -11,6 +11,7 @@ import type { CommandId, Handle, Sku, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
 import { writeCatalog } from './commands.ts'
+import { toSupportedChange } from './merge.ts'
 import {
   catalogHistoryEntrySchema,
   type CatalogHistoryEntry,
@@ -208,7 +209,7 @@ export class CatalogService {
   ): Promise<CatalogChangeResult> {
     const { log, nodeConfig } = this.#options
     const body = {
-      changes: [...changes],
+      changes: changes.map((change) => toSupportedChange(log, change)),
       ...(options.copiesImages === true ? { copiesImages: true as const } : {}),
       by,
       node: nodeConfig.node,

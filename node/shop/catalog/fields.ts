@@ -6,8 +6,11 @@
 import type { ProductFields } from './product.ts'
 import type { Variant } from './variant.ts'
 
-/** Who reads a product. Staff see all fields. Exports and events are for staff too. */
-export type Audience = 'shoppers' | 'staff'
+/**
+ * Who reads a product. `staff` see all fields except a variant's cost. Events are for that audience too,
+ * because they leave the shop. Only `cost-readers`, who have the permission `costs:read`, also see the cost.
+ */
+export type Audience = 'shoppers' | 'staff' | 'cost-readers'
 
 /**
  * How a text, or each text of a list, is translated.
@@ -66,6 +69,7 @@ export const variantRules: Rules<Variant> = {
   taxClass: untranslated,
   unitPriceMeasurement: untranslated,
   scheduledSale: 'private',
+  cost: 'private',
   metadata: 'private',
   priorPrice: untranslated,
 }

@@ -46,6 +46,19 @@ export function keepsOtherVariants(change: ProductChange): boolean {
 }
 
 /**
+ * Returns the change to propose. Below feature level 3, it omits each `cost: null`, as from an empty cell.
+ * No variant has a cost to remove yet, and an older primary would refuse a change that names the field.
+ */
+export function toSupportedChange(
+  log: { supports(feature: { level: number }): boolean },
+  change: ProductChange,
+): ProductChange {
+  if (log.supports({ level: 3 }) || change.op === 'delete') return change
+  const variants = change.fields.variants?.map(({ cost, ...rest }) => (cost ? { ...rest, cost } : rest))
+  return variants ? { ...change, fields: { ...change.fields, variants } } : change
+}
+
+/**
  * Returns `existing`, followed by the other option names and values of the variants, in order of first use.
  */
 export function deriveOptions(variants: readonly VariantPatch[], existing: Readonly<Options> = []): Options {
@@ -128,6 +141,9 @@ function mergeVariants(
     // because an import file has no column for that date. `sales.ts` removes the date once the price is no
     // longer reduced.
     const { saleEndsAt = match?.saleEndsAt ?? null, scheduledSale = match?.scheduledSale } = patch
+    // Keep the cost in the same way. A client that got the product without its cost, as from an event, must
+    // not erase the cost by sending the product back.
+    const { cost = match?.cost } = patch
     // The other fields come from the patch, or else keep their values.
     named.push({
       ...selectFields<Variant>(variantNames, patch, base ?? newVariant),
@@ -135,6 +151,7 @@ function mergeVariants(
       title,
       saleEndsAt,
       scheduledSale: scheduledSale ?? undefined,
+      cost: cost ?? undefined,
       metadata: mergeMetadata(base?.metadata, patch.metadata),
     })
   }

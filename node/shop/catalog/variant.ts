@@ -60,6 +60,8 @@ export const variantSchema = z.object({
   /** Null for a variant without a unit price. */
   unitPriceMeasurement: measurementSchema.nullable(),
   scheduledSale: scheduledSaleSchema.optional(),
+  /** What one unit costs the shop, without tax. It needs feature level 3. */
+  cost: priceSchema.optional(),
   metadata: metadataSchema.optional(),
   /**
    * The lowest price in the 30 days before the current reduction. The state machine sets it, if the variant
@@ -72,7 +74,11 @@ export type Variant = z.infer<typeof variantSchema>
 
 export const variantPatchSchema = variantSchema
   .omit({ priorPrice: true })
-  .extend({ metadata: metadataPatchSchema, scheduledSale: scheduledSaleSchema.nullable() })
+  .extend({
+    metadata: metadataPatchSchema,
+    scheduledSale: scheduledSaleSchema.nullable(),
+    cost: priceSchema.nullable(),
+  })
   .partial()
 /** A variant in a product change. Without an `id`, `matchVariants` decides which variant it is. */
 export type VariantPatch = z.infer<typeof variantPatchSchema>
@@ -84,6 +90,7 @@ type WithoutDefault =
   | 'options'
   | 'price'
   | 'scheduledSale'
+  | 'cost'
   | 'metadata'
   | 'priorPrice'
 /**

@@ -49,13 +49,13 @@ test('the import preview shows price changes and errors, and confirming it on an
 test('the preview and the result list the values that are not imported, and variants are deleted only if staff ask for that', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
-  const prices = 'Handle,Variant SKU,Variant Price,Cost per item\nshirt,SHIRT-S,€5,2\n'
+  const prices = 'Handle,Variant SKU,Variant Price,Minimum age\nshirt,SHIRT-S,€5,2\n'
   expect((await clerk.get(await preview(clerk, app, prices))).text).toContain(
     '1 variant not in the file kept',
   )
   const address = await preview(clerk, app, prices, { deleteVariants: 'true' })
   const losses =
-    /were read as USD[^]*1 product: [^]*shirt[^]*<td>Cost per item<\/td><td><div>\s*2\s*<small>1 product/
+    /were read as USD[^]*1 product: [^]*shirt[^]*<td>Minimum age<\/td><td><div>\s*2\s*<small>1 product/
   expect((await clerk.get(address)).text).toMatch(losses)
   expect((await clerk.get(address)).text).toContain('1 variant to delete')
   const imported = (await clerk.post(address, {})).headers.get('location') ?? ''

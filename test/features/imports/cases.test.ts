@@ -57,7 +57,6 @@ test('imported stock levels appear unchanged in the export', async () => {
 test('imported variant attributes appear unchanged in the export, and unsupported columns are reported as ignored', async () => {
   const { report, column } = await importCase('unread-columns')
   expect(report.ignoredValues).toEqual({
-    'Cost per item': 2,
     'Fabric (product.metafields.shopify.fabric)': 1,
   })
   expect(await column('Variant Compare At Price')).toEqual(['', '39.00', ''])

@@ -112,6 +112,7 @@ const variantFields: { readonly [field: string]: FieldFormat } = {
   compareAtPrice: { label: msg('Compare-at price'), format: formatMoney },
   saleEndsAt: { label: msg('Sale end'), format: (text, i18n) => formatSaleEnd(i18n, text) },
   scheduledSale: { label: msg('Scheduled sale'), format: formatScheduledSale },
+  cost: { label: msg('Cost'), format: formatMoney },
   image: { label: msg('Image') },
   barcode: { label: msg('Barcode') },
   weightGrams: {

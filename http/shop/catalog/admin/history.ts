@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { nonEmptyQuery, adminPage } from '#http/core/routes/admin-page.ts'
+import { nonEmptyQuery, adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
@@ -12,6 +12,7 @@ import { hidden, nextPageLink } from '#http/core/ui/components.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { readHistory } from '#http/shop/catalog/actions.ts'
 import { productHref, productLink } from '#http/shop/catalog/paths.ts'
 import { historyQuery } from '#http/shop/catalog/schemas.ts'
 import type { CatalogHistoryEntry } from '#node/shop/catalog/product.ts'
@@ -67,9 +68,10 @@ function historySection(content: Html): Html {
  * Renders a product's recent change history. Only voters store the history, so if no voter is reachable, this
  * shows a message instead of failing the whole page.
  */
-export async function productHistory(shop: AppContext, handle: Handle, current: number | null) {
+export async function productHistory(visit: AdminVisit, handle: Handle, current: number | null) {
+  const { shop } = visit
   try {
-    const { items, next } = await shop.node.catalog.history({ handle, limit: recentEntriesMax })
+    const { items, next } = await readHistory(visit, { handle, limit: recentEntriesMax })
     const rows = []
     for (const entry of items) {
       // Yield to the event loop for each row, because rendering its restore button reads a product version of
@@ -87,9 +89,10 @@ export async function productHistory(shop: AppContext, handle: Handle, current: 
 
 /** The admin page that lists catalog changes. */
 export const historyPages = [
-  adminPage('catalog:read').get('/admin/history', async ({ shop, context }) => {
+  adminPage('catalog:read').get('/admin/history', async (visit) => {
+    const { shop, context } = visit
     const query = checkQuery(nonEmptyQuery(context), historyQuery)
-    const { items, next } = await shop.node.catalog.history(omitUndefined(query))
+    const { items, next } = await readHistory(visit, omitUndefined(query))
     const { handle, limit } = query
     const all = html`<p class="active-filters breakable">
       <a href="/admin/history">${t('Product: {handle}', { handle: handle ?? '' })} ×</a>

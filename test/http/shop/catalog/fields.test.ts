@@ -46,6 +46,7 @@ const variantExample: Required<Omit<Variant, 'id' | 'priorPrice'>> = {
   taxClass: 'reduced',
   unitPriceMeasurement: { quantityValue: 250, quantityUnit: 'g', referenceValue: 1, referenceUnit: 'kg' },
   scheduledSale: { price: usd(700), startsAt: '2091-01-01T00:00:00.000Z', endsAt: null },
+  cost: usd(450),
   metadata: { shelf: 'Aisle nine' },
 }
 

@@ -83,7 +83,18 @@ export function productForm(
   const page = selectPage(given)
   const draft = { ...given, page: page.page }
   const action = handle === null ? newPath : productHref(handle)
-  const form = { summary: '', unapplied: {}, ...content, ...page, shop, action, draft, errors, canWrite }
+  const form = {
+    summary: '',
+    unapplied: {},
+    hidesCosts: false,
+    ...content,
+    ...page,
+    shop,
+    action,
+    draft,
+    errors,
+    canWrite,
+  }
   const preview = `${productHref(handle ?? '-')}/preview`
   const baseVersion = source.version?.toString()
   const state = encodeState(draft, source.stored)

@@ -24,6 +24,8 @@ export type FormContent = {
    * instead of buttons.
    */
   readonly canWrite?: boolean
+  /** True for staff who may not see costs. */
+  readonly hidesCosts?: boolean
 }
 
 /** What each section of the form is rendered from. `action` is the URL that the form is sent to. */

@@ -108,7 +108,7 @@ async function editView(visit: AdminVisit, product: Product, state: FormState, i
   const link = textLink(productPath(handle), t('View in shop'))
   const [sections, history] = await Promise.all([
     Promise.all((state.sections ?? readSections(visit, {})).map(({ render }) => render(product))),
-    productHistory(shop, handle, catalogVersion),
+    productHistory(visit, handle, catalogVersion),
   ])
   const duplicateHref = `${newPath}${toQueryString({ from: handle })}`
   const body = html`${backToList()}
@@ -137,10 +137,10 @@ function newView(shop: AppContext, state: FormState): View {
  * Renders the page of a missing or deleted product, with the history from which staff can restore the
  * product.
  */
-async function deletedView(shop: AppContext, handle: Handle): Promise<View> {
+async function deletedView(visit: AdminVisit, handle: Handle): Promise<View> {
   const body = html`${backToList()}
     <h1>${handle} <small>${t('does not exist or was deleted')}</small></h1>
-    ${await productHistory(shop, handle, null)}`
+    ${await productHistory(visit, handle, null)}`
   return { title: handle, body, status: 404 }
 }
 
@@ -297,10 +297,10 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   const ifMatch = form['version'] === undefined ? 'none' : parseVersion(form['version'])
   // Restore a variant's scheduled sale only if its start is still in the future, because a past start date
   // would start the sale again. In every other case, set the field to null. Omitting it would leave the
-  // product's current scheduled sale in place.
+  // product's current scheduled sale in place. The same goes for the cost.
   const variants = (fields satisfies ProductFields).variants.map(({ scheduledSale: sale, ...variant }) => {
     const isAhead = sale !== undefined && Date.parse(sale.startsAt) > shop.node.clusterTime.calendarMs()
-    return { ...variant, scheduledSale: isAhead ? sale : null }
+    return { ...variant, scheduledSale: isAhead ? sale : null, cost: variant.cost ?? null }
   })
   try {
     await save(visit, form, { op: 'replace', handle, fields: { ...fields, variants }, ifMatch })
@@ -334,11 +334,12 @@ async function showProduct(visit: AdminVisit): Promise<View> {
   const { shop, context, staff } = visit
   const handle = pathHandle(context)
   const product = shop.node.catalog.product(handle)
-  if (product === null) return await deletedView(shop, handle)
+  if (product === null) return await deletedView(visit, handle)
   const source = toSource(shop, product)
   const page = context.req.query('page')
   const draft = page === undefined ? source.stored : { ...source.stored, page: Number(page) }
-  const state = { source, draft, canWrite: hasPermission(staff, 'catalog:write') }
+  const canWrite = hasPermission(staff, 'catalog:write')
+  const state = { source, draft, canWrite, hidesCosts: !hasPermission(staff, 'costs:read') }
   return await editView(visit, product, state, context.req.query('saved') === 'true')
 }
 

@@ -3,8 +3,8 @@
 import type { Errors } from '#http/core/ui/forms/fields.ts'
 import type { Draft, VariantDraft } from './draft.ts'
 
-/** The most variants on one page of the form. */
-export const pageLength = 50
+/** The most variants on one page of the form. With about 20 inputs for each, a page has fewer than 1,000. */
+export const pageLength = 45
 
 /**
  * A variant with its index in `draft.variants`. The names of the variant's inputs end in that index, as in

@@ -108,7 +108,7 @@ function convertAttributes({ currency, errors, storedById }: Conversion, [index,
   const before = storedById.get(variant.id)
   const patch: { [name: string]: unknown } = {}
   const isEdited = (name: keyof VariantDraft): boolean => variant[name] !== before?.[name]
-  for (const name of (['price', 'compareAtPrice'] as const).filter(isEdited)) {
+  for (const name of (['price', 'compareAtPrice', 'cost'] as const).filter(isEdited)) {
     const amount = readAmount(variant[name], locale, digits)
     const input = `${name}.${index}`
     if (variant[name] === '' && name === 'price') errors[input] = t('Enter a price.')

@@ -143,6 +143,12 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
     }),
     ...values,
     isOnly && variant.image === '' ? '' : imageField(list, row),
+    list.hidesCosts
+      ? ''
+      : text('cost', t('Cost'), {
+          inputMode: 'decimal',
+          hint: t('Per unit, without tax. Customers and packers don’t see it.'),
+        }),
     text('barcode', t('Barcode')),
     text('weightGrams', t('Weight in grams'), { inputMode: 'numeric' }),
     text('quantity', t('Total quantity'), {
@@ -170,7 +176,7 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
 
 function needsDetails({ errors, draft }: List, [index, variant]: Row): boolean {
   const { id, values, remove, saleLastDay } = variant
-  const inputs = ['name', 'image', 'barcode', 'weightGrams', 'quantity', 'reference', 'taxClass'].map(
+  const inputs = ['name', 'image', 'cost', 'barcode', 'weightGrams', 'quantity', 'reference', 'taxClass'].map(
     (name) => `${name}.${index}`,
   )
   const valueInputs = draft.options.map((_, column) => `value.${index}.${column}`)

@@ -7,6 +7,7 @@ import { languagesFeature } from '#features/languages/feature.ts'
 import { monthEndFeature } from '#features/month-end/feature.ts'
 import { redirectsFeature } from '#features/redirects/feature.ts'
 import { remoteImagesFeature } from '#features/remote-images/feature.ts'
+import { reportsFeature } from '#features/reports/feature.ts'
 import { setupFeature } from '#features/setup/feature.ts'
 import { snippetsFeature } from '#features/snippets/feature.ts'
 import { staffOrdersFeature } from '#features/staff-orders/feature.ts'
@@ -31,7 +32,7 @@ const optionalFeatures = new Map([
   [searchFeature, [setupFeature]],
   [imagesFeature, [remoteImagesFeature]],
   [cartsFeature, [staffOrdersFeature]],
-  [invoicesFeature, [monthEndFeature, withdrawalsFeature]],
+  [invoicesFeature, [monthEndFeature, reportsFeature, withdrawalsFeature]],
   [accountsFeature, [customersFeature, subscribersFeature]],
   [themeFeature, [languagesFeature, snippetsFeature, redirectsFeature]],
 ])

@@ -4,6 +4,7 @@ import { customersModule } from '#features/customers/node/module.ts'
 import { languagesModule } from '#features/languages/node/module.ts'
 import { redirectsModule } from '#features/redirects/node/module.ts'
 import { remoteImagesModule } from '#features/remote-images/node/module.ts'
+import { reportsModule } from '#features/reports/node/module.ts'
 import { staffOrdersModule } from '#features/staff-orders/node/module.ts'
 import { subscribersModule } from '#features/subscribers/node/module.ts'
 import { withdrawalsModule } from '#features/withdrawals/node/module.ts'
@@ -18,4 +19,5 @@ export const application = defineShop([
   withdrawalsModule,
   languagesModule,
   subscribersModule,
+  reportsModule,
 ])

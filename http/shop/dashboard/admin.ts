@@ -5,12 +5,11 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable, emptyState, pageHead } from '#http/core/ui/admin-lists.ts'
-import { notice, textLink } from '#http/core/ui/components.ts'
+import { notice } from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { productHref } from '#http/shop/catalog/paths.ts'
 import { orderLink, refusalMessages, orderCells } from '#http/shop/orders/admin/components.ts'
 import { reviewNotice } from '#http/shop/orders/admin/review.ts'
 import { soldOutSection } from '#http/shop/stock/admin/summaries.ts'
@@ -23,6 +22,7 @@ import { groupByDay, firstHour, sumSales, type DailySales } from './days.ts'
 import {
   dashboardNotices,
   dashboardProblems,
+  dashboardRankings,
   dashboardSections,
   dashboardTasks,
   problemItem,
@@ -129,21 +129,6 @@ function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
   </section>`
 }
 
-function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: OrderSummary): Html {
-  const period = isComplete
-    ? t('in the last {count} days', { count: daysShown })
-    : t('in the last {count, plural, one {# order} other {# orders}}', { count: lookedAt })
-  const rows = best.map(({ variant, sku, title, quantity, total }) => {
-    const handle = shop.node.catalog.variant(variant)?.handle
-    const name = handle === undefined ? title : textLink(productHref(handle), title)
-    return [html`${name}<small>${sku}</small>`, quantity, formatMoney(shop, total)]
-  })
-  return html`<section class="box">
-    <h2>${t('Best sellers')} ${lookedAt === 0 ? '' : html`<small>${period}</small>`}</h2>
-    ${listTable('list amounts', [], rows, t('No sales yet.'))}
-  </section>`
-}
-
 function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {
   const items = refused.map((order) => {
     const reason = order.reason && t(refusalMessages[order.reason])
@@ -199,11 +184,12 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard, others: readonly C
 
 async function dashboardView(visit: AdminVisit): Promise<View> {
   const { shop, staff } = visit
-  const [notices, tasks, problems, sections, dashboard, soldOut] = await Promise.all([
+  const [notices, tasks, problems, sections, rankings, dashboard, soldOut] = await Promise.all([
     dashboardNotices.render(visit),
     dashboardTasks.render(visit),
     dashboardProblems.render(visit),
     dashboardSections.render(visit),
+    dashboardRankings.render(visit),
     loadDashboard(shop),
     soldOutSection(shop),
   ])
@@ -220,13 +206,13 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
     ${sections} ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">
       <div>${toShipHtml(shop, toShip)} ${soldOut}</div>
-      <div>${sales === null ? '' : bestSellersHtml(shop, sales.summary)}</div>
+      <div>${rankings}</div>
     </div>`
   return { title: t('menu|Home'), body }
 }
 
 /**
- * The admin dashboard: orders to ship, sales, best sellers and recent problems. Staff who may not read
+ * The admin dashboard: orders to ship, sales and recent problems. Staff who may not read
  * finances, such as packers, are redirected to the list of orders to ship.
  */
 export const dashboardPages = [

@@ -21,6 +21,8 @@ export const dashboardTasks = defineAdminSlot()
 export const dashboardProblems = defineAdminSlot()
 /** A slot for sections between the dashboard's "To do" box and its sales figures. */
 export const dashboardSections = defineAdminSlot()
+/** A slot for sections beside the dashboard's orders to ship, such as the best sellers. */
+export const dashboardRankings = defineAdminSlot()
 /** A slot for sections on the admin's search page. Each contribution receives the search text. */
 export const searchResults = defineAdminSlot<string>()
 

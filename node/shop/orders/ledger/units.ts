@@ -7,10 +7,17 @@ import { isAborted, isOpenStatus, getLedger, replayCurrent, type LedgerOrder } f
 
 /**
  * Counts, for each line, the units that were `credited`, the credited units that were `removed` before
- * shipping while the order stayed open, and the units that were `restocked`.
+ * shipping while the order stayed open, the credited units that had shipped and are `returned`, and the units
+ * that were `restocked`.
  */
 function countCredited(order: LedgerOrder) {
-  const counts = order.lines.map(({ quantity }) => ({ quantity, credited: 0, removed: 0, restocked: 0 }))
+  const counts = order.lines.map(({ quantity }) => ({
+    quantity,
+    credited: 0,
+    removed: 0,
+    returned: 0,
+    restocked: 0,
+  }))
   for (const { entry, index, items, before, status } of replayCurrent(order)) {
     const isEnd = isAborted(before, status)
     if (!isEnd && entry.credit === undefined) continue
@@ -25,6 +32,7 @@ function countCredited(order: LedgerOrder) {
       const dropped = isEnd ? unshipped : named - returned
       count.credited = isEnd ? count.quantity : count.credited + named
       count.removed += isEnd ? 0 : dropped
+      count.returned += returned
       count.restocked += (entry.restock === false ? 0 : dropped) + (entry.restock === true ? returned : 0)
     }
   }
@@ -34,6 +42,15 @@ function countCredited(order: LedgerOrder) {
 /** Returns how many units of each line were returned or canceled. */
 export function countReturned(order: LedgerOrder): number[] {
   return countCredited(order).map(({ credited }) => credited)
+}
+
+/**
+ * Returns how many units of each line were credited after they had shipped. In a refunded order, that is every
+ * shipped unit, even if the refund named only an amount.
+ */
+export function countSentBack(order: LedgerOrder & Pick<OrderRecord, 'status'>): number[] {
+  const shipped = order.status === 'refunded' ? countShipped(order) : []
+  return countCredited(order).map(({ returned }, line) => Math.max(returned, shipped[line] ?? 0))
 }
 
 /**

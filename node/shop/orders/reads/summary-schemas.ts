@@ -29,11 +29,13 @@ export const orderSummarySchema = z.object({
   /** The number of orders in the list `awaiting-return`. A node with 1.0.0-rc.3 does not send it. */
   awaitingReturn: z.int().optional(),
   hours: z.array(orderHourSchema),
-  /** Best sellers among the latest orders; `lookedAt` is the number of those orders. */
+  /**
+   * The best sellers, which now come from the sales report. This field and the next two are constant. They
+   * are still sent, because a node with 1.0.0-rc.4 requires them.
+   */
   best: z.array(z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), total: z.int() })),
   lookedAt: z.int(),
-  /** Whether the best sellers were computed from all orders of the period. */
   isComplete: z.boolean(),
 })
-/** Sales per hour, best sellers, and counts of the orders that need attention. */
+/** Sales per hour, and counts of the orders that need attention. */
 export type OrderSummary = z.infer<typeof orderSummarySchema>

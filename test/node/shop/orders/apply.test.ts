@@ -273,7 +273,7 @@ describe('shipping', () => {
   })
 })
 
-test('the summary has hourly counts and best sellers, without cancelled orders', () => {
+test('the summary has hourly counts, without cancelled orders', () => {
   const shop = lampShop()
   const lines = [intentLine('lamp-red', 2, 1_500)]
   shop.place({ lines, tags: [tag('a')] })
@@ -283,20 +283,15 @@ test('the summary has hourly counts and best sellers, without cancelled orders',
   expect(before).toMatchObject({
     toShip: 2,
     hours: [{ hour: '2026-01-01T00', placed: 2, refused: 1, total: 5_000 }],
-    best: [{ sku: 'lamp-red', quantity: 2, total: 3_000 }, { sku: 'lamp-sku' }],
-    lookedAt: 2,
   })
   shop.run(transition('cancelled', user))
-  const { toShip, hours, best } = summarize(shop.shop, '2026-01-01T00')
+  const { toShip, hours } = summarize(shop.shop, '2026-01-01T00')
   expect(toShip).toBe(1)
   expect(hours[0]?.placed).toBe(1)
   expect(hours[0]?.total).toBe(2_000)
-  expect(best.length).toBe(1)
   expect(summarize(shop.shop, '2026-01-01T01')).toMatchObject({
     toShip: 1,
     hours: [],
-    best: [],
-    lookedAt: 0,
   })
 })
 

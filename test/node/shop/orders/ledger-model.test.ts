@@ -22,6 +22,7 @@ import { runReport } from '#test/fixtures/reports.ts'
 import { cases, seed } from '#test/harness/settings.ts'
 import type { OrderId } from '#util/ids.ts'
 import { sum } from '#util/lists.ts'
+import { expectReportLikeOrders } from './ledger-report.ts'
 import { Story, goodsEvents, moneyEvents, otherEvents, supplied } from './ledger-story.ts'
 
 const workLists: Partial<OrderPageQuery>[] = [
@@ -128,7 +129,7 @@ function expectNoRefundForGoods({ shop, models }: Story): void {
   }
 }
 
-test('in random order histories, money, goods and documents match a reference model, and no payment or departed parcel is refused', () => {
+test('in random order histories, money, goods, documents and sales reports match a reference model, and no payment or departed parcel is refused', () => {
   const missed = new Set([...moneyEvents, ...goodsEvents, ...otherEvents])
   for (let run = seed; run < seed + cases(300, 12); run += 1) {
     const story = new Story(run)
@@ -146,6 +147,7 @@ test('in random order histories, money, goods and documents match a reference mo
         expectCollected(story, ['ship', 'recordParcel', 'edit'].includes(event.name) ? open : [])
         expectNoneSoldTwice(story)
         expectLikeModel(story)
+        expectReportLikeOrders(story)
       } catch (error) {
         throw new Error(`seed ${run}: ${JSON.stringify(story.applied.slice(-8))}`, { cause: error })
       }

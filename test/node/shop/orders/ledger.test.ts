@@ -274,14 +274,6 @@ test('an order’s shipped lines exclude units that were credited before shippin
   expect(countReturned(record)).toEqual([2])
 })
 
-test('the list of best sellers subtracts discounts and returned units', () => {
-  const voter = createStateMachine()
-  const lines = [...vases.lines, { unitPrice: 5_000, quantity: 1, rate: '7' }]
-  const order = new PricedOrder(voter, { ...vases, lines, discount: { percent: '10' } })
-  order.change({ to: 'credited', lines: [...units(1), { line: 1, quantity: 1 }] })
-  expect(summarize(voter.shop, '2026').best).toMatchObject([{ title: 'Item 0', quantity: 2, total: 1_800 }])
-})
-
 test('if an erased customer’s contact is corrected, it is still erased once a refund closes the order', () => {
   const voter = createStateMachine()
   const order = new PricedOrder(voter, vases)

@@ -9,10 +9,9 @@ import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderPageQuery, OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { pageReport, sliceLengths } from '#node/shop/orders/reads/order-pages.ts'
-import { rankedOrdersMax } from '#node/shop/orders/reads/order-summary.ts'
 import { scanLengths } from '#node/shop/orders/search/order-search.ts'
 import { findUnboundedSteps } from '#test/fixtures/query-plans.ts'
-import { indexAllOrders, runReport, summarize } from '#test/fixtures/reports.ts'
+import { indexAllOrders, reportSales, runReport, summarize } from '#test/fixtures/reports.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import {
   intentLine,
@@ -250,12 +249,8 @@ test('searches, counts and erasure reach the oldest of many orders', () => {
     ])
   }
   expect(search(shop, { q: '#1130', status: 'shipped' })).toEqual([])
-  expect(count).toBeLessThan(rankedOrdersMax)
-  expect(summarize(shop, '2026')).toMatchObject({
-    toShip: count,
-    isComplete: true,
-    best: [{ quantity: count - 399 }, { quantity: 399 }],
-  })
+  expect(summarize(shop, '2026').toShip).toBe(count)
+  expect(reportSales(shop).items).toMatchObject([{ units: count - 399 }, { units: 399 }])
   const request = { email: 'ada@X.test', account: null, afterIndex: 0, limit: 9 }
   expect(runReport(shop, personOrdersReport, request)).toEqual({
     ids: [all[1]?.id, all.at(-1)?.id],

@@ -1,0 +1,166 @@
+/** Joins the sales of a period with today's catalog and stock, and groups and sorts them. */
+
+import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
+import { titleKey } from '#node/shop/catalog/normalize.ts'
+import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
+import { ascending } from '#util/lists.ts'
+import { DiscountSales } from './discounts.ts'
+import type { Grouping, PeriodTotals, Row, SalesRequest, SalesResult } from './report.ts'
+import { scanOrders, type Sales, type VariantSales } from './scan.ts'
+
+const productsPerStep = 200
+/** A page ends at this length of JSON. A character has up to 3 bytes, so the page fits one RPC response. */
+const pageLengthMax = 2_500_000
+
+/** Selects products without their descriptions, which are most of their JSON. */
+const productsSql = `SELECT handle, vendor, category, status, json_extract(json, '$.title', '$.variants') AS json,
+    (SELECT json_group_object(variant, quantity) FROM stock
+      WHERE variant IN (SELECT value ->> 'id' FROM json_each(products.json, '$.variants'))) AS stock
+  FROM products WHERE handle > ? ORDER BY handle LIMIT ${productsPerStep}`
+
+type ProductRow = Pick<Product, 'handle' | 'vendor' | 'category' | 'status'> &
+  Record<'json' | 'stock', string>
+
+/** A variant as today's catalog has it. A deleted variant has only an `id`, a `title` and a `sku`. */
+type Listed = Pick<VariantSales, 'title' | 'sku'> & {
+  readonly id: string
+  readonly product?: Omit<ProductRow, 'json' | 'stock'> & { readonly title: string }
+  readonly cost?: number | undefined
+  readonly stock?: number | undefined
+}
+
+/** Adds up the figures of some variants. */
+class Tally {
+  readonly #sums = { units: 0, returned: 0, netSales: 0, margin: 0, variantsWithoutCost: 0 }
+  #hasCost = false
+  #hasSoldWithCost = false
+  #stock = 0
+  #trackedUnits = 0
+
+  add({ cost, stock }: Listed, sales: VariantSales | undefined): void {
+    const { units = 0, returned = 0, netSales = 0 } = sales ?? {}
+    const sums = this.#sums
+    sums.units += units
+    sums.returned += returned
+    sums.netSales += netSales
+    if (stock !== undefined) {
+      this.#stock += stock
+      this.#trackedUnits += units
+    }
+    if (cost === undefined) sums.variantsWithoutCost += Math.sign(units)
+    else {
+      sums.margin += netSales - units * cost
+      this.#hasCost = true
+      this.#hasSoldWithCost ||= units > 0
+    }
+  }
+
+  /** Returns the sums. The margin is null if no variant has a cost, or if none of the sold variants has. */
+  getSums() {
+    const isKnown = this.#sums.variantsWithoutCost > 0 ? this.#hasSoldWithCost : this.#hasCost
+    return { ...this.#sums, margin: isKnown ? this.#sums.margin : null }
+  }
+
+  /** Returns how long the tracked stock lasts, if it goes on selling as it did in a period of `days`. */
+  getDaysOfStock(days: number): number | null {
+    return this.#trackedUnits === 0
+      ? null
+      : Math.floor((Math.max(0, this.#stock) * days) / this.#trackedUnits)
+  }
+}
+
+/** Calls `visit` for each variant of the catalog. */
+function* scanCatalog(reader: Reader, visit: (variant: Listed) => void): Steps<void> {
+  for (let after: string | undefined = ''; after !== undefined;) {
+    const rows: ProductRow[] = reader.all(productsSql, after)
+    for (const { json, stock, ...columns } of rows) {
+      const [title, variants] = JSON.parse(json) as [string, Product['variants']]
+      const levels = new Map(Object.entries<number>(JSON.parse(stock) as Record<string, number>))
+      const product = { ...columns, title }
+      for (const { id, sku = null, cost, title: variantTitle } of variants)
+        visit({
+          id,
+          sku,
+          product,
+          title: fullTitle({ title, variantTitle }),
+          cost: cost?.amount,
+          stock: levels.get(id),
+        })
+    }
+    after = rows.at(-1)?.handle
+    yield
+  }
+}
+
+/** Returns the fields that name the row of a variant. A deleted variant has no product, so it is its own. */
+function nameRow(by: Grouping, { id, title, sku, product }: Listed): Row {
+  if (by === 'vendor' || by === 'category') return { id: product?.[by] ?? null, title: product?.[by] ?? '' }
+  if (product === undefined) return { id, title, sku }
+  const { handle } = product
+  return by === 'variant' ? { id, title, sku, handle } : { id: handle, title: product.title, handle }
+}
+
+function toTotals({ orders, netSales, grossSales }: Sales, tally: Tally): PeriodTotals {
+  const sums = tally.getSums()
+  return { ...sums, orders, netSales, grossSales, adjustments: netSales - sums.netSales }
+}
+
+/** Sorts the rows, and returns the requested page. Rows without a value come last in either direction. */
+function selectPage(rows: Row[], { sort, isAscending, offset, limit }: SalesRequest): Row[] {
+  const sign = isAscending ? 1 : -1
+  // Compute a title's key only when it is needed, because that is slow and most sales figures differ.
+  const keys = new Map<Row, string>()
+  const byTitle = ascending((row: Row) =>
+    keys.getOrInsertComputed(row, () => `${titleKey(row.title)}\0${row.id}`),
+  )
+  const byValue = ascending((row: Row) => (sort === 'title' ? 0 : sign * (row[sort] ?? sign * Infinity)))
+  rows.sort((one, other) => byValue(one, other) || (sort === 'title' ? sign : 1) * byTitle(one, other))
+  let length = 0
+  return rows
+    .slice(offset, offset + limit)
+    .filter((row) => (length += JSON.stringify(row).length) < pageLengthMax)
+}
+
+/** Computes a page of a sales report. */
+export const salesReport: Report<SalesRequest, SalesResult> = {
+  url: import.meta.url,
+  *read(reader, request) {
+    const { bounds, previousFrom, by, days } = request
+    const discounts = by === 'discount' ? new DiscountSales(reader) : null
+    const sales = yield* scanOrders(reader, bounds, discounts?.add)
+    const earlier = yield* scanOrders(reader, previousFrom ? [previousFrom, bounds[0]!] : [])
+    const tally = new Tally()
+    const earlierTally = new Tally()
+    const groups = new Map<string | null, readonly [Row, Tally]>()
+    // Each variant's sales are removed once they are counted. Those of deleted variants then remain.
+    const count = (variant: Listed): void => {
+      const { id, product } = variant
+      const own = sales.variants.get(id)
+      earlierTally.add(variant, earlier.variants.get(id))
+      earlier.variants.delete(id)
+      sales.variants.delete(id)
+      if (own === undefined && product?.status !== 'active') return
+      tally.add(variant, own)
+      const row = nameRow(by, variant)
+      // Keep a product's row apart from that of a deleted variant whose id equals the product's handle.
+      const key = row.handle ? `${row.id} ${row.handle}` : row.id
+      groups.getOrInsertComputed(key, () => [row, new Tally()])[1].add(variant, own)
+    }
+    yield* scanCatalog(reader, count)
+    for (const { variants } of [sales, earlier])
+      for (const [id, { title, sku }] of variants) count({ id, title, sku })
+    const rows = discounts
+      ? [...discounts.rows.values()]
+      : Array.from(groups.values(), ([row, own]) =>
+          Object.assign(row, own.getSums(), { daysOfStock: own.getDaysOfStock(days) }),
+        )
+    yield
+    return {
+      totals: toTotals(sales, tally),
+      ...(previousFrom && { previous: toTotals(earlier, earlierTally) }),
+      series: sales.series,
+      items: selectPage(rows, request),
+      total: rows.length,
+    }
+  },
+}

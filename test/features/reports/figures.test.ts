@@ -1,0 +1,227 @@
+/** The figures of a sales report. `test/node/shop/orders/ledger-report.ts` has its property. */
+
+import { describe, expect, test } from 'vitest'
+import { bestSellersReport } from '#features/reports/node/best-sellers.ts'
+import type { SalesRequest } from '#features/reports/node/report.ts'
+import { periodOrdersMax, scanOrders } from '#features/reports/node/scan.ts'
+import type { Reader } from '#node/core/state/reports/report.ts'
+import type { ProductPatch } from '#node/shop/catalog/product.ts'
+import { shippingRate } from '#test/fixtures/checkout.ts'
+import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
+import { reportSales, runReport } from '#test/fixtures/reports.ts'
+import { handle, replace, variant, variantId } from '#test/fixtures/stores.ts'
+
+const usd = (amount: number) => ({ amount, currency: 'USD' })
+const one = (line = 0) => [{ line, quantity: 1 }]
+const report = (shop: LedgerShop, request?: Partial<SalesRequest>) => reportSales(shop.voter.shop, request)
+const findRow = (shop: LedgerShop, id: string | null, request?: Partial<SalesRequest>) =>
+  report(shop, request).items.find((row) => row.id === id)
+
+function patch(shop: LedgerShop, name: string, fields: ProductPatch): void {
+  const change = { op: 'merge', handle: handle(name), fields, keepsOtherVariants: true } as const
+  shop.run({ kind: 'catalog.write', changes: [change], by: 'test' })
+}
+
+function setCost(shop: LedgerShop, name: string, id: string, amount: number): void {
+  patch(shop, name, { variants: [{ id: variantId(id), cost: usd(amount) }] })
+}
+
+describe('three mugs and a book with 10% off, after a refund of one mug and 5.00 of goodwill', () => {
+  function setUp(): LedgerShop {
+    const shop = new LedgerShop({
+      shippingRates: [shippingRate('DHL', 690, { countries: ['DE'], freeFrom: 10_000 })],
+    })
+    const changes = [
+      replace('cup', { variants: [{ ...variant('cup', 1_200), cost: usd(500) }] }),
+      replace('novel', { variants: [{ ...variant('novel', 2_000), taxClass: 'reduced' }] }),
+      replace('jacket', { variants: [variant('jacket', 15_000)] }),
+    ]
+    shop.run({ kind: 'catalog.write', changes, by: 'test' })
+    const fields = shop.voter.shop.discounts.get('QUARTER')!
+    shop.run({
+      kind: 'discount.put',
+      fields: { ...fields, code: 'WELCOME10', value: { type: 'percent', percent: '10' } },
+    })
+    const order = shop.create({ cup: 3, novel: 1 }, { discountCode: 'WELCOME10' })
+    expect(shop.get(order).total).toBe(5_730)
+    shop.change(order, 'paid', 'shipped', { to: 'refunded', lines: one() }, { to: 'refunded', amount: 500 })
+    shop.run({ kind: 'stock.update', changes: [{ variant: variantId('cup'), quantity: 30 }] })
+    return shop
+  }
+
+  test('have these rows and totals', () => {
+    const { items, totals } = report(setUp())
+    expect(items.slice(0, 2)).toMatchObject([
+      { id: 'cup', units: 2, returned: 1, netSales: 1_815, margin: 815, daysOfStock: 450 },
+      { id: 'novel', units: 1, returned: 0, netSales: 1_682, margin: null, daysOfStock: null },
+    ])
+    expect(totals).toEqual({
+      orders: 1,
+      units: 3,
+      returned: 1,
+      adjustments: 162,
+      netSales: 3_659,
+      grossSales: 4_150,
+      margin: 815,
+      variantsWithoutCost: 1,
+    })
+  })
+
+  test('count for their code with what it took off at first, and with the whole net total', () => {
+    expect(report(setUp(), { by: 'discount' }).items).toEqual([
+      { id: 'WELCOME10', title: 'WELCOME10', orders: 1, discount: 560, netSales: 3_659 },
+    ])
+  })
+
+  test.for([{}, { amount: 15_000 }, { lines: one(), shipping: true }])(
+    'keep their totals beside a jacket that ships and is fully refunded with %o',
+    (refund) => {
+      const shop = setUp()
+      shop.change(shop.create({ jacket: 1 }), 'paid', 'shipped', { to: 'refunded', ...refund })
+      expect(findRow(shop, 'jacket')).toMatchObject({ units: 0, returned: 1, netSales: 0 })
+      expect(report(shop).totals).toMatchObject({ orders: 1, returned: 2, netSales: 3_659 })
+    },
+  )
+})
+
+test('units that are credited or canceled before they ship are not returned', () => {
+  const shop = new LedgerShop()
+  shop.change(shop.create({ mug: 3 }), 'paid', { to: 'refunded', lines: one() }, 'shipped')
+  shop.change(shop.create({ mug: 1 }), 'paid', 'refunded')
+  shop.change(shop.create({ mug: 1 }), 'cancelled')
+  expect(findRow(shop, 'mug')).toMatchObject({ units: 2, returned: 0, netSales: 2_000 })
+})
+
+test('a voided return counts as a sale again', () => {
+  const shop = new LedgerShop()
+  const order = shop.change(shop.create({ mug: 2 }), 'paid', 'shipped', { to: 'credited', lines: one() })
+  shop.change(order, { to: 'voided', entry: shop.get(order).history.length - 1 })
+  expect(findRow(shop, 'mug')).toMatchObject({ units: 2, returned: 0, netSales: 2_000 })
+})
+
+test('each order counts with the kind of prices that it was placed with', () => {
+  const shop = new LedgerShop()
+  shop.create({ mug: 1 })
+  shop.configure({ pricesIncludeTax: false })
+  shop.create({ mug: 1 })
+  expect(findRow(shop, 'mug')?.netSales).toBe(1_000 + 1_190)
+})
+
+test('an order without tax, shipping or a code counts with its prices', () => {
+  const shop = new LedgerShop({ taxRates: [], shippingRates: [], seller: null })
+  expect(shop.get(shop.create({ mug: 2 })).quote).toBeUndefined()
+  expect(report(shop).totals).toMatchObject({ units: 2, netSales: 2_380, grossSales: 2_380, adjustments: 0 })
+})
+
+describe('the rows', () => {
+  test('include active variants without sales, and drafts only with sales', () => {
+    const shop = new LedgerShop()
+    shop.create({ mug: 1 })
+    for (const name of ['mug', 'vase']) patch(shop, name, { status: 'draft' })
+    expect(report(shop, { by: 'product' }).items).toMatchObject([
+      { id: 'mug', units: 1 },
+      { id: 'book', units: 0, netSales: 0, daysOfStock: null },
+      { id: 'shirt', units: 0 },
+    ])
+  })
+
+  test('follow today’s catalog, and a deleted variant keeps the title of its last order', () => {
+    const shop = new LedgerShop()
+    shop.create({ mug: 1, vase: 1, book: 1 })
+    patch(shop, 'mug', { title: 'Beaker' })
+    shop.create({ mug: 1 })
+    shop.run({ kind: 'catalog.write', changes: [{ op: 'delete', handle: handle('mug') }], by: 'test' })
+    patch(shop, 'vase', { vendor: 'Acme' })
+    expect(findRow(shop, 'mug')).toMatchObject({ title: 'Beaker', units: 2 })
+    expect(findRow(shop, 'mug')).not.toHaveProperty('handle')
+    expect(findRow(shop, 'Acme', { by: 'vendor' })).toMatchObject({ units: 1, netSales: 8_403 })
+    expect(findRow(shop, null, { by: 'vendor' })).toMatchObject({ units: 2, netSales: 2_000 })
+  })
+
+  test('have the margin of only the variants with a cost, and none if no sold variant has a cost', () => {
+    const shop = new LedgerShop()
+    setCost(shop, 'shirt', 'S', 1_000)
+    shop.create({ M: 1 })
+    expect(findRow(shop, 'shirt', { by: 'product' })).toMatchObject({ margin: null, variantsWithoutCost: 1 })
+    shop.create({ S: 1 })
+    expect(findRow(shop, 'shirt', { by: 'product' })).toMatchObject({ margin: 2_361, variantsWithoutCost: 1 })
+  })
+
+  test('have days of stock that are rounded down, and 0 for a negative stock', () => {
+    const shop = new LedgerShop()
+    shop.run({
+      kind: 'stock.update',
+      changes: [{ variant: variantId('vase'), quantity: 1, allowsOversell: true }],
+    })
+    shop.create({ mug: 7, vase: 3 })
+    expect(findRow(shop, 'mug')?.daysOfStock).toBe(12)
+    expect(findRow(shop, 'vase')?.daysOfStock).toBe(0)
+  })
+
+  test.for([
+    { sort: 'daysOfStock', isAscending: true, ids: ['mug', 'vase', 'book', 'shirt'] },
+    { sort: 'daysOfStock', isAscending: false, ids: ['vase', 'mug', 'book', 'shirt'] },
+    { sort: 'units', isAscending: true, ids: ['book', 'shirt', 'vase', 'mug'] },
+    { sort: 'title', isAscending: false, ids: ['vase', 'shirt', 'mug', 'book'] },
+  ] as const)('are sorted with unknown values last, and then by title: %o', ({ ids, ...request }) => {
+    const shop = new LedgerShop()
+    shop.create({ mug: 5, vase: 1 })
+    expect(report(shop, { by: 'product', ...request }).items.map(({ id }) => id)).toEqual(ids)
+  })
+})
+
+describe('by discount', () => {
+  test('an edit changes the net sales, but not what the code took off', () => {
+    const shop = new LedgerShop()
+    shop.edit(shop.create({ S: 1 }, { discountCode: 'QUARTER' }), { S: 2 })
+    const { items, totals } = report(shop, { by: 'discount' })
+    expect(items).toMatchObject([{ id: 'QUARTER', orders: 1, discount: 1_000, netSales: totals.netSales }])
+  })
+
+  test('an exchange adds its sales to the original order’s code, but is not another order', () => {
+    const shop = new LedgerShop()
+    shop.exchange(shop.change(shop.create({ S: 1 }, { discountCode: 'QUARTER' }), 'paid', 'shipped'), {
+      XL: 1,
+    })
+    const { items, totals } = report(shop, { by: 'discount' })
+    expect(totals).toMatchObject({ units: 1, returned: 1 })
+    expect(items).toMatchObject([{ id: 'QUARTER', orders: 1, discount: 1_000, netSales: totals.netSales }])
+  })
+
+  test('a canceled or refunded order does not count', () => {
+    const shop = new LedgerShop()
+    shop.change(shop.create({ S: 1 }, { discountCode: 'TEN' }), 'cancelled')
+    shop.change(shop.create({ S: 1 }, { discountCode: 'TEN' }), 'paid', 'shipped', 'refunded')
+    expect(report(shop, { by: 'discount' }).items).toEqual([])
+  })
+})
+
+test('an order counts from the instant at which it was placed, in the series or in the period before', () => {
+  const shop = new LedgerShop()
+  const { createdAt } = shop.get(shop.create({ mug: 1 }))
+  expect(report(shop, { bounds: ['2000', createdAt, '3000'] }).series).toEqual([0, 1_412])
+  const later = report(shop, { bounds: ['2999', '3000'], previousFrom: createdAt })
+  expect(later).toMatchObject({
+    totals: { orders: 0, units: 0 },
+    previous: { orders: 1, units: 1, netSales: 1_412 },
+  })
+})
+
+test('the best sellers are the first rows by variant, without a variant that was only returned', () => {
+  const shop = new LedgerShop()
+  shop.create({ mug: 2, S: 1, book: 1 }, { discountCode: 'QUARTER' })
+  shop.change(shop.create({ vase: 1 }), 'paid', 'shipped', 'refunded')
+  const list = (limit: number) =>
+    runReport(shop.voter.shop, bestSellersReport, { bounds: ['2000', '3000'], limit })
+  expect(report(shop).items.slice(0, 3)).toMatchObject(list(8))
+  expect(list(2).map(({ id }) => id)).toEqual(['book', 'S'])
+})
+
+test('a period with too many orders is refused, and not cut off', () => {
+  const reader = {
+    numbers: () => Array.from({ length: periodOrdersMax / 2 + 1 }, () => 0),
+  } as unknown as Reader
+  const steps = scanOrders(reader, ['2025', '2026', '2027'])
+  steps.next(false)
+  expect(() => steps.next(false)).toThrow('choose a shorter period')
+})

@@ -45,7 +45,8 @@ function addCarts({ local }: ShopStores, size: Size, nowMs: number): void {
     local.carts.put({ user: toCartUser(number, size, nowMs), ...cycle(documents, number) })
 }
 
-function openShop(directory: string) {
+/** Opens the databases of a built shop. */
+export function openShop(directory: string) {
   const options = {
     application,
     createIdentity,

@@ -6,13 +6,14 @@ import { cycle } from '#bench/shop.ts'
 import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
 import { dayMs } from '#util/durations.ts'
 import type { BuiltShop } from './build.ts'
+import { measureReports, type ReportFigures } from './reports.ts'
 import { createIntent } from './rows.ts'
 import { readLines, type ProbeSample } from './samples.ts'
 import type { Shoppers } from './shoppers.ts'
 import type { Staff } from './staff.ts'
 
 /** The figures that single phases measure. */
-export type Figures = {
+export type Figures = Partial<ReportFigures> & {
   guestsPerSecond?: number
   cartsPerSecond?: number
   removedSeconds?: number
@@ -176,6 +177,11 @@ async function exportAll({ staff, limitMs }: Run): Promise<boolean> {
   return !areDone.includes(false)
 }
 
+async function runReports({ figures, ...run }: Run): Promise<boolean> {
+  Object.assign(figures, await measureReports(run))
+  return true
+}
+
 async function erase({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
   const email = createIntent(oldOrder + 1, size, nowMs).contact.email
   await staff.open('/api/admin/erasures', { json: { email } })
@@ -259,6 +265,7 @@ export const phases: { readonly [name: string]: Phase } = {
   filters: { run: filterOrders },
   search: { run: searchOrders },
   customers: { run: openCustomers },
+  reports: { run: runReports },
   exports: { run: exportAll },
   backup: { run: ({ staff, limitMs }) => staff.download('/api/admin/backup', backupLimitFactor * limitMs) },
   erasure: { run: erase },

@@ -12,6 +12,8 @@ const visitIntervalMs = 200
 export class Shoppers {
   /** A line for each request that failed. */
   readonly failures: string[] = []
+  /** How long each order took, in milliseconds. */
+  readonly ordersMs: number[] = []
   readonly #cluster: Cluster
   readonly #size: Size
   readonly #visits = new Set<Promise<void>>()
@@ -65,6 +67,8 @@ export class Shoppers {
     await send('/api/cart/items', { method: 'POST', headers, json: { sku: toSku(product), quantity: 1 } })
     await send('/api/cart', { headers })
     if (number % 2 === 1) return
+    const startedMs = performance.now()
     await send('/api/orders', createOrder({ token, home: url, quantity: 1 }, number / 2))
+    this.ordersMs.push(performance.now() - startedMs)
   }
 }

@@ -20,14 +20,16 @@ const indexesSql = `SELECT log_index FROM orders INDEXED BY orders_by_created
   WHERE json_extract(json, '$.createdAt') >= ? AND json_extract(json, '$.createdAt') < ?
   ORDER BY json_extract(json, '$.createdAt') LIMIT ?`
 /**
- * Selects a whole order only if it has a credit, or if the caller asks for the orders that may have a discount.
- * The other orders yield a list of the `Parts`, because parsing every order in full would double the cost.
+ * Selects a whole order only if it is refunded or has a credit, or if the caller asks for the orders that may
+ * have a discount. The other orders yield a list of the `Parts`, because parsing every order in full would
+ * double the cost.
  */
-const ordersSql = `SELECT iif(instr(json, '"credit":') OR ? AND (instr(json, '"discountCode":{')
-      OR instr(json, '"promotions":') OR instr(json, '"exchangeFor":')), json,
+const ordersSql = `SELECT iif(status = 'refunded' OR instr(json, '"credit":')
+      OR ? AND (instr(json, '"discountCode":{') OR instr(json, '"promotions":')
+        OR instr(json, '"exchangeFor":')), json,
     json_extract(json, '$.lines', '$.quote.lines', '$.quote.taxes', '$.quote.pricesIncludeTax')) AS json
   FROM orders NOT INDEXED WHERE log_index IN (SELECT value FROM json_each(?))
-    AND (status IN ('placed', 'paid', 'shipped') OR status = 'refunded' AND instr(json, '"credit":'))`
+    AND status IN ('placed', 'paid', 'shipped', 'refunded')`
 
 type Lines = OrderRecord['lines']
 /** An order's lines and their prices. The prices are null if the order stores no quote. */
@@ -73,8 +75,9 @@ export class Sales {
 
   /** Adds an order that may have credits, and returns its net total. A refunded order adds only returns. */
   addOrder(order: OrderRecord): number {
-    // Counting returns replays the order's history, so skip that for an order without credits.
-    const returned = listStoredCredits(order).length > 0 ? countSentBack(order) : []
+    // Counting returns replays the order's history, so skip that for an order that can have none.
+    const returned =
+      order.status === 'refunded' || listStoredCredits(order).length > 0 ? countSentBack(order) : []
     for (const [line, units] of returned.entries())
       if (units > 0) this.#getVariant(order.lines[line]!).returned += units
     if (!isSale(order.status)) return 0

@@ -92,6 +92,7 @@ export const subjects: Labels = {
   subscribers: msg('Subscribers'),
   'mailing-list': msg('Mailing list'),
   'month-end': msg('Month-end'),
+  reports: msg('Reports'),
   account: msg('Account'),
   checkout: msg('Checkout'),
   'invoice-numbers': msg('Invoice numbers'),

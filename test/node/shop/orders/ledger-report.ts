@@ -4,6 +4,7 @@ import { expect } from 'vitest'
 import { listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { countShipped } from '#node/shop/orders/shipments/shipments.ts'
 import { reportSales, summarize } from '#test/fixtures/reports.ts'
 import { sumBy } from '#util/lists.ts'
 import type { Story } from './ledger-story.ts'
@@ -37,6 +38,13 @@ export function expectReportLikeOrders({ shop, models, names }: Story): void {
     const lines = sales.flatMap(({ model }) => model.lines.get(name) ?? [])
     const row = items.find(({ id }) => id === name)!
     expect(row.units, `the units of ${name}`).toBe(sumBy(lines, ({ units }) => units))
+    const shipped = sumBy(all, ({ order }) =>
+      sumBy(
+        countShipped(order).filter((_, line) => order.lines[line]!.variant === name),
+        (units) => units,
+      ),
+    )
+    expect(row.returned, `the returns of ${name}`).toBe(shipped - sumBy(lines, (line) => line.shipped))
     const net = sumBy(lines, ({ value }) => value) / (name === 'book' ? 1.07 : 1.19)
     // An exchange takes over goodwill that no longer fits its original order. The model lowers the line by it.
     if (all.length === 1)

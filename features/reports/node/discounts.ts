@@ -14,9 +14,9 @@ type DiscountRow = Record<'id' | 'title', string> & Record<'orders' | 'discount'
  * code that an edit added, that is the amount right after the edit.
  */
 function listDiscounts(order: OrderRecord): { code: string; title: string; amount: number }[] {
-  const { promotions = [], discountCode } = (order.quote ?? {}) as NonNullable<OrderRecord['quote']> & {
-    promotions?: []
-  }
+  // An exchange repeats the promotions of its original order, with the amounts of that order.
+  const promotions = (!order.exchangeFor && order.quote?.promotions) || []
+  const discountCode = order.quote?.discountCode
   if (!discountCode) return promotions
   const { code } = discountCode
   const earlier = listEventsOf(order, 'edited', 'repriced').map(({ previous }) => previous.quote)

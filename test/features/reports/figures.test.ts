@@ -9,6 +9,7 @@ import type { ProductPatch } from '#node/shop/catalog/product.ts'
 import { shippingRate } from '#test/fixtures/checkout.ts'
 import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
 import { reportSales, runReport } from '#test/fixtures/reports.ts'
+import { SockShop } from '#test/fixtures/sock-shop.ts'
 import { handle, replace, variant, variantId } from '#test/fixtures/stores.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
@@ -113,6 +114,13 @@ test('an order without tax, shipping or a code counts with its prices', () => {
   expect(report(shop).totals).toMatchObject({ units: 2, netSales: 2_380, grossSales: 2_380, adjustments: 0 })
 })
 
+test('a gift is a unit without sales, whose cost lowers the margin', () => {
+  const shop = new SockShop(['GIFT'])
+  setCost(shop, 'mug', 'mug', 500)
+  shop.checkOut({ jacket: 1 })
+  expect(findRow(shop, 'mug')).toMatchObject({ units: 1, netSales: 0, margin: -500 })
+})
+
 describe('the rows', () => {
   test('include active variants without sales, and drafts only with sales', () => {
     const shop = new LedgerShop()
@@ -186,6 +194,35 @@ describe('by discount', () => {
     const { items, totals } = report(shop, { by: 'discount' })
     expect(totals).toMatchObject({ units: 1, returned: 1 })
     expect(items).toMatchObject([{ id: 'QUARTER', orders: 1, discount: 1_000, netSales: totals.netSales }])
+  })
+
+  test('an order is in the row of each of its promotions and of its code', () => {
+    const shop = new SockShop(['SOCKS', 'GIFT'])
+    shop.checkOut({ sock: 3, jacket: 1 }, { discountCode: 'WELCOME10' })
+    const sums = { orders: 1, netSales: 13_025 }
+    expect(report(shop, { by: 'discount' }).items).toEqual([
+      { id: 'SOCKS', title: '3 for 2', discount: 1_000, ...sums },
+      { id: 'GIFT', title: 'A free mug', discount: 0, ...sums },
+      { id: 'WELCOME10', title: 'WELCOME10', discount: 1_500, ...sums },
+    ])
+  })
+
+  test('a promotion keeps what it took off through an edit, a return and an exchange', () => {
+    const shop = new SockShop(['SOCKS'])
+    const { id } = shop.checkOut({ sock: 6 })
+    shop.edit(id, { sock: 5 })
+    shop.change(id, 'paid', 'shipped', { to: 'refunded', lines: one() })
+    shop.exchange(id, { sockXL: 1 })
+    const { items, totals } = report(shop, { by: 'discount' })
+    expect(items).toMatchObject([{ id: 'SOCKS', orders: 1, discount: 2_000, netSales: totals.netSales }])
+  })
+
+  test('a code that an edit adds counts with what it took off then', () => {
+    const shop = new LedgerShop()
+    shop.edit(shop.create({ S: 1 }), { S: 1 }, { discountCode: 'QUARTER' })
+    expect(report(shop, { by: 'discount' }).items).toMatchObject([
+      { id: 'QUARTER', orders: 1, discount: 1_000 },
+    ])
   })
 
   test('a canceled or refunded order does not count', () => {

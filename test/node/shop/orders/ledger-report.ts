@@ -3,6 +3,7 @@
 import { expect } from 'vitest'
 import { listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { countShipped } from '#node/shop/orders/shipments/shipments.ts'
 import { reportSales, summarize } from '#test/fixtures/reports.ts'
@@ -52,9 +53,13 @@ export function expectReportLikeOrders({ shop, models, names }: Story): void {
   }
 
   // All orders of a story come from its first order, so each of that order's discounts has all the sales.
-  const { quote } = all[0]!.order
-  const codes = sales.length === 0 ? [] : [quote!.discountCode?.code ?? []].flat()
-  const byDiscount = reportSales(database, { by: 'discount' }).items
-  expect(byDiscount.map(({ id }) => id)).toEqual(codes)
-  for (const row of byDiscount) expect(row).toMatchObject({ orders: 1, netSales })
+  // Each discount keeps the amount that it took off at the checkout.
+  const { quote } = getOrderAtRevision(all[0]!.order, 2)
+  const { promotions = [], discountCode, discount } = quote!
+  const amount = discount - sumBy(promotions, (one) => one.amount)
+  const discounts = [...promotions, ...(discountCode ? [{ code: discountCode.code, amount }] : [])]
+  const expected = discounts.map((one) => ({ id: one.code, orders: 1, discount: one.amount, netSales }))
+  expect(reportSales(database, { by: 'discount' }).items, 'the rows by discount').toMatchObject(
+    sales.length === 0 ? [] : expected,
+  )
 }

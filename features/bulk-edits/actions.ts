@@ -15,6 +15,7 @@ import { priceBody } from '#http/core/routes/money.ts'
 import { requireVersion } from '#http/core/routes/versions.ts'
 import { toProductQuery, parseProducts } from '#http/shop/catalog/actions.ts'
 import {
+  attributeField,
   handleField,
   filterText,
   filterName,
@@ -23,6 +24,7 @@ import {
   taxClassField,
 } from '#http/shop/catalog/schemas.ts'
 import { addTax, findAddedRate, needsPriorPrice, removeTax } from '#http/shop/catalog/shown-prices.ts'
+import { setAttributes } from '#node/shop/catalog/attributes.ts'
 import { productStatusSchema, type Product, type ProductChange } from '#node/shop/catalog/product.ts'
 import { describeVariant, findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import { SoukError } from '#util/errors.ts'
@@ -91,6 +93,9 @@ export const bulkBody = z
       .describe('The filters of the product list; `{}` matches all products'),
     change: z.discriminatedUnion('kind', [
       z.strictObject({ kind: z.literal('status'), status: productStatusSchema }),
+      attributeField
+        .extend({ kind: z.literal('attribute') })
+        .describe('Replaces the values of one attribute. Without values, the attribute is removed'),
       z.strictObject({ kind: z.literal('tax-class'), taxClass: taxClassField }),
       z.strictObject({ kind: z.literal('taxable'), taxable: z.boolean() }),
       z.strictObject({
@@ -138,7 +143,7 @@ export const bulkBody = z
   )
   .openapi('BulkChange')
 type BulkBody = z.output<typeof bulkBody>
-type VariantChange = Exclude<BulkBody['change'], { kind: 'status' }>
+type VariantChange = Exclude<BulkBody['change'], { kind: 'status' | 'attribute' }>
 type PriceChange = Extract<VariantChange, { kind: `price-${string}` }>
 
 /** How many products a bulk change processes before it yields to the event loop. */
@@ -237,6 +242,13 @@ function toProductChange(
   const { handle, catalogVersion: ifMatch } = product
   if (ifMatch > seen) return withValues('it was changed in catalog version {version}', { version: ifMatch })
   if (change.kind === 'status') return { op: 'merge', handle, fields: { status: change.status }, ifMatch }
+  if (change.kind === 'attribute')
+    return {
+      op: 'merge',
+      handle,
+      fields: { attributes: setAttributes(product.attributes, [change]) },
+      ifMatch,
+    }
   const variants = []
   for (const variant of product.variants) {
     const changed = changeVariant(shop, variant, change)

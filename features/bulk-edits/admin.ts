@@ -24,6 +24,7 @@ import { readSaleEnd, readSaleStart } from '#http/shop/catalog/admin/sale-end.ts
 import { listTaxClassChoices, parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
 import { productLink } from '#http/shop/catalog/paths.ts'
 import { productSelectionForms } from '#http/shop/catalog/slots.ts'
+import { splitLines } from '#node/shop/catalog/attributes.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { type BulkReport, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
@@ -40,6 +41,7 @@ const actions = [
   ['sale-cancel', msg('Cancel the scheduled sale')],
   ['taxable', msg('Charge tax')],
   ['untaxed', msg('Charge no tax')],
+  ['attribute', msg('Set or remove an attribute')],
 ] as const
 
 /** Returns the usual price endings in minor units, with their labels. */
@@ -64,6 +66,7 @@ function actionInputs(shop: AppContext, typed: FormValues): Html {
   const taxActions = listTaxClassChoices(shop.node.quotes.taxClasses()).map(
     ([choice, name]) => [choice, t('Set tax class: {name}', { name })] as const,
   )
+  const valuesLabel = t('Values, one per line')
   const choices = [...actions.map(([choice, label]) => [choice, t(label)] as const), ...taxActions]
   return html`${select('action', t('Action'), choices, action)}
     <input
@@ -80,6 +83,16 @@ function actionInputs(shop: AppContext, typed: FormValues): Html {
         >${t('First day')} <input type="date" name="firstDay" value="${firstDay}"
       /></label>
       <label class="inline">${t('Last day')} <input type="date" name="lastDay" value="${lastDay}" /></label>
+    </span>
+    <span class="attribute-options inline">
+      <input
+        name="attribute"
+        value="${typed['attribute']}"
+        aria-label="${t('Name')}"
+        placeholder="${t('Name')}"
+      />
+      <textarea name="values" rows="2" aria-label="${valuesLabel}" placeholder="${valuesLabel}">
+${typed['values']}</textarea>
     </span>`
 }
 
@@ -128,7 +141,7 @@ function parseSaleOptions(shop: AppContext, { firstDay, lastDay, ending }: Actio
 }
 
 /** The values of the form inputs that choose the bulk action. */
-type Action = Readonly<Record<'action' | 'value' | 'firstDay' | 'lastDay' | 'ending', string>>
+type Action = Omit<z.output<typeof formSchema>, 'scope' | 'version' | 'key'>
 
 function parseChange(shop: AppContext, inputs: Action): unknown {
   const { action, value } = inputs
@@ -149,6 +162,9 @@ function parseChange(shop: AppContext, inputs: Action): unknown {
       if (discount === 0 || discount > 100) throw invalidRequest(t('enter a discount in percent, such as 20'))
       return { kind: action, percent: discount, ...parseSaleOptions(shop, inputs) }
     }
+    case 'attribute':
+      if (inputs.attribute === '') throw invalidRequest(t('enter the name of the attribute'))
+      return { kind: action, name: inputs.attribute, values: splitLines(inputs.values) }
     case 'sale-end':
     case 'sale-cancel':
       return { kind: action }
@@ -169,6 +185,8 @@ const formSchema = z.object({
   firstDay: z.string().max(20).default(''),
   lastDay: z.string().max(20).default(''),
   ending: z.string().max(3).default(''),
+  attribute: z.string().trim().default(''),
+  values: z.string().default(''),
   scope: z.enum(['ticked', 'all']).default('all'),
   version: z
     .string()
@@ -203,7 +221,7 @@ function readFilter(form: FormValues): FormValues {
  * @throws `invalid-request`
  */
 function parseBulkForm(shop: AppContext, form: FormValues) {
-  const { action, value, firstDay, lastDay, ending, scope, version, key } = check(formSchema, form, 'form')
+  const { scope, version, key, ...inputs } = check(formSchema, form, 'form')
   const handles = selectedIds(form)
   const filter = readFilter(form)
   if (scope === 'ticked' && handles.length === 0) throw invalidRequest(t('select at least one product'))
@@ -211,12 +229,8 @@ function parseBulkForm(shop: AppContext, form: FormValues) {
   const selection = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }
   const seen = version === undefined ? {} : { catalogVersion: Number(version) }
   return {
-    body: check(
-      bulkBody,
-      { ...selection, change: parseChange(shop, { action, value, firstDay, lastDay, ending }), ...seen },
-      'form',
-    ),
-    label: describeAction(shop, action, value),
+    body: check(bulkBody, { ...selection, change: parseChange(shop, inputs), ...seen }, 'form'),
+    label: describeAction(shop, inputs.action, inputs.value),
     scope,
     // The first submission has no catalog version and only previews. The confirmation form adds the version.
     isPreview: version === undefined,

@@ -72,11 +72,15 @@ async function* exportChunks(
 ): AsyncGenerator<ExportPart> {
   const { digits } = node.catalog.currency()
   let columns = optionColumnsMin
-  if (format === 'csv') {
+  const names = new Set<string>()
+  if (format === 'csv')
     for await (const products of readProducts(node))
-      columns = Math.max(columns, ...products.map(({ options }) => options.length))
-    yield formatCsvHeader(columns, audience)
-  }
+      for (const { options, attributes } of products) {
+        columns = Math.max(columns, options.length)
+        for (const { name } of attributes) names.add(name)
+      }
+  const attributeNames = [...names]
+  if (format === 'csv') yield formatCsvHeader(columns, audience, attributeNames)
   for await (const products of readProducts(node)) {
     const levels = await readLevels(node, products, tracking)
     for (const product of products)
@@ -84,7 +88,7 @@ async function* exportChunks(
         id: product.handle,
         format: () =>
           format === 'csv'
-            ? formatCsvProduct(product, columns, digits, levels, audience)
+            ? formatCsvProduct(product, columns, digits, levels, audience, attributeNames)
             : formatJsonLine(node, product, levels, audience),
       }
   }

@@ -60,7 +60,7 @@ export async function receiveImport(
     // Hash everything that identifies this import. The command ids of its batches are derived from the hash,
     // so a retry on any node skips the batches that were already committed.
     const name = [requestKey, fileHash, deletesVariants, choice.kind, choice.columns]
-      .concat(choice.language || [])
+      .concat(choice.language || [], choice.metafields ?? [])
       .join('\0')
     const keyHash = createHash('sha256').update(name).digest('hex')
     const sending = { by, role, dryRun, keyHash, copiesImages }
@@ -117,7 +117,7 @@ async function importFile(
   const translations = new Translations(shop, texts, options, tally)
   let read = 0
   const isChosen = (choice.kind ?? choice.columns) !== undefined
-  const source = { ...upload, csv, kind, isChosen, language: choice.language }
+  const source = { ...upload, csv, kind, isChosen, language: choice.language, metafields: choice.metafields }
   await spoolChanges(shop, source, { changes, redirects, translations }, tally, (count) =>
     report((read = count), false),
   )

@@ -3,6 +3,7 @@
 import { chooseColumns, mapColumns, parseChoices, type ColumnFields } from '#http/core/csv/columns.ts'
 import type { Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { listMetafields } from './formats/metafields.ts'
 import { listOldUrlFields } from './formats/old-urls.ts'
 import { shopifyFields } from './formats/shopify-columns.ts'
 import { isWooCommerce, translateWooHeader, wooFields } from './formats/woocommerce-columns.ts'
@@ -85,8 +86,19 @@ export function applyChoice(
   // If the first line contains an e-mail address, the file has no header row, and the "titles" are really a
   // person's data. Blank them, because titles are shown in the import job, which every staff role can read.
   if (beginsWithAddress(given)) map.titles.fill('')
+  const found = kind === 'products' ? listMetafields(header, choice.metafields) : []
+  const metafields = found.length > 0 && {
+    metafields: found.map(({ column: _column, ...metafield }) => metafield),
+  }
   return {
     header,
-    columns: { ...map, kind, language: choice.language, consent: choice.consent, wording: choice.wording },
+    columns: {
+      ...map,
+      ...metafields,
+      kind,
+      language: choice.language,
+      consent: choice.consent,
+      wording: choice.wording,
+    },
   }
 }

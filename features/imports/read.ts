@@ -36,7 +36,7 @@ import type { Warn } from './warnings.ts'
  * variants of a product, the product's other variants are deleted.
  */
 export type ImportSource = Readonly<{ file: Spool; csv: CsvFile | null; deletesVariants: boolean }> &
-  Pick<FormatContext, 'kind' | 'isChosen' | 'language'>
+  Pick<FormatContext, 'kind' | 'isChosen' | 'language' | 'metafields'>
 
 /** Yield to the event loop after this many products. */
 const productsPerTick = 100

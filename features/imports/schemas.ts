@@ -44,6 +44,14 @@ export const columnChoiceSchema = z.object({
   kind: fileKindField.optional().describe('How to read a CSV file. By default, its columns tell'),
   columns: createColumnsSchema('those of the `kind`, which docs/merchant/import.md lists'),
   language: languageField,
+  metafields: z
+    .string()
+    .max(100_000)
+    .optional()
+    .describe(
+      'The Shopify metafields that become public attributes, such as `shopify.fabric,custom.care`. ' +
+        'By default, all of the namespaces `shopify` and `souk`',
+    ),
   ...consentFields,
 })
 /** The kind and the columns that staff have chosen. */
@@ -212,6 +220,10 @@ export const importJobResponse = responseObject('Import', {
       kind: fileKindField,
       titles: z.array(z.string()).describe('Of the first 300 columns'),
       fields: z.record(z.string(), z.int()).describe('The column of each field that has one, from 1'),
+      metafields: z
+        .array(z.object({ id: z.string(), name: z.string(), isChosen: z.boolean() }))
+        .optional()
+        .describe('The file’s metafields, and whether they become attributes. Absent if there are none'),
       language: languageField,
       ...consentFields,
     })

@@ -13,7 +13,7 @@ import { getPermission, listShopTexts, readText, type ShopText, type State, type
 /** For each kind of text, the pattern of its places. The first kind that matches applies. */
 const placesByKind = {
   products: /^products\//,
-  filters: /^(categories|tags|options)\//,
+  filters: /^(categories|tags|options|attributes|vendors)\//,
   collections: /^collections\//,
   pages: /^pages\//,
   checkout: /^(shipping|taxes|payments)\//,

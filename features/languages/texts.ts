@@ -6,6 +6,7 @@ import { type MerchantText, merchantTexts } from '#http/core/languages.ts'
 import { findLanguage } from '#http/core/ui/i18n/languages.ts'
 import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
 import { isCatalogText } from '#http/shop/content/permissions.ts'
+import { vendorRecords } from '#node/shop/catalog/attributes.ts'
 import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
 import { isAboutPayment } from './dictionary.ts'
 import { hasLetter } from './indexes.ts'
@@ -17,6 +18,7 @@ import {
   listLookTexts,
   listPageTexts,
   listPromotionTexts,
+  listVendorTexts,
   type Original,
 } from './node/texts.ts'
 
@@ -61,7 +63,7 @@ export function getPermission(context: string): Permission {
  * that appears in several places is yielded for each. `shop` must be the context of the shop's own language.
  */
 export function* listShopTexts(shop: AppContext): Generator<ShopText> {
-  const { content, collections, discounts, quotes, settings } = shop.node
+  const { content, collections, discounts, quotes, records, settings } = shop.node
   const { brand, theme } = shop.branding
   for (const { name } of content.pages) yield* listPageTexts(name, content.findPage(name) ?? {})
   yield* listCheckoutTexts(quotes.settings().value, settings.read(paymentSetting).value)
@@ -69,6 +71,8 @@ export function* listShopTexts(shop: AppContext): Generator<ShopText> {
   yield* listLookTexts('brand', brand)
   yield* listLookTexts('theme', theme)
   for (const collection of collections.all) yield* listCollectionTexts(collection.handle, collection)
+  for (const { name } of records.list(vendorRecords))
+    yield* listVendorTexts(name, records.find(vendorRecords, name)?.value ?? {})
   for (const { list } of merchantTexts.list(shop))
     for (const text of list(shop)) yield { ...text, context: 'extension' }
   for (const [key, source] of Object.entries({ ...getBuiltInMessages(brand.locale), ...brand.texts }))

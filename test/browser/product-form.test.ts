@@ -113,4 +113,22 @@ describe('the product form in a browser', needs(chromium), () => {
     expect(description).toMatch(/<img src="\/pictures\/[^"]+" alt="A label">/)
     expect(errors).toEqual([])
   })
+
+  test('a new attribute gets a row of its own, which suggests the values in use', async () => {
+    const attributes = [{ name: 'Material', values: ['Silk', 'Wool'] }]
+    await fetchFrom(shop.app, url, { method: 'PUT', headers: asAdmin, json: { ...scarf, attributes } })
+    const { page, errors } = await shop.visit()
+    await logInToAdmin(page)
+    await page.goto('/admin/new')
+    const rows = page.locator('.attribute-edit:visible')
+    expect(await rows.count()).toBe(1)
+    await rows.first().getByLabel('Name').fill('material')
+    expect(await rows.count()).toBe(2)
+    const added = rows.first().getByLabel('Add a value')
+    await added.fill('Wool')
+    await added.blur()
+    expect(await rows.first().getByLabel('Values, one per line').inputValue()).toBe('Wool')
+    expect(await page.locator(`#${await added.getAttribute('list')} [value=Silk]`).count()).toBe(1)
+    expect(errors).toEqual([])
+  })
 })

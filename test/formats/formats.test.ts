@@ -34,6 +34,7 @@ import { summarySchema } from '#node/ops/backup/file.ts'
 import { cartCopySchema } from '#node/ops/backup/messages.ts'
 import { subscriptions } from '#node/ops/extensions/channel.ts'
 import { joinTokenRecords } from '#node/ops/join-tokens/join-tokens.ts'
+import { vendorRecords } from '#node/shop/catalog/attributes.ts'
 import { collectionRecords } from '#node/shop/collections/collection.ts'
 import { pageRecords } from '#node/shop/content/content-page.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
@@ -242,6 +243,7 @@ describe('the wire, log and disk formats', () => {
       sessionRecords,
       snippetRecords,
       subscriptions,
+      vendorRecords,
       webhookRecords,
     ]
     expect(kinds.map(({ kind }) => kind).sort()).toEqual(findNames(/defineRecords\(\{\s*name: '([\w-]+)'/g))

@@ -63,6 +63,7 @@ test('replicated modules use Unicode-dependent functions only in reviewed files,
       'node/shop/search/index/codes.ts',
       'node/shop/search/index/term-dictionary.ts',
       'node/shop/search/ranking.ts',
+      'node/shop/search/related.ts',
       'node/shop/search/text/analyzer.ts',
       'node/shop/search/text/characters.ts',
       'node/shop/search/text/html-text.ts',
@@ -80,6 +81,9 @@ test('replicated modules use Unicode-dependent functions only in reviewed files,
     'only the primary compares the wordings of a text, and the log carries the rows that it writes': [
       'features/languages/node/corrections.ts',
       'util/text-contexts.ts',
+    ],
+    'only the primary or the proposing node compares the names of attributes': [
+      'node/shop/catalog/attributes.ts',
     ],
     'only ASCII letters are converted': [
       'node/shop/discounts/discounts-table.ts',

@@ -26,7 +26,14 @@ import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import { alert, buttonLink, hidden, secondaryButton, textLink } from '#http/core/ui/components.ts'
 import { columnSelects, readColumnSelects } from '#http/core/ui/forms/columns.ts'
-import { disclosure, field, type Choice, type Content } from '#http/core/ui/forms/fields.ts'
+import {
+  disclosure,
+  field,
+  listChecked,
+  section,
+  type Choice,
+  type Content,
+} from '#http/core/ui/forms/fields.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -77,7 +84,7 @@ function fileForm(): Html {
  * Renders the fields that ask whether and how the people in a subscriber file consented to e-mails. No answer
  * is preselected.
  */
-function consentFields({ consent, wording = '' }: ColumnChoice): Html {
+function consentFields({ consent, wording = '' }: Pick<ColumnChoice, 'consent' | 'wording'>): Html {
   const choices: Choice[] = [
     ['', t('Choose…')],
     ['agreed', t('Only people who agreed')],
@@ -218,12 +225,35 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
 }
 
 /** Renders the field in which staff enter the main language of a multilingual export. */
-function languageField({ language = '' }: ColumnChoice): Html {
+function languageField({ language = '' }: Pick<ColumnChoice, 'language'>): Html {
   const hint = t(
     'If the file has several languages, but not your shop’s, enter the code of one, such as “en”.',
   )
   const spec = { name: 'language', label: t('Language to import'), hint, isOptional: true }
   return html`${field({ typed: { language }, optional: '' }, spec)} ${secondaryButton(t('Update preview'))}`
+}
+
+/**
+ * Renders a checkbox for each metafield column of a file. The checkboxes belong to the form that chooses
+ * columns.
+ */
+function metafieldSection({ metafields }: NonNullable<ImportJob['columns']>): Html | '' {
+  if (metafields === undefined) return ''
+  const boxes = metafields.map(
+    ({ id, name, isChosen }) =>
+      html`<label class="check">
+        <input type="checkbox" form="columns" name="metafield.${id}" ${isChosen ? 'checked' : ''} />
+        <span>${name} <small class="subline">${id}</small></span></label
+      >`,
+  )
+  const content = html`<div class="metafields">${boxes}</div>
+    <input type="hidden" form="columns" name="metafields" />
+    <button form="columns" class="secondary outline needs-write">${t('Update preview')}</button>`
+  return section(
+    t('Attributes'),
+    content,
+    t('The checked columns become attributes, which shoppers see. Leave internal data unchecked.'),
+  )
 }
 
 /** Renders the forms that preview a file again, as another kind or with other columns. */
@@ -235,12 +265,13 @@ function columnForms({ id, state, dryRun, endedAt, columns, importedAs, previewe
       ${field({ typed: { kind }, optional: '' }, { name: 'kind', label: t('The file has'), choices })}
       ${secondaryButton(t('Change kind'))}
     </form>
-    <form method="post" action="${importHref(id)}" class="columns-form needs-write">
+    <form method="post" action="${importHref(id)}" id="columns" class="columns-form needs-write">
       ${hidden({ kind })} ${kind === 'subscribers' ? consentFields(columns) : ''}
       ${kind === 'woocommerce' ? languageField(columns) : ''}
       ${columnSelects(fileKinds[kind].fields, columns)} ${secondaryButton(t('Update preview'))}
     </form>`
-  return html`<div class="box">${disclosure(t('Choose columns'), forms, state === 'failed')}</div>`
+  return html`${metafieldSection(columns)}
+    <div class="box">${disclosure(t('Choose columns'), forms, state === 'failed')}</div>`
 }
 
 function describeProgress({ kind, read, products, done }: ImportJob): string {
@@ -321,7 +352,8 @@ export const importPages = [
     const preview = context.req.param('id') ?? ''
     const jobs = getImportJobs(shop)
     const form = await readForm(context)
-    const chosen = { ...form, columns: readColumnSelects(form) }
+    const metafields = 'metafields' in form ? listChecked(form, 'metafield.').join() : undefined
+    const chosen = { ...form, columns: readColumnSelects(form), metafields }
     const choice = form['kind'] === undefined ? undefined : check(columnChoiceSchema, chosen, 'form')
     const importer = { by: staff.name, role: staff.role }
     const start = async () =>

@@ -7,6 +7,7 @@ import {
   type ShopifyField,
 } from '#features/imports/formats/shopify-columns.ts'
 import { escapeCode, escapeText } from '#http/core/csv/cells.ts'
+import { slugify } from '#http/core/ui/format.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import type { Audience } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
@@ -31,13 +32,29 @@ function listFields(audience: Audience): ShopifyField[] {
 }
 
 /**
- * Returns the header row for `optionColumns` options. Without the byte order mark, Excel would not read
- * UTF-8.
+ * Matches a cell that contains a line break, semicolon or tab. An unquoted carriage return would end the
+ * record, and spreadsheet programs in some locales treat a semicolon or tab as a delimiter.
  */
-export function formatCsvHeader(optionColumns: number, audience: Audience = 'staff'): string {
+const needsQuotes = /[\r\n;\t]/
+
+/**
+ * Returns the header row for `optionColumns` options, and for the attributes `attributeNames`. Without the
+ * byte order mark, Excel would not read UTF-8.
+ */
+export function formatCsvHeader(
+  optionColumns: number,
+  audience: Audience = 'staff',
+  attributeNames: readonly string[] = [],
+): string {
   const options = Array.from({ length: optionColumns }, (_, index) => getOptionTitles(index))
   const titles = listFields(audience).map((field): string => shopifyTitles[field][0])
-  return stringify([titles.toSpliced(optionsAt, 0, ...options.flat())], { bom: true })
+  const attributes = attributeNames.map((name) =>
+    escapeText(`${name} (product.metafields.souk.${slugify(name, 'en') || 'attribute'})`),
+  )
+  return stringify([[...titles.toSpliced(optionsAt, 0, ...options.flat()), ...attributes]], {
+    bom: true,
+    quoted_match: needsQuotes,
+  })
 }
 
 function formatBoolean(value: boolean): string {
@@ -121,15 +138,24 @@ export function formatCsvProduct(
   digits: number,
   levels?: ReadonlyMap<VariantId, StockLevel | null>,
   audience: Audience = 'staff',
+  attributeNames: readonly string[] = [],
 ): string {
   if (product.options.length > optionColumns)
     throw new InvariantError(`${product.handle} gained options during the export`)
+  const attributes = new Map(
+    product.attributes.map(({ name, values }) => [name, escapeText(values.join('\n'))]),
+  )
+  const inColumnOrder = attributeNames.filter((name) => attributes.has(name))
+  if (inColumnOrder.length < attributes.size)
+    throw new InvariantError(`${product.handle} gained attributes during the export`)
+  const order = [...attributes.keys()].join('\n')
+  const attributeOrder = order === inColumnOrder.join('\n') ? '' : escapeText(order)
   const lines = Array.from({ length: Math.max(product.variants.length, product.images.length) }, (_, row) => {
     const variant = product.variants[row]
     const image = product.images[row]
     const cells: Cells = {
       handle: escapeText(product.handle),
-      ...(row === 0 && formatProduct(product)),
+      ...(row === 0 && { ...formatProduct(product), attributeOrder }),
       ...(variant && formatVariant(variant, digits)),
       ...(variant && formatStock(levels?.get(variant.id))),
       ...(image && {
@@ -141,8 +167,7 @@ export function formatCsvProduct(
     return listFields(audience)
       .map((field) => cells[field] ?? '')
       .toSpliced(optionsAt, 0, ...formatOptions(product, row, optionColumns))
+      .concat(attributeNames.map((name) => (row === 0 && attributes.get(name)) || ''))
   })
-  // Quote each cell that contains a line break, semicolon or tab. An unquoted carriage return would end the
-  // record, and spreadsheet programs in some locales treat a semicolon or tab as a delimiter.
-  return stringify(lines, { quoted_match: /[\r\n;\t]/ })
+  return stringify(lines, { quoted_match: needsQuotes })
 }

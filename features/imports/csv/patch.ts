@@ -7,6 +7,7 @@ import type { FileProduct, FileVariant } from '#features/imports/formats/format.
 import type { Warn } from '#features/imports/warnings.ts'
 import { quote, looksConverted } from '#http/core/csv/cells.ts'
 import { LineError } from '#http/core/csv/table.ts'
+import { setAttributes } from '#node/shop/catalog/attributes.ts'
 import { deriveOptions } from '#node/shop/catalog/merge.ts'
 import { descriptionLengthMax, type ProductFields, type ProductPatch } from '#node/shop/catalog/product.ts'
 import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
@@ -79,7 +80,12 @@ function fitFields(given: FileProduct['fields'], warn: Warn): ProductPatch {
 
 function warnOfConversions({ fields, variants }: FileProduct, warn: Warn): void {
   const values = variants.flatMap(({ patch }) => [patch.sku, ...Object.values(patch.options ?? {})])
-  if ([fields.title, fields.description, fields.seoDescription, ...values].some(looksConverted))
+  const attributeValues = fields.attributes?.flatMap((attribute) => attribute.values) ?? []
+  if (
+    [fields.title, fields.description, fields.seoDescription, ...values, ...attributeValues].some(
+      looksConverted,
+    )
+  )
     warn(
       'assumption',
       'Values such as "#NAME?" or "4-Mar" were kept. A spreadsheet program has probably taken text for a formula or a date.',
@@ -220,7 +226,9 @@ export function toPatch(
   const known = before?.variants ?? []
   const matches = findMatches(product, known)
   warnOfConversions(product, warn)
-  const patch = fitFields(fields, warn)
+  const { attributes = [], ...others } = fields
+  const patch = fitFields(others, warn)
+  if (attributes.length > 0) patch.attributes = setAttributes(before?.attributes ?? [], attributes)
   const keepsVariants =
     variants.length > 0 && !deletesVariants && matches.filter(Boolean).length < known.length
   const isPartial = keepsVariants || product.isContinuation === true

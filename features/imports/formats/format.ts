@@ -23,7 +23,10 @@ export type FileVariant = {
   readonly stock: ImportedStock | null
 }
 
-/** A product as an import file describes it. Fields that the file omits are undefined. */
+/**
+ * A product as an import file describes it. Fields that the file omits are undefined. `fields.attributes`
+ * has only the attributes that the file names, and one without values is to be removed.
+ */
 export type FileProduct = {
   readonly fields: Omit<ProductPatch, 'variants' | 'options' | 'images'>
   readonly images: ProductFields['images']
@@ -105,6 +108,8 @@ export type FormatContext = {
   readonly locale: string
   /** The language that staff chose for a file with several languages, in lowercase. */
   readonly language?: string | undefined
+  /** The metafields that staff chose to import. See `listMetafields`. */
+  readonly metafields?: string | undefined
 }
 
 /** A CSV format. Returns null if the header is not of this format. */

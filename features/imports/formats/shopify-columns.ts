@@ -6,6 +6,7 @@
 import type { ColumnFields } from '#http/core/csv/columns.ts'
 import type { Column, Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { listMetafields } from './metafields.ts'
 
 /** The most options that a file may have columns for. Shopify itself allows three. */
 const optionColumnsMax = 10
@@ -58,6 +59,11 @@ export const shopifyTitles = {
   saleEnd: ['Scheduled Sale End'],
   cost: ['Cost per item', 'Cost', 'Variant Cost'],
   status: ['Status'],
+  /**
+   * A column that only Souk has. It lists a product's attributes if their order differs from that of their
+   * columns.
+   */
+  attributeOrder: ['Attribute Order'],
 } as const
 
 /** The name of a field that Souk's export writes and its import reads. */
@@ -118,7 +124,7 @@ export type ShopifyColumns = ReturnType<typeof findShopifyColumns>
  * Finds the position of each known column, and marks those that are imported, so that the others can be
  * reported as ignored.
  */
-export function findShopifyColumns(header: Header) {
+export function findShopifyColumns(header: Header, chosenMetafields?: string) {
   const entries = Object.entries(shopifyTitles).map(([field, titles]) => [field, header.keep(...titles)])
   const kept = Object.fromEntries(entries) as { readonly [field in ShopifyField]: Column }
   const options = Array.from({ length: optionColumnsMax }, (_, index) => {
@@ -130,8 +136,11 @@ export function findShopifyColumns(header: Header) {
   // Use the weight and weight unit columns only if the file has no grams column. Next to a grams column, the
   // unit only says how Shopify displays the weight.
   const weight = kept.grams === undefined ? header.keep('Variant Weight') : undefined
+  const metafields = listMetafields(header, chosenMetafields).filter(({ isChosen }) => isChosen)
+  for (const { column } of metafields) header.keepAt(column)
   return {
     ...kept,
+    metafields,
     options: options.flat(),
     weight,
     weightUnit: weight === undefined ? undefined : header.keep('Variant Weight Unit'),

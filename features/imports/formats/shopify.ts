@@ -9,6 +9,7 @@ import { parseBoolean, quote } from '#http/core/csv/cells.ts'
 import { LineError, type Header, type Row } from '#http/core/csv/table.ts'
 import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import { saleTimeField } from '#http/shop/catalog/schemas.ts'
+import { splitLines } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type VariantPatch } from '#node/shop/catalog/variant.ts'
 import type { ImportedStock } from '#node/shop/stock/stock.ts'
@@ -17,6 +18,7 @@ import type { Handle } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 import type { CsvFormat, FileProduct, Rows } from './format.ts'
+import { readMetafields } from './metafields.ts'
 import { UniqueHandles, checkOptionNames, deriveHandle, identifyBySku, readCategoryPath } from './names.ts'
 import { findShopifyColumns, shopifyTitles, type ShopifyColumns } from './shopify-columns.ts'
 
@@ -129,6 +131,7 @@ function readFields(reading: Reading, head: Row): FileProduct['fields'] {
   if (isGiftCard)
     values.warn('unsupported', 'Gift cards are imported as drafts, because Souk can’t deliver them.')
   const status = readStatus(reading, head)
+  const order = splitLines(head.text(columns.attributeOrder) ?? '')
   const tags = head.text(columns.tags)?.split(',')
   return {
     title: head.text(columns.title),
@@ -139,6 +142,9 @@ function readFields(reading: Reading, head: Row): FileProduct['fields'] {
     status: isGiftCard && status !== 'archived' ? 'draft' : status,
     seoTitle: head.verbatim(columns.seoTitle),
     seoDescription: head.verbatim(columns.seoDescription),
+    attributes: readMetafields(columns.metafields, values, head).sort(
+      ascending(({ name }) => order.indexOf(name)),
+    ),
   }
 }
 
@@ -147,10 +153,11 @@ function readFields(reading: Reading, head: Row): FileProduct['fields'] {
  * from the product's main row, `head`. Values that merely repeat `head` are not counted.
  */
 function ignoreProductFields({ columns, values }: Reading, row: Row, head: Row | undefined): void {
-  for (const field of productColumns) {
-    const column = columns[field]
-    if (row.text(column) !== head?.text(column)) values.ignore(row, column)
-  }
+  const all = [
+    ...productColumns.map((field) => columns[field]),
+    ...columns.metafields.map(({ column }) => column),
+  ]
+  for (const column of all) if (row.text(column) !== head?.text(column)) values.ignore(row, column)
 }
 
 function readImages({ columns, values }: Reading, rows: Rows): ProductFields['images'] {
@@ -353,7 +360,7 @@ export const shopify: CsvFormat = (header, context) => {
   const { handle, title, price } = shopifyTitles
   const isPriceList = !header.has(...handle, ...title) && namesVariantsBySku(header, context.isChosen)
   if (!isPriceList && !header.has(...handle) && !(header.has(...title) && header.has(...price))) return null
-  const columns = findShopifyColumns(header)
+  const columns = findShopifyColumns(header, context.metafields)
   return {
     priceColumns: [columns.price, columns.compareAtPrice, columns.salePrice, columns.cost],
     identify: isPriceList ? (row) => identifyBySku(context, row, columns.sku) : createIdentifier(columns),

@@ -1,7 +1,5 @@
 /** Decodes text in the form in which WordPress stores it and WooCommerce exports it. */
 
-import { escapeHtml } from '#http/core/ui/format.ts'
-
 const entities: { readonly [entity: string]: string } = {
   amp: '&',
   lt: '<',
@@ -59,14 +57,4 @@ export function addParagraphs(text: string): string {
       : `<p>${html.slice(0, firstBlock)}</p>${html.slice(firstBlock)}`
   })
   return paragraphs.join('\n')
-}
-
-/** Renders attributes as the table that WooCommerce shows under "Additional information". */
-export function formatAttributeTable(
-  attributes: readonly { name: string; values: readonly string[] }[],
-): string {
-  const rows = attributes.map(
-    ({ name, values }) => `<tr><th>${escapeHtml(name)}</th><td>${escapeHtml(values.join(', '))}</td></tr>`,
-  )
-  return rows.length === 0 ? '' : `<table><tbody>${rows.join('')}</tbody></table>`
 }

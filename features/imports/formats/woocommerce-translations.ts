@@ -67,6 +67,14 @@ export function pairTexts(
     add('category', `categories/${main.fields.category}`, main.fields.category, copy.fields.category)
     addNames('tag', 'tags', main.fields.tags, copy.fields.tags)
   }
+  const { attributes = [] } = main.product.fields
+  const { attributes: otherAttributes = [] } = copy.product.fields
+  if (attributes.length !== otherAttributes.length) warnOfDoubt()
+  else
+    for (const [at, { name, values }] of attributes.entries()) {
+      add('option', `attributes/${name}`, name, otherAttributes[at]!.name)
+      addNames(toValueContext(name), `attributes/${name}`, values, otherAttributes[at]!.values)
+    }
   const names = main.product.optionNames
   const otherNames = copy.product.optionNames
   if (names.length !== otherNames.length) {

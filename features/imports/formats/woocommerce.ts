@@ -3,6 +3,7 @@
 import { listSpellings, listWordPressSlugs } from '#features/redirects/slugs.ts'
 import { parseBoolean, quote } from '#http/core/csv/cells.ts'
 import { LineError, unreadable, type Column, type Header, type Row } from '#http/core/csv/table.ts'
+import { splitLines } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
 import type { Handle } from '#util/ids.ts'
 import { withValues, type Message } from '#util/message.ts'
@@ -18,13 +19,7 @@ import {
 import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'
 import { listCopyKeys, selectLanguage } from './woocommerce-languages.ts'
 import { readStock } from './woocommerce-stock.ts'
-import {
-  addParagraphs,
-  decodeName,
-  formatAttributeTable,
-  splitList,
-  unescapeLines,
-} from './woocommerce-text.ts'
+import { addParagraphs, decodeName, splitList, unescapeLines } from './woocommerce-text.ts'
 import { pairTexts } from './woocommerce-translations.ts'
 import {
   readAttributes,
@@ -125,25 +120,18 @@ function readStatus({ columns, values }: WooReading, row: Row, type: string): Pr
   return published ? 'active' : undefined
 }
 
-/** Joins the short description, the description and the attributes that are not options. */
+/** Joins the short description and the description. */
 function readDescription(
   { columns, values }: WooReading,
   row: Row,
-  attributes: readonly Attribute[],
   before: ProductFields | null,
 ): string | undefined {
   const short = unescapeLines(row.text(columns.shortDescription) ?? '')
   const long = unescapeLines(row.text(columns.description) ?? '')
   const isKept = columns.description === undefined && before !== null
-  const shown = isKept ? [] : attributes.filter(({ isVisible }) => isVisible)
-  if (shown.length < attributes.length)
-    values.warn(
-      'unsupported',
-      'Attributes that are neither options nor shown in the description were not kept.',
-    )
   if (isKept) values.ignore(row, columns.shortDescription)
   if (isKept) return undefined
-  const parts = [long.startsWith(short) ? '' : short, long, formatAttributeTable(shown)].filter(Boolean)
+  const parts = [long.startsWith(short) ? '' : short, long].filter(Boolean)
   const text = parts.join('\n\n')
   if (/\[\/[a-z][\w-]{1,40}\]|\[[a-z][\w-]{1,40} [\w-]{1,40}=/.test(text))
     values.warn(
@@ -268,8 +256,9 @@ function readProduct(reading: WooReading, rows: Rows, before: ProductFields | nu
       row.line,
       'Souk has no grouped products; the products in the group are imported separately',
     )
-  const attributes = readAttributes(reading, row).filter(({ values: all }) => all.length > 0)
-  const { variants, optionNames } = readVariants(reading, row, variations, before, attributes)
+  const attributes = readAttributes(reading, row)
+  const filled = attributes.filter(({ values }) => values.length > 0)
+  const { variants, optionNames } = readVariants(reading, row, variations, before, filled)
   if (variants.length === 0 && before === null)
     throw new LineError(row.line, 'the file has no variation of this product that is enabled and has a price')
   const options = [
@@ -277,8 +266,18 @@ function readProduct(reading: WooReading, rows: Rows, before: ProductFields | nu
     ...(variants.length === 0 ? (before?.options ?? []).map(({ name }) => name) : []),
   ]
   const others = attributes.filter(({ name }) => !options.includes(name))
-  const description = readDescription(reading, row, others, before)
-  const fields = { ...readFields(reading, row, before), description, status: readStatus(reading, row, type) }
+  if (others.some(({ isVisible, values }) => !isVisible && values.length > 0))
+    reading.values.warn('unsupported', 'Attributes that are neither options nor visible were not kept.')
+  const shown = others.flatMap(({ name, values, isVisible }) =>
+    isVisible ? { name, values: values.flatMap(splitLines) } : [],
+  )
+  const description = readDescription(reading, row, before)
+  const fields = {
+    ...readFields(reading, row, before),
+    description,
+    attributes: shown,
+    status: readStatus(reading, row, type),
+  }
   // Image URLs may contain commas, so only a comma before a space or another URL separates them.
   const sources = (row.text(columns.images) ?? '').split(/(?<!\\),(?=\s|https?:|$)/)
   const images = sources.map((src) => ({ src: src.trim().replaceAll('\\,', ','), alt: '' }))

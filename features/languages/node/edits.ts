@@ -22,6 +22,7 @@ import {
   listLookTexts,
   listPageTexts,
   listPromotionTexts,
+  listVendorTexts,
   type Original,
 } from './texts.ts'
 
@@ -57,6 +58,7 @@ function listBrandTexts(brand: { readonly texts?: object }): Original[] {
 const listers = new Map<string, (name: string, value: object) => Original[]>([
   ['pages', listPageTexts],
   ['collections', listCollectionTexts],
+  ['vendors', listVendorTexts],
   ['settings/brand', (_, value) => listBrandTexts(value)],
   ['settings/theme', listLookTexts],
   ['settings/checkout.settings', (_, value) => listCheckoutTexts(value)],

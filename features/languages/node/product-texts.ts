@@ -39,11 +39,12 @@ const nameContexts: { readonly [field: string]: TextContext } = {
   tags: 'tag',
   tag: 'tag',
   options: 'option',
+  attributes: 'option',
 }
 
 /**
- * Returns the context of a name in a product's `field`. For a value of an option, `optionName` is the name of
- * that option.
+ * Returns the context of a name in a product's `field`. For a value of an option or an attribute,
+ * `optionName` is its name. Options and attributes share their contexts, because they share their filters.
  */
 export function findNameContext(field: string, optionName?: string): TextContext | undefined {
   return optionName === undefined ? nameContexts[field] : toValueContext(optionName)

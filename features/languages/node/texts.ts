@@ -1,10 +1,12 @@
 /** Lists the merchant's texts in stored values, such as a page or the checkout's settings. */
 
+import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
 import type { Discount } from '#node/shop/discounts/discount.ts'
 import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { ByName } from '#util/objects.ts'
+import { toValueContext } from '#util/text-contexts.ts'
 import { mapTexts } from './look.ts'
 
 /** A text in the shop's own language, which shoppers read. */
@@ -43,6 +45,21 @@ export function listCollectionTexts(
 /** Returns the titles of promotions. */
 export function listPromotionTexts(promotions: readonly Discount[]): Original[] {
   return promotions.flatMap(({ code, title }) => toTexts('promotion', `promotions/${code}`, { title }))
+}
+
+/** Returns the names and values of a vendor's attributes. */
+export function listVendorTexts(
+  vendor: string,
+  { attributes = [] }: { attributes?: Attribute[] },
+): Original[] {
+  return attributes.flatMap(({ name, values }) => {
+    const place = `vendors/${vendor}/${name}`
+    const context = toValueContext(name)
+    return [
+      { source: name, context: 'option', place },
+      ...values.map((source, at) => ({ source, context, place: `${place}/${at}` })),
+    ]
+  })
 }
 
 /** Returns the texts of the brand or the theme. `name` is `brand` or `theme`. */

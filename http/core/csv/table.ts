@@ -108,6 +108,11 @@ export class Header {
     return column
   }
 
+  /** Marks a column as imported. */
+  keepAt(column: number): void {
+    this.#importedColumns.add(column)
+  }
+
   #findAll(titles: readonly string[]): readonly number[] {
     return titles.map((title) => this.#columns.get(normalizeTitle(title))).find(Boolean) ?? []
   }

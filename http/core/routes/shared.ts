@@ -169,12 +169,15 @@ const labelFields = {
   labels: labelsField
     .optional()
     .describe(
-      'With another `language`: the translations of categories, tags, options and their values, by name',
+      'With another `language`: the translations of categories, tags, options, attributes ' +
+        'and their values, by name',
     ),
   optionLabels: z
     .record(z.string(), labelsField)
     .optional()
-    .describe('With another `language`: the translations of each option’s values, by the option’s name'),
+    .describe(
+      'With another `language`: the translations of the values of each option and attribute, by its name',
+    ),
 }
 
 /**

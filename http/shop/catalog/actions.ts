@@ -98,6 +98,12 @@ export function requireProduct(shop: SharedContext, handle: Handle): Product {
   return product
 }
 
+/** Returns up to four available products that are similar to a product. */
+export function listRelatedProducts({ node }: SharedContext, to: Product): Product[] {
+  const products = node.search.related(to).flatMap((handle) => node.catalog.product(handle as Handle) ?? [])
+  return products.filter(({ status }) => status === 'active')
+}
+
 /** Returns the products on a page of a list. */
 export function parseProducts({ items }: ProductPage): Product[] {
   return items.map((text) => JSON.parse(text) as Product)

@@ -7,6 +7,7 @@ import { contentFeature } from '#http/shop/content/feature.ts'
 import { imagesFeature } from '#http/shop/images/feature.ts'
 import { quotesFeature } from '#http/shop/quotes/feature.ts'
 import { productRoutes } from './admin-api.ts'
+import { attributePages, attributeRoutes, vendorPages } from './admin/attributes.ts'
 import { productPages, productFormScript } from './admin/editor/page.ts'
 import { historyPages } from './admin/history.ts'
 import { productListPages } from './admin/list.ts'
@@ -24,6 +25,7 @@ export const catalogFeature = defineFeature({
   routes: [
     tagged('catalog', catalogRoutes),
     productRoutes,
+    attributeRoutes,
     catalogPages,
     searchEngineFiles,
     productFeed,
@@ -31,6 +33,8 @@ export const catalogFeature = defineFeature({
     productPages,
     historyPages,
     feedPages,
+    attributePages,
+    vendorPages,
   ],
   menu: [
     {
@@ -40,6 +44,8 @@ export const catalogFeature = defineFeature({
       label: msg('Products'),
       otherPaths: ['/admin/new', '/admin/bulk'],
     },
+    { section: 'products', position: 64, href: '/admin/attributes', label: msg('Filters') },
+    { section: 'products', position: 66, href: '/admin/vendors', label: msg('Vendors') },
     { section: 'products', position: 70, href: '/admin/history', label: msg('History') },
     { section: 'store', position: 70, href: '/admin/feed', label: msg('Product feed') },
   ],
@@ -51,6 +57,8 @@ export const catalogFeature = defineFeature({
     appendTo('shop.css', new URL('./storefront/gallery.css', import.meta.url)),
     appendTo('shop.css', new URL('./storefront/product.css', import.meta.url)),
     appendTo('shop.js', new URL('./storefront/catalog.js', import.meta.url)),
+    appendTo('admin.js', new URL('./admin/attributes.js', import.meta.url)),
+    appendTo('admin.css', new URL('./admin/attributes.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/list.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/editor/product-form.css', import.meta.url)),
   ],

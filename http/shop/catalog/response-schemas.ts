@@ -75,6 +75,9 @@ export const productResponse = responseObject('Product', {
   ),
   status: z.enum(productStatusSchema.options),
   options: z.array(z.object({ name: z.string(), values: z.array(z.string()) })),
+  attributes: z
+    .array(z.object({ name: z.string(), values: z.array(z.string()) }))
+    .describe('The public endpoints append the attributes of the vendor'),
   variants: z.array(variantResponse),
   metadata: metadataResponse.describe('Staff only'),
   seoTitle: z.string(),
@@ -119,7 +122,8 @@ const facetsResponse = z
     options: z
       .array(z.object({ name: z.string(), values: facetSchema }))
       .describe(
-        'The most used first, with values in the products’ order. A count ignores the option’s own filter',
+        'The options and attributes that the merchant has chosen as filters, or else the most used options. ' +
+          'Values are in the products’ order. A count ignores the option’s own filter',
       ),
     available: z.int().describe('The `total` with `available=true`'),
   })

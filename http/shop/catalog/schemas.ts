@@ -4,6 +4,7 @@ import { queryTextLengthMax } from '#http/core/limits.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { priceBody } from '#http/core/routes/money.ts'
 import { pageQuery, flagSchema, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
+import { attributeSchema } from '#node/shop/catalog/attributes.ts'
 import { productFieldsSchema, productStatusSchema, type Product } from '#node/shop/catalog/product.ts'
 import { taxClassSchema, variantSchema, variantsMax, type Variant } from '#node/shop/catalog/variant.ts'
 import { optionValuesMax, type OptionValue } from '#node/shop/search/product-query.ts'
@@ -86,7 +87,7 @@ export const productsQuery = pageQuery.extend({
     .max(optionValuesMax)
     .optional()
     .describe(
-      'An option’s name and value in any case, such as `Size:M`. ' +
+      'The name and value of an option or an attribute in any case, such as `Size:M`. ' +
         'Repeat it to allow several values of an option, or to require several options. ' +
         'One and the same variant must match `option`, `available` and the price range',
     ),
@@ -122,7 +123,7 @@ export const historyQuery = pageQuery.extend({
 const trimmed = z.string().trim().max(nameLengthMax)
 const name = trimmed.min(1)
 const fields = productFieldsSchema.shape
-const attributes = variantSchema.shape
+const variantShape = variantSchema.shape
 /** A variant's tax class. */
 export const taxClassField = taxClassSchema.trim().min(1).nullable().describe('Null for the standard rate')
 /** The start or end of a sale, converted to UTC. */
@@ -160,9 +161,9 @@ export const variantPatchBody = z.strictObject({
   priorPrice: readOnlyField,
   image: z.string().trim().min(1).max(2_000).nullable().optional().describe('The URL of its own image'),
   barcode: name.nullable().optional(),
-  weightGrams: attributes.weightGrams.optional(),
-  taxable: attributes.taxable.optional(),
-  requiresShipping: attributes.requiresShipping.optional(),
+  weightGrams: variantShape.weightGrams.optional(),
+  taxable: variantShape.taxable.optional(),
+  requiresShipping: variantShape.requiresShipping.optional(),
   available: readOnlyField,
   backordered: readOnlyField,
   taxClass: taxClassField.optional(),
@@ -187,6 +188,15 @@ const imagesField = z
 
 const optionsField = z.array(z.strictObject({ name, values: z.array(name).max(variantsMax) })).max(10)
 
+/** An attribute in a request. */
+export const attributeField = z.strictObject(attributeSchema.shape)
+/** The attributes of a product or a vendor in a request. */
+export const attributesField = z
+  .array(attributeField)
+  .describe(
+    'Replaces all attributes. At most 50, each with 1 to 20 values of one line and up to 2,000 characters',
+  )
+
 /** The body that replaces a product (PUT). An absent field gets its default. */
 export const productBody = requestObject('ProductBody', {
   handle: handleField.optional(),
@@ -198,6 +208,7 @@ export const productBody = requestObject('ProductBody', {
   images: imagesField.default([]),
   status: fields.status.default('active'),
   options: optionsField.optional(),
+  attributes: attributesField.optional(),
   variants: z.array(variantBody).min(1).max(variantsMax),
   seoTitle: fields.seoTitle.optional(),
   seoDescription: fields.seoDescription.optional(),
@@ -217,6 +228,7 @@ export const productPatchBody = requestObject('ProductPatch', {
   images: imagesField.nullable().optional(),
   status: fields.status.nullable().optional(),
   options: optionsField.nullable().optional(),
+  attributes: attributesField.nullable().optional(),
   variants: z
     .array(variantPatchBody)
     .min(1)

@@ -19,6 +19,7 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import type { Currency } from '#util/currencies.ts'
 import { isMoney, type Money } from '#util/money.ts'
 import { chooseVariant, parseProducts, toProductQuery } from './actions.ts'
+import { withVendorAttributes } from './attributes.ts'
 import { productResponse, variantResponse } from './response-schemas.ts'
 import { productsQuery } from './schemas.ts'
 import { limitToPriorPrices } from './shown-prices.ts'
@@ -76,11 +77,13 @@ function buildApiProduct(product: Product, audience: Audience, currency: Currenc
 
 /**
  * Returns a product as the API shows it to the audience, with this node's currency and stock. For shoppers,
- * compare-at prices are capped as EU law requires (`limitToPriorPrices`).
+ * compare-at prices are capped as EU law requires (`limitToPriorPrices`), and the vendor's attributes are
+ * added.
  */
 export function toApiProduct(node: SharedContext['node'], product: Product, audience: Audience) {
   const { catalog, stock } = node
-  const shown = audience === 'shoppers' ? limitToPriorPrices(node, product) : product
+  const shown =
+    audience === 'shoppers' ? withVendorAttributes(node, limitToPriorPrices(node, product)) : product
   return buildApiProduct(shown, audience, catalog.currency(), stock.wasAnySoldOut() ? stock : alwaysAvailable)
 }
 
@@ -108,24 +111,27 @@ export function serializeProductList(
 
 /**
  * Returns a product's ETag. It is the catalog version that last changed the product. If variants are sold out
- * or backordered, or compare-at prices are limited, a hash of those facts is appended, because they change
- * the response too.
+ * or backordered, compare-at prices are limited, or the vendor has attributes, a hash of those facts is
+ * appended, because they change the response too.
  */
 function formatProductEtag(
   { stock }: SharedContext['node'],
   { catalogVersion, variants }: Product,
   isLimited = false,
+  inherited: readonly object[] = [],
 ): string {
   const lacking = variants.flatMap(({ id }) =>
     stock.isSoldOut(id) ? id : stock.isBackordered(id) ? `+${id}` : [],
   )
-  if (lacking.length === 0 && !isLimited) return `"${catalogVersion}"`
-  return `"${catalogVersion}-${hash('sha256', JSON.stringify([lacking, isLimited])).slice(0, 12)}"`
+  if (lacking.length + inherited.length === 0 && !isLimited) return `"${catalogVersion}"`
+  const facts = JSON.stringify([lacking, isLimited, ...inherited])
+  return `"${catalogVersion}-${hash('sha256', facts).slice(0, 12)}"`
 }
 
 /** Returns a product's JSON for shoppers, with its ETag. */
 export function serializeProduct(node: SharedContext['node'], product: Product) {
-  const etag = formatProductEtag(node, product, limitToPriorPrices(node, product) !== product)
+  const inherited = withVendorAttributes(node, product).attributes.slice(product.attributes.length)
+  const etag = formatProductEtag(node, product, limitToPriorPrices(node, product) !== product, inherited)
   return new JsonText(JSON.stringify(toApiProduct(node, product, 'shoppers')), etag)
 }
 

@@ -1,12 +1,13 @@
 /** The public catalog API. */
 
+import { z } from '@hono/zod-openapi'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { JsonText, sharedEndpoint } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { requirePathProduct } from './actions.ts'
+import { listRelatedProducts, requirePathProduct } from './actions.ts'
 import { productResponse, facetSchema, productListResponse } from './response-schemas.ts'
 import { productsQuery } from './schemas.ts'
-import { serializeProductList, serializeProduct } from './serializers.ts'
+import { serializeProductList, serializeProduct, toApiProduct } from './serializers.ts'
 
 const categoriesResponse = responseObject('Categories', { items: facetSchema })
 
@@ -25,6 +26,16 @@ export const catalogRoutes = [
     cost: costs.local,
     responses: { 200: productResponse },
     handler: ({ shop, params }) => serializeProduct(shop.node, requirePathProduct(shop, params)),
+  }),
+  sharedEndpoint('/api/products/{handle}/related', {
+    summary: 'List up to four available products that are similar to a product, the most similar first',
+    cost: costs.search,
+    responses: { 200: z.object({ items: z.array(productResponse) }) },
+    handler: ({ shop, params }) => ({
+      items: listRelatedProducts(shop, requirePathProduct(shop, params)).map((one) =>
+        toApiProduct(shop.node, one, 'shoppers'),
+      ),
+    }),
   }),
   sharedEndpoint('/api/categories', {
     summary: 'List the categories of active products, with their counts',

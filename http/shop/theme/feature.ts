@@ -16,6 +16,7 @@ import { productRowPages } from './admin/product-rows.ts'
 import { sectionPages } from './admin/sections.ts'
 import { stylePages } from './admin/style.ts'
 import { homeRoutes, themeRoutes } from './api.ts'
+import { storefrontRoutes } from './store-api.ts'
 import { navigation } from './storefront/navigation.ts'
 import { storefrontPages } from './storefront/pages.ts'
 import { productRows } from './storefront/product-rows.ts'
@@ -24,7 +25,7 @@ import { productRows } from './storefront/product-rows.ts'
 export const themeFeature = defineFeature({
   needs: [catalogFeature, collectionsFeature, contentFeature, imagesFeature],
   routes: [
-    tagged('catalog', homeRoutes),
+    tagged('catalog', [...homeRoutes, ...storefrontRoutes]),
     themeRoutes,
     storefrontPages,
     stylePages,

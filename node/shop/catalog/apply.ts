@@ -9,6 +9,7 @@ import { findMissingField } from '#util/json.ts'
 import { indexBy } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { describeUnknownField } from '#util/stored.ts'
+import { attributesLevel } from './attributes.ts'
 import { decodeProduct, encodeProduct, haveSameContent, readPriceHistories } from './canonical.ts'
 import { diffProducts, compareProducts } from './diff.ts'
 import { applyImageCopies, hasRemoteImages } from './image-urls.ts'
@@ -207,6 +208,11 @@ function put(
     return rejected(handle, {
       code: 'conflict',
       reason: 'costs are not available until the upgrade is finalized',
+    })
+  if (merged.fields.attributes.length > 0 && !batch.tables.supports({ level: attributesLevel }))
+    return rejected(handle, {
+      code: 'conflict',
+      reason: 'attributes can be saved only after the upgrade is finalized',
     })
   const { othersCount } = merged
   const added = batch.body.imageCopies?.get(handle)

@@ -24,19 +24,15 @@ function formatValue(value: unknown, name = ''): string | null {
 }
 
 /**
- * Yields a change for each metadata key whose value differs, with a field name such as `metadata[erp_id]`.
- * Keys can't contain brackets, so the name is unambiguous.
+ * Yields a change for each key whose value differs, with a field name such as `metadata[erp_id]` or
+ * `attributes[Material]`.
  */
-function* metadataChanges(
-  prefix: string,
-  before: Metadata = {},
-  after: Metadata = {},
-): Generator<FieldChange> {
+function* keyChanges(field: string, before: Metadata = {}, after: Metadata = {}): Generator<FieldChange> {
   const old = new Map(Object.entries(before))
   const now = new Map(Object.entries(after))
   for (const key of new Set([...old.keys(), ...now.keys()]))
     if (old.get(key) !== now.get(key))
-      yield fieldChange(`${prefix}metadata[${key}]`, old.get(key) ?? null, now.get(key) ?? null)
+      yield fieldChange(`${field}[${key}]`, old.get(key) ?? null, now.get(key) ?? null)
 }
 
 /** Yields the changed fields of a product or a variant. The name of each change begins with `prefix`. */
@@ -47,13 +43,14 @@ function* fieldChanges(
   after: typeof before,
 ): Generator<FieldChange> {
   for (const name of Object.keys(rules)) {
-    // Skip the prior price, because the state machine sets it and staff don't. Metadata follows by key.
-    if (name === 'priorPrice' || name === 'metadata') continue
+    // Skip the prior price, because the state machine sets it and staff don't. Metadata and attributes follow
+    // by key.
+    if (name === 'priorPrice' || name === 'metadata' || name === 'attributes') continue
     const was = formatValue(before[name], name)
     const is = formatValue(after[name], name)
     if (was !== is) yield fieldChange(prefix + name, was, is)
   }
-  yield* metadataChanges(prefix, before.metadata, after.metadata)
+  yield* keyChanges(`${prefix}metadata`, before.metadata, after.metadata)
 }
 
 /**
@@ -102,9 +99,22 @@ function* variantChanges(before: ProductFields, after: ProductFields): Generator
     yield fieldChange('variants', formatOrder(orderBefore), formatOrder(orderAfter))
 }
 
+function* attributeChanges(
+  ...products: [before: ProductFields, after: ProductFields]
+): Generator<FieldChange> {
+  const [old, now] = products.map(
+    ({ attributes }) => new Map(attributes.map(({ name, values }) => [name, JSON.stringify(values)])),
+  )
+  yield* keyChanges('attributes', Object.fromEntries(old!), Object.fromEntries(now!))
+  const orderBefore = JSON.stringify([...old!.keys()].filter((name) => now!.has(name)))
+  const orderAfter = JSON.stringify([...now!.keys()].filter((name) => old!.has(name)))
+  if (orderBefore !== orderAfter) yield fieldChange('attributes', orderBefore, orderAfter)
+}
+
 /** Yields all changed fields of two canonical products. */
 export function* compareProducts(before: ProductFields, after: ProductFields): Generator<FieldChange> {
   yield* fieldChanges(productRules, '', before, after)
+  yield* attributeChanges(before, after)
   yield* variantChanges(before, after)
 }
 

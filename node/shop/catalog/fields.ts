@@ -48,6 +48,7 @@ export const productRules: Rules<Omit<ProductFields, 'variants'>> = {
   tags: { translation: 'name' },
   images: { translation: { src: 'none', alt: 'text', focalPoint: 'none' } },
   options: { translation: { name: 'name', values: 'name' } },
+  attributes: { translation: { name: 'name', values: 'name' } },
   metadata: 'private',
 }
 

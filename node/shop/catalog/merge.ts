@@ -46,8 +46,9 @@ export function keepsOtherVariants(change: ProductChange): boolean {
 }
 
 /**
- * Returns the change to propose. Below feature level 3, it omits each `cost: null`, as from an empty cell.
- * No variant has a cost to remove yet, and an older primary would refuse a change that names the field.
+ * Returns the change to propose. Below feature level 3, it omits each `cost: null`, as from an empty cell,
+ * and an empty list of attributes. No product has a cost or attributes to remove yet, and an older primary
+ * would refuse a change that names those fields.
  */
 export function toSupportedChange(
   log: { supports(feature: { level: number }): boolean },
@@ -55,7 +56,9 @@ export function toSupportedChange(
 ): ProductChange {
   if (log.supports({ level: 3 }) || change.op === 'delete') return change
   const variants = change.fields.variants?.map(({ cost, ...rest }) => (cost ? { ...rest, cost } : rest))
-  return variants ? { ...change, fields: { ...change.fields, variants } } : change
+  const fields = { ...change.fields, ...(variants && { variants }) }
+  if (fields.attributes?.length === 0) delete fields.attributes
+  return { ...change, fields }
 }
 
 /**
@@ -190,6 +193,10 @@ export function mergeFields(
   const fields = {
     ...selectFields<ProductFields>(productNames, patch, base),
     tags: [...new Set(patch.tags ?? base.tags)],
+    attributes: (patch.attributes ?? base.attributes).map(({ name, values }) => ({
+      name,
+      values: [...new Set(values)],
+    })),
     options,
     variants,
     metadata: mergeMetadata(inherited?.metadata, patch.metadata),

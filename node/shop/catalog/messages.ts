@@ -42,6 +42,7 @@ export const importPreviewedRpc = rpc('import-previewed', {
         kind: text().max(40).optional(),
         columns: text().max(2_000).optional(),
         language: text().max(200).optional(),
+        metafields: text().max(100_000).optional(),
         consent: text().max(40).optional(),
         wording: text().max(2_000).optional(),
       })

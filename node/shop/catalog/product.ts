@@ -6,6 +6,7 @@ import type { Handle } from '#util/ids.ts'
 import { focalPointSchema } from '#util/image.ts'
 import type { Message } from '#util/message.ts'
 import { metadataPatchSchema, metadataSchema } from '#util/metadata.ts'
+import { attributeSchema } from './attributes.ts'
 import {
   priceHistorySchema,
   variantPatchSchema,
@@ -15,7 +16,7 @@ import {
 } from './variant.ts'
 
 /**
- * Maximum JSON size of one catalog change. It fits a product with 2,048 variants and all their attributes.
+ * Maximum JSON size of one catalog change. It fits a product with 2,048 variants and all their fields.
  */
 export const catalogChangeSizeBytesMax = 2 * 1024 * 1024
 /** Maximum products in one catalog change. Applying that many blocks the event loop for about 20 ms. */
@@ -64,6 +65,7 @@ export const productFieldsSchema = z.object({
   seoTitle: text().max(500),
   seoDescription: text().max(2_000),
   metadata: metadataSchema.optional(),
+  attributes: z.array(attributeSchema),
 })
 /** The editable fields of a product. */
 export type ProductFields = z.infer<typeof productFieldsSchema>
@@ -249,6 +251,7 @@ export const productDefaults = {
   options: [],
   seoTitle: '',
   seoDescription: '',
+  attributes: [],
 } satisfies Required<Omit<ProductFields, 'title' | 'variants' | 'metadata'>>
 
 /**

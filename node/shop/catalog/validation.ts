@@ -3,6 +3,7 @@ import type { Handle, VariantId } from '#util/ids.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { hasTooManyKeys, sumMetadataSizeBytes, tooManyKeys } from '#util/metadata.ts'
 import { isMoney } from '#util/money.ts'
+import { checkAttributes } from './attributes.ts'
 import { productMetadataSizeBytesMax, type ProductFields } from './product.ts'
 import { describeVariant, variantsMax, type Variant } from './variant.ts'
 
@@ -69,7 +70,9 @@ function checkMetadata(fields: ProductFields): Rejection | null {
   )
 }
 
-/** Validates variant ids, currency, options and metadata. Returns null if the product is valid. */
+/**
+ * Validates variant ids, currency, options, attributes and metadata. Returns null if the product is valid.
+ */
 export function validateFields(
   handle: Handle,
   fields: ProductFields,
@@ -92,5 +95,8 @@ export function validateFields(
         reason: withValues('variant id {id} belongs to product {handle}', { id: variant.id, handle: owner }),
       }
   }
+  const reason = checkAttributes(fields.attributes)
+  if (reason !== null)
+    return invalid(withValues('product {handle}: {reason}', { handle, reason: nested(reason) }))
   return checkOptions(fields) ?? checkMetadata(fields)
 }

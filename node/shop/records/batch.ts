@@ -38,6 +38,7 @@ export type PutOptions = {
 /** What a batch needs. */
 export type BatchContext = {
   readonly table: RecordsTable
+  readonly supports: (feature: { readonly level: number }) => boolean
   readonly getReplica: <Value>(codec: Codec<Value>) => Replica<Value>
   readonly followers: ReadonlyMap<string, readonly Follower[]>
 }
@@ -178,7 +179,7 @@ export class Batch {
 
   /**
    * Returns the body of the batch's command.
-   * @throws `too-large`
+   * @throws `too-large`, or `conflict` if the cluster lacks the feature level of a kind
    */
   toCommand(): RecordsWrite {
     const pending = [...this.#pending.values()]
@@ -221,9 +222,11 @@ export class Batch {
   }
 
   #encode({ codec, id, previousId, position, before, after }: Pending): Change {
-    const { kind, countMax, plural = kind, detailFields = [], mapProducts } = codec
+    const { kind, countMax, plural = kind, detailFields = [], mapProducts, level } = codec
     if (after === undefined) return { kind, id, json: null }
-    const { table, getReplica } = this.#context
+    const { table, getReplica, supports } = this.#context
+    if (level !== undefined && !supports({ level }))
+      throw new SoukError('conflict', 'this can be saved only after the upgrade is finalized')
     getReplica(codec).warnOfUnknownField(previousId ?? id)
     const products = new Set<string>()
     const toId = (handle: string): string => {

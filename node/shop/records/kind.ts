@@ -14,6 +14,8 @@ export type Codec<Value> = {
   /** The `kind` of its rows. */
   readonly kind: string
   readonly schema: z.ZodType<Value>
+  /** The feature level that storing a value needs. */
+  readonly level?: number | undefined
   /**
    * If set, a stored value that fails validation loses only its invalid parts. Otherwise the whole value is
    * ignored.
@@ -71,6 +73,8 @@ type Definition<Value, Detail, Fields> = {
   /** The field that identifies a record. A write may change it. */
   readonly idField: TextField<Value>
   readonly countMax: number
+  /** The feature level that storing a record needs. */
+  readonly level?: number
   /** The size of each node's cache of parsed records, in characters. The default is in `replica.ts`. */
   readonly cacheLengthMax?: number
   /** The fields whose values are left out of the audit log, which only says that they have changed. */

@@ -244,6 +244,7 @@ export class RecordService {
       table: this.#core.shop.records,
       getReplica: (codec) => this.#getReplica(codec),
       followers: this.#followers,
+      supports: (feature) => this.#core.log.supports(feature),
     })
     const outer = this.#batch
     this.#batch = batch

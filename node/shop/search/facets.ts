@@ -3,12 +3,19 @@ import { sumBy } from '#util/lists.ts'
 import type { ListColumn } from './arrays.ts'
 import type { ProductColumns } from './columns.ts'
 import { filtersKey, filterBits, computeFilterMisses, selectFound, selectIds } from './filters.ts'
-import type { FacetCount, PriceBand, ProductFacets, ProductQuery, VariantFacets } from './product-query.ts'
+import type {
+  FacetCount,
+  OptionFacet,
+  PriceBand,
+  ProductFacets,
+  ProductQuery,
+  VariantFacets,
+} from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
 import { ResultCache } from './result-cache.ts'
 import { TopK, compareTexts } from './sorting.ts'
 import type { StringPool } from './string-pool.ts'
-import { computeVariantFacets } from './variant-facets.ts'
+import { computeVariantFacets, listUsed } from './variant-facets.ts'
 import { VariantFilter, filtersVariants, narrowsVariants, variantBits } from './variant-filter.ts'
 
 /** Maximum values listed per facet. A shop may have thousands of tags. */
@@ -55,23 +62,29 @@ export class ProductFacetCounts {
 
   /**
    * Returns the facets for option values and availability. They are separate from `compute`, because they
-   * always depend on stock levels, and few callers need them.
+   * always depend on stock levels, and few callers need them. See `computeVariantFacets` for `names`.
    */
-  computeForVariants(query: ProductQuery): VariantFacets {
+  computeForVariants(query: ProductQuery, names: readonly string[] = []): VariantFacets {
     const columns = this.#columns
     columns.refresh()
     const version = columns.soldOut.versions[narrowsVariants(query) ? 'variants' : 'products']
-    return this.#getCached(query, version, () =>
-      computeVariantFacets(columns, query, this.#ranking.filter(query)),
+    return this.#getCached(query, [version, names], () =>
+      computeVariantFacets(columns, query, this.#ranking.filter(query), names),
     )
+  }
+
+  /** Returns the most used options or attributes of all products, each with its most used values. */
+  listUsed(kind: 'options' | 'attributes'): OptionFacet[] {
+    this.#columns.refresh()
+    return listUsed(this.#columns, kind)
   }
 
   #getCached<T extends ProductFacets | VariantFacets>(
     query: ProductQuery,
-    stockVersion: number | null,
+    otherInputs: unknown,
     compute: () => T,
   ): T {
-    const key = JSON.stringify([stockVersion, this.#ranking.getKey(query), filtersKey(this.#columns, query)])
+    const key = JSON.stringify([otherInputs, this.#ranking.getKey(query), filtersKey(this.#columns, query)])
     return this.#cache.get(this.#columns, key, compute) as T
   }
 

@@ -102,7 +102,7 @@ function toCodeSet(pool: StringPool, wanted: readonly number[]): Uint8Array {
 }
 
 /** Returns, for each code of the pool, 1 if its text is among `names`, in any case. */
-function selectNames(pool: StringPool, names: readonly string[]): Uint8Array {
+export function selectNames(pool: StringPool, names: readonly string[]): Uint8Array {
   return toCodeSet(
     pool,
     names.flatMap((name) => pool.find(name)),

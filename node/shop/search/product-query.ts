@@ -55,7 +55,8 @@ export type ProductQuery = {
   maxPrice?: number
   /**
    * Filters by option values, ignoring case. For each option listed, a variant must have one of the listed
-   * values. The same variant must also pass `available` and the price bounds.
+   * values. The same variant must also pass `available` and the price bounds. An attribute counts as an
+   * option whose values every variant has.
    */
   options?: readonly OptionValue[]
   /** Whether the variant must be available, or sold out. */
@@ -83,7 +84,7 @@ export type ProductPage = {
   nearest: SearchFallback | null
   /**
    * For each product handle, the variants that pass the filters and fit the search best, the cheapest first.
-   * A product is left out if all its variants match, unless the query filters by option.
+   * A product is left out if all its variants match, unless the query filters by one of its options.
    */
   matchingVariants: { readonly [handle: string]: readonly VariantId[] }
 }
@@ -109,7 +110,7 @@ export type ProductFacets = {
  */
 export type OptionFacet = { name: string; values: FacetCount[] }
 /**
- * The facets of a query's variants. `options` are sorted with the most used first. `available` is the number
- * of products that the query would find with `available: true`.
+ * The facets of a query's variants. `options` are the merchant's filters, or else the most used options.
+ * `available` is the number of products that the query would find with `available: true`.
  */
 export type VariantFacets = { options: OptionFacet[]; available: number }

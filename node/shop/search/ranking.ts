@@ -106,9 +106,9 @@ export class ProductRanking {
     const findMatcher = this.#createMatcherFinder(query)
     const filter = narrowsVariants(query) ? new VariantFilter(this.#columns, query) : null
     const misses = new Int32Array(filter === null ? 0 : variantsMax)
-    const namesOption = (query.options?.length ?? 0) > 0
     const entries = ids.flatMap((id, at) => {
       const matcher = findMatcher(id)
+      const namesOption = filter?.namesOption(id) === true
       const isNarrowed = misses.subarray(0, filter?.test(id, misses)).some((bits) => bits !== 0)
       if (matcher === null && !isNarrowed && !namesOption) return []
       const { handle, variants } = JSON.parse(texts[at]!) as Product

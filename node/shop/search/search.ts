@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import type { Core } from '#node/core/core.ts'
+import { attributeSetting } from '#node/shop/catalog/attributes.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import { trackReads } from '#util/read-set.ts'
@@ -8,7 +9,7 @@ import { cachedRowsMin, StructureCache } from './cache/cache.ts'
 import type { CacheStorage } from './cache/file.ts'
 import type { Cacheable } from './cache/parts.ts'
 import { ProductLoader } from './loader.ts'
-import type { ProductQuery, ProductPage, ProductFacets, VariantFacets } from './product-query.ts'
+import type { OptionFacet, ProductQuery, ProductPage, ProductFacets, VariantFacets } from './product-query.ts'
 import type { RelatedQuery } from './related.ts'
 import { type ProductSource, TranslatedProducts, type Translations } from './source.ts'
 import type { SearchStructures } from './structures.ts'
@@ -89,7 +90,8 @@ export class SearchService {
   )
   readonly #variantFacets = trackReads({
     version: this.#stockVersion,
-    read: (query: ProductQuery) => this.#rows.facets.computeForVariants(query),
+    read: (query: ProductQuery) =>
+      this.#rows.facets.computeForVariants(query, this.#settings.read(attributeSetting).value.filters),
     fingerprint: (facets) => hashTexts(JSON.stringify(facets)),
   })
   /**
@@ -144,7 +146,8 @@ export class SearchService {
     } else every(clock, prepareListsIntervalMs, () => void this.#loader.load())
     const loadSynonyms = (): void => {
       rows.ranking.setSynonyms(settings.read(synonyms).value)
-      // Invalidate the cached search results, which may depend on the old synonyms.
+      // Invalidate the cached search results, which may depend on the old synonyms or the old list of
+      // filters.
       products.invalidate()
     }
     loadSynonyms()
@@ -238,6 +241,13 @@ export class SearchService {
    */
   related({ handle, category, vendor }: RelatedQuery): string[] {
     return this.#related({ handle, category, vendor })
+  }
+
+  /**
+   * Returns the options or attributes in use, to suggest them to staff. The response cache doesn't track it.
+   */
+  listUsed(kind: 'options' | 'attributes'): OptionFacet[] {
+    return this.#rows.facets.listUsed(kind)
   }
 
   categories(): { name: string; count: number }[] {

@@ -17,12 +17,12 @@ const agreementRatio = 2
  */
 function countPairs(variants: VariantColumns, ids: Int32Array, places: Int32Array, count: number) {
   const { starts, ends, values } = variants.values
-  const placesByCode = Int32Array.from(variants.pool.valueIds, (value) => places[value]!)
+  const { valueIds } = variants.pool
   const pairs = new Int32Array(count * count)
   for (let index = 0; index < ids.length; index += 1) {
     const id = ids[index]!
     for (let at = starts[id]!, end = ends[id]!, before = -1; at < end; at += 1) {
-      const place = placesByCode[values[at]!]!
+      const place = places[valueIds[values[at]!]!]!
       if (place < 0) continue
       if (before >= 0) pairs[before * count + place]! += 1
       before = place

@@ -17,7 +17,10 @@ const rememberedValuesMax = 40
 /** Option values that mean "no value", and are ignored. */
 const placeholderKeys = ['', toValueKey(singleVariantTitle)]
 
-/** The prices and option values of the variants, by product row id. */
+/** The length limit of an attribute's value that can be a filter. */
+const filterLengthMax = 60
+
+/** The prices and option values of the variants, and the attributes that they share, by product row id. */
 export class VariantColumns {
   /** The distinct prices of a product. */
   readonly prices = new ListColumn()
@@ -29,6 +32,11 @@ export class VariantColumns {
    * values, padded with -1.
    */
   readonly records = new ListColumn(Int32Array)
+  /**
+   * The distinct values of a product's attributes, as codes of `pool`. They count as option values that every
+   * variant has. A value that is too long for a filter is stored as the empty value, which is never listed.
+   */
+  readonly attributes = new ListColumn(Int32Array)
   readonly pool = new OptionPool()
   readonly #combinations = new Map<string, number[]>()
   /** Caches the results of `#readOrder`, by the JSON of the product's `options`. */
@@ -61,6 +69,23 @@ export class VariantColumns {
     }
     this.values.set(id, [...ordered, ...values.values()])
     this.records.set(id, records)
+    this.attributes.set(id, this.#readAttributes(id, json, variantsAt))
+  }
+
+  /** Returns the codes of a product's attributes, except those that have the name of one of its options. */
+  #readAttributes(id: number, json: string, variantsAt: number): number[] {
+    // In the canonical JSON, `attributes` is one of the last keys. Parse only the part that begins with it.
+    const at = json.indexOf('"attributes":[', variantsAt)
+    if (at < 0) return []
+    const { pool } = this
+    const options = new Set(Array.from(this.values.get(id), (code) => pool.optionIds[code]))
+    const codes = new Map<number, number>()
+    for (const { name, values } of (JSON.parse(`{${json.slice(at)}`) as Product).attributes)
+      for (const value of values) {
+        const code = pool.intern({ name, value: value.length > filterLengthMax ? '' : value })
+        if (!options.has(pool.optionIds[code])) codes.getOrInsert(pool.valueIds[code]!, code)
+      }
+    return [...codes.values()]
   }
 
   /**
@@ -99,12 +124,12 @@ export class VariantColumns {
   }
 
   *save(): Iterable<Part> {
-    for (const column of [this.prices, this.values, this.records]) yield* column.save()
+    for (const column of [this.prices, this.values, this.records, this.attributes]) yield* column.save()
     yield this.pool.texts.slice()
   }
 
   *restore(take: TakePart): Generator<void, void> {
-    for (const column of [this.prices, this.values, this.records]) column.restore(take)
+    for (const column of [this.prices, this.values, this.records, this.attributes]) column.restore(take)
     yield* this.pool.restore(take<string[]>())
   }
 }

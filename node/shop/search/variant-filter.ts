@@ -74,18 +74,28 @@ export class VariantFilter {
       this.#passedBits[code + 1] = valueBits[pool.valueIds[code]!]!
   }
 
+  /** Returns whether the query filters by one of a product's options, and not only by its attributes. */
+  namesOption(id: number): boolean {
+    const { values, pool } = this.#columns.variants
+    return [...values.get(id)].some((code) => this.optionBits[pool.optionIds[code]!] !== 0)
+  }
+
   /**
    * Writes the filters that each variant of a product fails into `misses`, and returns the number of its
    * variants.
    */
   test(id: number, misses: Int32Array): number {
-    const { prices, records } = this.#columns.variants
+    const { prices, records, attributes } = this.#columns.variants
     const { values } = records
     const passedBits = this.#passedBits
     const firstPrice = prices.starts[id]!
     const length = values[records.starts[id]!]!
     const tested = this.#optionsMask === 0 ? 1 : length
-    const initial = this.#optionsMask | (this.#available === false ? variantBits.availability : 0)
+    let initial = this.#optionsMask | (this.#available === false ? variantBits.availability : 0)
+    // A filter that one of the product's attributes passes is passed by every variant.
+    if (this.#optionsMask !== 0)
+      for (let at = attributes.starts[id]!, end = attributes.ends[id]!; at < end; at += 1)
+        initial &= ~passedBits[attributes.values[at]! + 1]!
     let count = 0
     let place = -1
     let priced = 0

@@ -8,6 +8,8 @@ export type Setting<Value> = {
   /** Lowercase with hyphens. It is stored, so it must never change. */
   readonly name: string
   readonly schema: z.ZodType<Value>
+  /** The feature level that storing the setting needs. */
+  readonly level?: number
   /** The default, used while the setting is unset or its stored value fails validation. */
   readonly initial: Value
   /**

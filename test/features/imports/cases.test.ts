@@ -54,11 +54,10 @@ test('imported stock levels appear unchanged in the export', async () => {
   expect(await column('Variant Inventory Qty')).toEqual(['0', '1', '0', '0'])
 })
 
-test('imported variant attributes appear unchanged in the export, and unsupported columns are reported as ignored', async () => {
+test('the imported fields of variants, and a metafield, appear in the export', async () => {
   const { report, column } = await importCase('unread-columns')
-  expect(report.ignoredValues).toEqual({
-    'Fabric (product.metafields.shopify.fabric)': 1,
-  })
+  expect(report.ignoredValues).toBeUndefined()
+  expect(await column('Fabric (product.metafields.souk.fabric)')).toEqual(['', 'Wool', ''])
   expect(await column('Variant Compare At Price')).toEqual(['', '39.00', ''])
   expect(await column('Variant Grams')).toEqual(['900', '420', ''])
   expect(await column('Variant Barcode')).toEqual(["'2000000000022", "'2000000000015", ''])
@@ -141,7 +140,10 @@ test('variants without a SKU get none, and a cart item keeps its title after an 
 
 test('the import warns of products whose options are linked to Shopify metafields', async () => {
   const { report } = await importCase('linked-options')
-  expect(report.warnings).toMatchObject([{ code: 'linked-options', products: [{ handle: 'paper-kite' }] }])
+  expect(report.warnings).toMatchObject([
+    { code: 'linked-options', products: [{ handle: 'paper-kite' }] },
+    { code: 'assumption' },
+  ])
 })
 
 test('a WooCommerce export is imported with its variations, sale prices and statuses', async () => {

@@ -148,3 +148,11 @@ test('the role Catalog can neither add a language nor translate the title of a p
   await load()
   expect([new Dictionary(app.node, 'fr').find('Terms', 'page'), find('Jug')]).toEqual([null, 'Cruche'])
 })
+
+test('the names and values of attributes are translated', async () => {
+  const { app, load } = await start()
+  await load(`${header},simple,S,Scarf,,1,5,,,,en,,Fabric,Wool\n,simple,S,Foulard,,1,5,,,,fr,,Tissu,Laine\n`)
+  const french = new Dictionary(app.node, 'fr')
+  expect(french.find('Fabric', 'option')).toBe('Tissu')
+  expect(french.find('Wool', 'option:fabric')).toBe('Laine')
+})

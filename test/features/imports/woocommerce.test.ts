@@ -46,7 +46,7 @@ test('WooCommerce variations become variants even before their parent row, while
     ),
   )
   expect(product('tee')).toMatchObject({
-    description: expect.stringContaining('<th>Fabric</th><td>Wool, Silk &amp; &lt;more&gt;</td>'),
+    attributes: [{ name: 'Fabric', values: ['Wool', 'Silk & <more>'] }],
     variants: [
       {
         title: 'Red / 1,5',

@@ -146,6 +146,11 @@ test('the OpenAPI document describes every field of each translated response', a
     '/api/orders': { hash: '*', contact },
   }
   await fetchFrom(app, '/api/cart/items', { token, json: bodies['/api/cart/items']! })
+  await fetchFrom(app, '/api/admin/pages/about', {
+    method: 'PUT',
+    headers: asAdmin,
+    json: { title: 'About', text: '' },
+  })
   const checked = []
   // Sort the paths, so that the cart is read before it is ordered.
   for (const path of Object.keys(paths).toSorted())
@@ -155,7 +160,9 @@ test('the OpenAPI document describes every field of each translated response', a
         ([status, one]) => status < '3' && one.content?.['application/json'],
       )
       if (!isTranslated || !hasJson || (method !== 'get' && !(method === 'post' && path in bodies))) continue
-      const url = path.replace('{handle}', path.includes('/collections/') ? 'picks' : 'shirt')
+      const url = path
+        .replace('{handle}', path.includes('/collections/') ? 'picks' : 'shirt')
+        .replace('{name}', 'about')
       const wanted = { q: 'shirt', facets: 'true', language: 'fr' }
       const query = Object.entries(wanted).filter(([key]) => parameters.some(({ name }) => name === key))
       const isKeyed = path === '/api/orders'

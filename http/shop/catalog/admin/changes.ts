@@ -100,6 +100,7 @@ const productFields: { readonly [field: string]: FieldFormat } = {
   tags: { label: msg('Tags'), format: formatList },
   images: { label: msg('Images'), format: formatImages },
   options: { label: msg('Options'), format: formatProductOptions },
+  attributes: { label: msg('Attribute order'), format: formatList },
   variants: { label: msg('Variant order'), format: formatList },
   seoTitle: { label: msg('SEO title') },
   seoDescription: { label: msg('SEO description') },
@@ -129,6 +130,8 @@ const variantPattern = new RegExp(`^variants\\.(.+?)(?:\\.(${Object.keys(variant
 
 /** Returns how a field is shown, with its label in the admin's language. */
 function getFieldFormat(field: string): FieldFormat {
+  const [, attribute] = /^attributes\[(.*?)\]?$/s.exec(field) ?? []
+  if (attribute !== undefined) return { label: attribute, format: formatList }
   const [, variant, key] = /^(?:variants\.(.+)\.)?metadata\[([^[\]]*)\]$/s.exec(field) ?? []
   if (key !== undefined)
     return { label: variant === undefined || variant === singleVariantTitle ? key : `${key} (${variant})` }

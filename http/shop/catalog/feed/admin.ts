@@ -29,6 +29,10 @@ function feedView({ shop, context }: AdminVisit): View {
   const firstStep = tHtml('In <a>Merchant Center</a>, add products from a file.', {
     a: linkTo('https://merchants.google.com/'),
   })
+  const properties = tHtml(
+    'The color, size, material and pattern. <a>Choose which options or attributes have them</a>.',
+    { a: linkTo('/admin/attributes') },
+  )
   const urls = listLanguages(shop).map(({ i18n, inOwnLanguage }) => {
     const url = getBaseUrl(shop, context) + i18n.toPath(feedPath)
     return html`<label
@@ -56,9 +60,7 @@ function feedView({ shop, context }: AdminVisit): View {
             ${t('A photo of each product. Drawings in SVG, like those of the sample products, are rejected.')}
           </li>
           <li>${t('The vendor as the brand, and the barcode (GTIN, EAN or UPC) if the product has one.')}</li>
-          <li>
-            ${t('Options named Color, Size, Material or Pattern, in your own language or in a translation.')}
-          </li>
+          <li>${properties}</li>
           <li>${t('The total quantity of goods that are sold by weight, volume, length or area.')}</li>
         </ul>
       </section>

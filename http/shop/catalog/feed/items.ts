@@ -10,12 +10,19 @@ import { escapeHtml } from '#http/core/ui/format.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import { findImageUrl, fullImageUrl } from '#http/core/ui/image.ts'
+import {
+  listAttributeProperties,
+  mapProperties,
+  translateAttribute,
+  withVendorAttributes,
+} from '#http/shop/catalog/attributes.ts'
 import { getBackorderDate } from '#http/shop/catalog/backorders.ts'
 import { variantPath } from '#http/shop/catalog/paths.ts'
 import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import { createPhotoFinder } from '#http/shop/catalog/storefront/gallery.ts'
-import { mapOptions, toFeedId, toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
+import { toFeedId, toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
 import { translateProductTexts } from '#http/shop/catalog/titles.ts'
+import { omitNamed, type Attribute } from '#node/shop/catalog/attributes.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import { convertMeasure, type Measure, type Unit } from '#node/shop/catalog/unit-price.ts'
@@ -35,6 +42,7 @@ const lengthsMax: { readonly [attribute: string]: number } = {
   material: 200,
   pattern: 100,
   attribute_name: 140,
+  attribute_value: 1_000,
 }
 const additionalImagesMax = 10
 
@@ -128,22 +136,25 @@ function renderAvailability(shop: SharedContext, variant: Variant, outOfStock: O
   return attribute('availability', state === 'sold-out' ? 'out_of_stock' : 'in_stock')
 }
 
+function renderDetail(i18n: Translator, detail: Attribute): string {
+  const { name, values } = translateAttribute(i18n, detail)
+  const content = attribute('attribute_name', name) + attribute('attribute_value', values.join(', '))
+  return `<g:product_detail>${content}</g:product_detail>`
+}
+
 /**
  * Renders a variant's option values. An option without a matching Google attribute (such as `color` or
  * `size`) becomes a `product_detail`.
  */
 function renderOptions(
-  { translate }: Translator,
+  i18n: Translator,
   { options }: Variant,
   properties: ReadonlyMap<string, string>,
 ): string {
   const render = ([name, value]: [string, string]): string => {
     const property = properties.get(name)
-    const label = translate(value, toValueContext(name))
-    if (property !== undefined || value === '') return attribute(property ?? '', label)
-    const detail =
-      attribute('attribute_name', translate(name, 'option')) + attribute('attribute_value', label)
-    return `<g:product_detail>${detail}</g:product_detail>`
+    if (property === undefined && value !== '') return renderDetail(i18n, { name, values: [value] })
+    return attribute(property ?? '', i18n.translate(value, toValueContext(name)))
   }
   return Object.entries(options).map(render).join('')
 }
@@ -158,15 +169,16 @@ function toImageLink(src: string | undefined, base: string): string | undefined 
 /** Renders one item per variant. `base` is the shop's URL. */
 export function* renderItems(
   shop: AppContext,
-  product: Product,
+  stored: Product,
   outOfStock: OutOfStock,
   base: string,
 ): Generator<string> {
   const { i18n } = shop
+  const product = withVendorAttributes(shop.node, stored)
   const { handle, vendor, category, variants, images } = product
   const { title, description, seoDescription } = translateProductTexts(i18n, product)
   const findPhoto = createPhotoFinder(product)
-  const properties = mapOptions(product, (name) =>
+  const properties = mapProperties(shop, product, (name) =>
     listLanguages(shop).map((one) => one.i18n.translate(name, 'option')),
   )
   const links = images.slice(0, additionalImagesMax + 1).flatMap(({ src }) => toImageLink(src, base) ?? [])
@@ -176,6 +188,8 @@ export function* renderItems(
     attribute('brand', vendor),
     attribute('product_type', i18n.translate(category, 'category')),
     attribute('condition', 'new'),
+    ...listAttributeProperties(i18n, product, properties).map(([name, value]) => attribute(name, value)),
+    ...omitNamed(product.attributes, product.options).map((detail) => renderDetail(i18n, detail)),
   ].join('')
   for (const variant of toShownProduct(shop.node, product).variants) {
     const image = toImageLink(findPhoto(variant)?.src, base) ?? links[0]

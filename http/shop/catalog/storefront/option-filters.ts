@@ -1,23 +1,24 @@
 /**
- * The storefront's filters by option (such as size) and by availability. They are checkboxes and not links,
- * so that crawlers don't follow their countless combinations.
+ * The storefront's filters by option (such as size), by attribute and by availability. They are checkboxes
+ * and not links, so that crawlers don't follow their countless combinations.
  */
 
 import { html } from 'hono/html'
+import type { SharedContext } from '#http/core/context.ts'
 import { hidden } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { formatOptionFilter } from '#http/shop/catalog/schemas.ts'
+import { attributeSetting } from '#node/shop/catalog/attributes.ts'
 import { toOptionKey, toValueKey } from '#node/shop/search/option-keys.ts'
-import type { OptionFacet, OptionValue, VariantFacets } from '#node/shop/search/product-query.ts'
-import { sumBy } from '#util/lists.ts'
+import type { OptionFacet, OptionValue, ProductQuery } from '#node/shop/search/product-query.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { canNarrow, facetMenu, removalLink, type FacetPanel } from './filters.ts'
 
 /**
- * The most option menus above a list. A list with many kinds of products offers only its most common options,
- * and the others appear once the list is narrowed.
+ * The most option menus above a list, unless the merchant has chosen the filters. A list with many kinds of
+ * products offers only its most common options, and the others appear once the list is narrowed.
  */
 const menusMax = 6
 
@@ -39,6 +40,7 @@ function optionMenu(
   { name, values }: OptionFacet,
   all: readonly OptionValue[],
   hasRoom: boolean,
+  countAny: (options: OptionValue[]) => number,
 ): Html | null {
   const key = toOptionKey(name)
   const chosen = new Set(
@@ -50,7 +52,9 @@ function optionMenu(
   const byText = Map.groupBy(values, (one) => panel.translate(one.name, toValueContext(name)))
   const boxes = [...byText].map(([text, equal]) => {
     const value = (equal.find((one) => chosen.has(toValueKey(one.name))) ?? equal[0]!).name
-    const count = sumBy(equal, (one) => one.count)
+    // Don't add the counts of such values up, because a product can have several of them.
+    const count =
+      equal.length === 1 ? equal[0]!.count : countAny(equal.map((one) => ({ name, value: one.name })))
     const label = html`${isColor ? swatch(value) : ''}<span>${text}</span>`
     return checkbox(
       'option',
@@ -70,20 +74,32 @@ function optionMenu(
 }
 
 /**
- * Renders the form with a menu for each option, and the switch for availability. `attributes` let htmx submit
- * it.
+ * Renders the form with a menu for each option or attribute of the list `query`, and the switch for
+ * availability. `attributes` let htmx submit the form.
  */
 export function optionFilters(
+  { node: { search, settings } }: SharedContext,
   panel: FacetPanel,
-  facets: VariantFacets,
+  query: ProductQuery,
   chosen: Chosen,
   attributes: Html,
 ): Html | '' {
   const { i18n, path, filter } = panel
   const isInStock = chosen.available === true
   const controls: Html[] = []
+  const facets = search.variantFacets(query)
+  const showsAll = settings.read(attributeSetting).value.filters.length > 0
   for (const option of facets.options) {
-    const menu = optionMenu(panel, option, chosen.option ?? [], controls.length < menusMax)
+    const others = query.options?.filter(({ name }) => toOptionKey(name) !== toOptionKey(option.name)) ?? []
+    const countAny = (values: OptionValue[]): number =>
+      search.products({ ...query, options: [...others, ...values], limit: 1 }).total
+    const menu = optionMenu(
+      panel,
+      option,
+      chosen.option ?? [],
+      showsAll || controls.length < menusMax,
+      countAny,
+    )
     if (menu !== null) controls.push(menu)
   }
   if (isInStock || (facets.available > 0 && canNarrow(panel, [{ count: facets.available }]))) {

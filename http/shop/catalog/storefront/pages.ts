@@ -185,7 +185,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   const heading = html`<h1 class="results-head">
     ${q === '' ? html`<span class="name">${title}</span>` : title}
   </h1>`
-  const options = optionFilters(panel, search.variantFacets(wanted), query, submitsOnChange(path))
+  const options = optionFilters(shop, panel, wanted, query, submitsOnChange(path))
   const skipLink =
     found.total === 0 ? '' : html`<a class="skip-filters" href="#product-0">${i18n.t('catalog.skip')}</a>`
   const cards = products.map(

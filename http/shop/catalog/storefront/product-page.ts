@@ -11,7 +11,8 @@ import type { FormValues, Content } from '#http/core/ui/forms/fields.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { fullImageUrl } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { requireActiveProduct } from '#http/shop/catalog/actions.ts'
+import { listRelatedProducts, requireActiveProduct } from '#http/shop/catalog/actions.ts'
+import { translateAttribute, withVendorAttributes } from '#http/shop/catalog/attributes.ts'
 import { productPath, variantPath } from '#http/shop/catalog/paths.ts'
 import { variantPrice } from '#http/shop/catalog/prices.ts'
 import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
@@ -26,7 +27,7 @@ import { translateProductTexts } from '#http/shop/catalog/titles.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
-import { parseHandle, type Handle } from '#util/ids.ts'
+import { parseHandle } from '#util/ids.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 import { card } from './card.ts'
 import { isColorOption, swatch } from './colors.ts'
@@ -215,13 +216,27 @@ function breadcrumbs(shop: SharedContext, product: Product): Html {
   </nav>`
 }
 
-function relatedProducts(shop: SharedContext, to: Product): Html | '' {
-  const { catalog, search } = shop.node
-  const cards = search.related(to).flatMap((handle) => {
-    const product = catalog.product(handle as Handle)
-    if (product?.status !== 'active') return []
-    return [card(shop, { product, variant: undefined, image: product.images[0]?.src ?? null })]
+function attributeTable(i18n: I18n, { attributes }: Product): Html | '' {
+  if (attributes.length === 0) return ''
+  const rows = attributes.map((attribute) => {
+    const { name, values } = translateAttribute(i18n, attribute)
+    return html`<tr>
+      <th scope="row">${name}</th>
+      <td>${values.map((value) => html`<div>${value}</div>`)}</td>
+    </tr>`
   })
+  return html`<table class="product-attributes breakable">
+    <caption>
+      ${i18n.t('product.attributes')}
+    </caption>
+    ${rows}
+  </table>`
+}
+
+function relatedProducts(shop: SharedContext, to: Product): Html | '' {
+  const cards = listRelatedProducts(shop, to).map((product) =>
+    card(shop, { product, variant: undefined, image: product.images[0]?.src ?? null }),
+  )
   if (cards.length === 0) return ''
   return html`<section class="related-products">
     <h2>${shop.i18n.t('product.related')}</h2>
@@ -232,7 +247,7 @@ function relatedProducts(shop: SharedContext, to: Product): Html | '' {
 /** Renders a product with the variant that the query selects. */
 export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored: Product): View {
   const { i18n } = shop
-  const product = toShownProduct(shop.node, stored)
+  const product = withVendorAttributes(shop.node, toShownProduct(shop.node, stored))
   const { handle, tags, vendor } = product
   const { title, description, seoTitle, seoDescription } = translateProductTexts(i18n, product)
   const chosen = selectVariant(product, query, ({ id }) => shop.node.stock.isSoldOut(id))
@@ -258,7 +273,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
         ${productActions.render(shop, { product, variant })}
         ${deliveryNotes(shop, stored.variants[product.variants.indexOf(variant)]!)}
         <div class="description">${safeDescription(description)}</div>
-        ${productBlocks.render(shop, { product, variant })}
+        ${attributeTable(i18n, product)} ${productBlocks.render(shop, { product, variant })}
         ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
         ${topics}
       </div>

@@ -12,10 +12,12 @@ import { toLastDay } from '#http/core/ui/i18n/days.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import { fullImageUrl } from '#http/core/ui/image.ts'
 import type { ListedProduct } from '#http/shop/catalog/actions.ts'
+import { listAttributeProperties, mapProperties, translateAttribute } from '#http/shop/catalog/attributes.ts'
 import { findBackorderDate } from '#http/shop/catalog/backorders.ts'
 import { productPath, variantPath } from '#http/shop/catalog/paths.ts'
 import { productData } from '#http/shop/catalog/slots.ts'
 import { translateProductTexts } from '#http/shop/catalog/titles.ts'
+import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import type { Measurement, Unit } from '#node/shop/catalog/unit-price.ts'
@@ -33,33 +35,6 @@ import { createPhotoFinder, listPhotos } from './gallery.ts'
 const describedVariantsMax = 100
 /** Google's limit for a product's description. */
 const descriptionLengthMax = 5_000
-
-/** The properties by which Google lets variants differ, and the option names that mean them. */
-const optionProperties = Object.entries({
-  color: /\b(colou?rs?|couleur|colore|kleur|cor|kolor|färg|farve|farge|barva|farba|väri|szín)\b|farbe/i,
-  size: /\b(sizes?|taille|talla|taglia|maat|tamanho|tamaño|rozmiar|storlek|størrelse|velikost|veľkosť|koko|méret)(?!\w)|gr(ö|oe)(ß|ss)e/i,
-  material: /\b(materials?|materiale|materiaal|matière|fabric|stoff)\b/i,
-  pattern: /\b(pattern|muster|motif)\b/i,
-})
-
-/**
- * Maps option names to schema.org properties. Each property is used once. If an option's own name means no
- * property, the translations of that name count.
- */
-export function mapOptions(
-  { options }: Product,
-  listTranslations: (name: string) => string[] = () => [],
-): ReadonlyMap<string, string> {
-  const properties = new Map<string, string>()
-  const isKnown = (name: string): boolean => optionProperties.some(([, names]) => names.test(name))
-  for (const [property, names] of optionProperties) {
-    const option =
-      options.find(({ name }) => names.test(name)) ??
-      options.find(({ name }) => !isKnown(name) && listTranslations(name).some((one) => names.test(one)))
-    if (option !== undefined) properties.set(option.name, property)
-  }
-  return properties
-}
 
 /**
  * Matches the GTIN-13 prefixes that GS1 reserves for in-store or company use and for coupons. Google rejects
@@ -190,9 +165,14 @@ function describeVariant(shop: SharedContext, product: Product, variant: Variant
   }
 }
 
+function describeProperty({ i18n }: SharedContext, attribute: Attribute): object {
+  const { name, values } = translateAttribute(i18n, attribute)
+  return { '@type': 'PropertyValue', name, value: values.length === 1 ? values[0] : values }
+}
+
 function describeGroup(shop: SharedContext, product: Product, chosen: Variant): object {
   const { translate } = shop.i18n
-  const properties = mapOptions(product)
+  const properties = mapProperties(shop, { ...product, attributes: [] })
   const findPhoto = createPhotoFinder(product)
   const describeMember = (variant: Variant, index: number): object => {
     if (index >= describedVariantsMax && variant !== chosen)
@@ -214,11 +194,7 @@ function describeGroup(shop: SharedContext, product: Product, chosen: Variant): 
       additionalProperty:
         others.length === 0
           ? undefined
-          : others.map(([name, value]) => ({
-              '@type': 'PropertyValue',
-              name: translate(name, 'option'),
-              value: translate(value, toValueContext(name)),
-            })),
+          : others.map(([name, value]) => describeProperty(shop, { name, values: [value] })),
     }
   }
   return {
@@ -244,13 +220,17 @@ function describeBreadcrumbs(shop: SharedContext, below: readonly { name: string
 
 /** Returns a `ProductGroup`, or a `Product` if there is only one variant, and the `BreadcrumbList`. */
 export function toStructuredData(shop: SharedContext, product: Product, chosen: Variant): object[] {
-  const { handle, vendor, category, variants } = product
+  const { handle, vendor, category, variants, attributes } = product
   const { title, description, seoDescription } = translateProductTexts(shop.i18n, product)
   const photos = listPhotos(product, chosen).map(({ src }) => src)
   const added = productData.list(shop).flatMap(({ read }) => Object.entries(read(shop, product) ?? {}))
   const described = {
     ...Object.fromEntries(added),
     ...(variants.length === 1 ? describeVariant : describeGroup)(shop, product, chosen),
+    ...(attributes.length > 0 && {
+      ...Object.fromEntries(listAttributeProperties(shop.i18n, product, mapProperties(shop, product))),
+      additionalProperty: attributes.map((attribute) => describeProperty(shop, attribute)),
+    }),
     name: title,
     description: plainText(description, descriptionLengthMax) || seoDescription || undefined,
     image: (photos.length === 0 ? [undefined] : photos).map((src) => toAbsolute(shop, fullImageUrl(src))),

@@ -1,5 +1,6 @@
 /** Which texts of a product are searched. */
 
+import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { visitTerms } from '#node/shop/search/text/analyzer.ts'
@@ -21,7 +22,7 @@ export const allFields = (1 << fieldBitsCount) - 1
  * bounds the cost of indexing one product.
  */
 export const descriptionLengthMax = 10_000
-/** How many characters of a product's option values, and of its tags, are searched. */
+/** How many characters of a product's option values, of its tags, and of its attributes are searched. */
 const listLengthMax = 30_000
 
 const lastWord = /(?:^| )([^\s\d]{3,})$/
@@ -57,7 +58,12 @@ export function visitProductTerms(
   visit(product.vendor, fieldBits.vendor)
   visit(translate(product.category, 'category'), fieldBits.category)
   visit(join(product.tags.map((tag) => translate(tag, 'tag'))), fieldBits.tags)
+  const { attributes } = product
+  const translateValues = ({ name, values: all }: Attribute) =>
+    all.map((one) => translate(one, toValueContext(name)))
+  visit(join(attributes.flatMap(translateValues)), fieldBits.tags)
   visit(extractText(translate(product.description, 'product')).slice(0, descriptionLengthMax), 0)
-  // Also index the names of the options, because shoppers type them too, as in "size 42".
-  if (values.size > 0) visit(join(product.options.map(({ name }) => translate(name, 'option'))), 0)
+  // Also index the names of the options and attributes, because shoppers type them too, as in "size 42".
+  const named = values.size > 0 ? [...product.options, ...attributes] : attributes
+  visit(join(named.map(({ name }) => translate(name, 'option'))), 0)
 }

@@ -195,7 +195,7 @@ test('the admin UI previews a bulk change and applies exactly that on confirmati
   const sale = { q: 'lamp', scope: 'ticked', 'pick.lamp': 'on', action: 'sale-start', lastDay: '2099-01-01' }
   const refused = await post({ ...sale, value: '150', version, key: 'k' })
   const kept = readFormFields(refused.text, 'correction')
-  expect(kept).toEqual({ ...sale, value: '150', ending: '', firstDay: '' })
+  expect(kept).toEqual({ ...sale, value: '150', ending: '', firstDay: '', attribute: '', values: '' })
   expect(refused.text).toContain('href="/admin/products?q=lamp"')
   expect((await post({ ...kept, value: '15' })).text).toContain('1 product to update')
   expect((await fetchFrom(app, '/admin/bulk', { body: 'action=active', type })).headers.get('location')).toBe(

@@ -27,6 +27,7 @@ const productExample: Required<Omit<ProductFields, 'variants'>> = {
   images: [{ src: '/drawings/tea.svg', alt: 'A tin', focalPoint: { x: 10, y: 20 } }],
   status: 'archived',
   options: [{ name: 'Size', values: ['Large'] }],
+  attributes: [{ name: 'Harvest', values: ['May, first flush', 'June'] }],
   seoTitle: 'Buy tea',
   seoDescription: 'Fresh every spring',
   metadata: { supplier: 'Kyoto Trading' },

@@ -7,6 +7,7 @@ import { formatAmount, type AmountFormat } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { toDay, toLastDay } from '#http/core/ui/i18n/days.ts'
 import type { Image } from '#http/shop/images/admin/section.ts'
+import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { variantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import type { VariantId } from '#util/ids.ts'
@@ -85,6 +86,7 @@ export type OptionDraft = {
 export type Draft = {
   readonly texts: ProductTexts
   readonly images: readonly Image[]
+  readonly attributes: Attribute[]
   readonly options: readonly OptionDraft[]
   readonly variants: readonly VariantDraft[]
   /**
@@ -138,7 +140,7 @@ function toVariantDraft(
 export function toDraft(product: ProductFields | null, currency: AmountFormat, timeZone: string): Draft {
   const view = { filter: '', page: 1 }
   if (product === null)
-    return { texts: blankTexts, images: [], options: [], variants: [blankVariant], ...view }
+    return { texts: blankTexts, images: [], attributes: [], options: [], variants: [blankVariant], ...view }
   const { title, description, vendor, category, status, seoTitle, seoDescription, images } = product
   const tags = product.tags.join(', ')
   const metadata = formatMetadata(product.metadata)
@@ -157,6 +159,7 @@ export function toDraft(product: ProductFields | null, currency: AmountFormat, t
       handle: '',
     },
     images,
+    attributes: product.attributes,
     options: product.options.map(({ name, values }) => toOptionDraft(name, values)),
     variants: product.variants.map((variant) => toVariantDraft(variant, names, currency, timeZone)),
     ...view,

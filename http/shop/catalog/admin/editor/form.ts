@@ -8,6 +8,7 @@ import { getSlugSpellings, slugify } from '#http/core/ui/format.ts'
 import { untitledSection, type Field, richTextHint } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { attributeInputs } from '#http/shop/catalog/admin/attribute-inputs.ts'
 import { formatProductStatus } from '#http/shop/catalog/admin/status.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
 import { imageSection } from '#http/shop/images/admin/section.ts'
@@ -121,7 +122,7 @@ export function productForm(
           ${text(form, 'description', t('Description'), { rows: 8, isRich: true, hint: t(richTextHint) })}
         </section>
         ${imageSection(draft.images, errors['images'])} ${variantsSection(form)} ${sections}
-        ${optionsSection(form)}
+        ${optionsSection(form)} ${attributeInputs(shop, draft.attributes, errors['attributes'])}
       </div>
       <div>
         ${organizationSection(form)} ${seoSection(form, handle)}

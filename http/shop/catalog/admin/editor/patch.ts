@@ -17,6 +17,7 @@ import {
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import { markdownToHtml, tooComplex } from '#http/core/ui/markdown.ts'
+import { describeAttributeError } from '#http/shop/catalog/admin/attribute-inputs.ts'
 import { readSaleEnd, readSaleStart } from '#http/shop/catalog/admin/sale-end.ts'
 import { productPatchBody } from '#http/shop/catalog/schemas.ts'
 import { mergeFields } from '#node/shop/catalog/merge.ts'
@@ -30,6 +31,7 @@ import {
 } from '#node/shop/catalog/variant.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
+import { isSameJson } from '#util/json.ts'
 import { indexBy } from '#util/lists.ts'
 import { getIssueMessage } from '#util/message.ts'
 import type { Metadata } from '#util/metadata.ts'
@@ -102,8 +104,8 @@ function convertTexts({ draft: { texts, images }, stored, errors }: Conversion):
   return (parsed.data ?? {}) as ProductPatch
 }
 
-/** Returns the attributes of a variant that differ from the stored ones, or all of them for a new variant. */
-function convertAttributes({ currency, errors, storedById }: Conversion, [index, variant]: Row) {
+/** Returns the fields of a variant that differ from the stored ones, or all of them for a new variant. */
+function convertVariantFields({ currency, errors, storedById }: Conversion, [index, variant]: Row) {
   const { code, locale, digits } = currency
   const before = storedById.get(variant.id)
   const patch: { [name: string]: unknown } = {}
@@ -204,7 +206,7 @@ function convertVariant(conversion: Conversion, row: Row): VariantPatch {
   const { draft, stored, storedById, errors } = conversion
   const [index, variant] = row
   const before = storedById.get(variant.id)
-  const patch = convertAttributes(conversion, row)
+  const patch = convertVariantFields(conversion, row)
   Object.assign(patch, convertSaleEnd(conversion, row, patch), convertScheduledSale(conversion, row, patch))
   const { metadata } = conversion.baseById.get(variant.id) ?? {}
   Object.assign(patch, convertMetadata(conversion, `metadata.${index}`, variant.metadata, metadata))
@@ -281,10 +283,14 @@ export function toPatch(
   const currency = getAmountFormat(shop)
   const conversion: Conversion = { shop, draft, stored, storedById, baseById, currency, errors: {} }
   const { errors } = conversion
+  const { attributes } = draft
+  const attributeError = describeAttributeError(attributes)
+  if (attributeError !== undefined) errors['attributes'] = attributeError
   const rows = [...draft.variants.entries()].filter(([, { remove }]) => remove === '')
   const fields = {
     ...convertTexts(conversion),
     ...convertMetadata(conversion, 'metadata', draft.texts.metadata, base?.metadata),
+    ...(!isSameJson(attributes, base?.attributes ?? []) && { attributes }),
     options: convertOptions(conversion),
     variants: rows.map((row) => convertVariant(conversion, row)),
   }

@@ -8,6 +8,7 @@ import { z } from 'zod'
 import { check } from '#http/core/routes/input.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { moveToPositions, readText } from '#http/core/ui/forms/form-input.ts'
+import { readAttributes } from '#http/shop/catalog/admin/attribute-inputs.ts'
 import { readImages, type Image } from '#http/shop/images/admin/section.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
@@ -137,6 +138,7 @@ export function readSubmission(form: FormValues, stored: Draft, uploaded: readon
     ...rendered,
     texts: Object.fromEntries(texts) as ProductTexts,
     images: [...images, ...uploaded],
+    attributes: 'attribute.0.name' in form ? readAttributes(form) : stored.attributes,
     options: readOptions(form, rendered.options),
   }
   const variants = draft.variants

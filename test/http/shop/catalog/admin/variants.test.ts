@@ -273,8 +273,10 @@ test.each([
     expect(refused.fields['price.0']).toBe('free')
     for (const { text, fields } of [first, second, found, refused]) {
       expect(text.length).toBeLessThan(600_000)
-      // Focal points depend on the number of images, and not on that of variants.
-      expect(Object.keys(fields).filter((name) => !name.includes('.point.')).length).toBeLessThan(1_000)
+      // The inputs of focal points and attributes don't depend on the number of variants.
+      expect(Object.keys(fields).filter((name) => !/\.point\.|^attribute\./.test(name)).length).toBeLessThan(
+        1_000,
+      )
     }
     expect((await refused.submit({ 'price.0': '3' })).status).toBe(303)
     const edits: { [index: number]: object } = {

@@ -1,0 +1,117 @@
+/** The admin pages and endpoints for the vendors' attributes, and for the choice of filters. */
+
+import { recordEndpoints } from '#http/core/routes/record-endpoints.ts'
+import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { pair, section, untitledSection } from '#http/core/ui/forms/fields.ts'
+import { Input, Invalid } from '#http/core/ui/forms/input.ts'
+import { recordPages } from '#http/core/ui/forms/record-pages.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { attributesField } from '#http/shop/catalog/schemas.ts'
+import {
+  attributeNameLengthMax,
+  attributeSetting,
+  attributeSettingSchema,
+  filtersMax,
+  splitLines,
+  vendorRecords,
+  type Attribute,
+} from '#node/shop/catalog/attributes.ts'
+import {
+  attributeInputs,
+  describeAttributeError,
+  formatAttributes,
+  readAttributes,
+} from './attribute-inputs.ts'
+
+const access = { read: 'catalog:read', write: 'catalog:write' } as const
+
+/** The endpoints for the vendors, and for the setting that names the filters and the feed's properties. */
+export const attributeRoutes = [
+  ...recordEndpoints('/api/admin/vendors', vendorRecords, {
+    name: 'Vendor',
+    ...access,
+    fields: { ...vendorRecords.shape, attributes: attributesField },
+  }),
+  ...settingEndpoints('/api/admin/attributes', attributeSetting, {
+    get: {
+      permission: access.read,
+      summary: 'Get the options and attributes that are filters or go into the feed',
+    },
+    put: {
+      permission: access.write,
+      summary: 'Choose the options and attributes that are filters or go into the feed',
+    },
+    name: 'AttributeSettings',
+    fields: attributeSettingSchema.shape,
+  }),
+]
+
+/** The pages that list and edit the vendors. */
+export const vendorPages = recordPages(vendorRecords, {
+  route: { path: '/admin/vendors', ...access },
+  title: msg('Vendors'),
+  noun: msg('vendor'),
+  columns: () => [[t('Vendor'), ({ name }) => name]],
+  inputs: (input, { shop }) => ({
+    name: input.text(t('Vendor'), {
+      lengthMax: attributeNameLengthMax,
+      hint: t('All products with this vendor show the attributes below, such as the manufacturer’s address.'),
+      suggestions: shop.node.search.facets({ sort: 'title', limit: 1 }).vendor.map(({ name }) => name),
+    }),
+    attributes: new Input<Attribute[]>({
+      format: formatAttributes,
+      parse(typed) {
+        const attributes = readAttributes(typed)
+        const error = describeAttributeError(attributes)
+        return error === undefined ? attributes : new Invalid(error)
+      },
+      render: ({ typed, errors }, name) => attributeInputs(shop, readAttributes(typed), errors?.[name]),
+    }),
+  }),
+  layout: ({ name, attributes }) => [untitledSection(name), attributes],
+})
+
+/** The page on which staff choose the filters, and the names that mean the feed's properties. */
+export const attributePages = editPages({
+  route: { path: '/admin/attributes', ...access },
+  noun: msg('filters'),
+  load: ({ shop }) => shop.node.settings.read(attributeSetting),
+  inputs: (input, { shop: { node } }) => {
+    const tooMany = new Invalid(t('There are more than {max} lines.', { max: filtersMax }))
+    const lines = (label: string, rows = 2, hint = '') =>
+      input
+        .text(label, { rows, hint, marker: '' })
+        .default('')
+        .convert(
+          (text) => (splitLines(text).length > filtersMax ? tooMany : splitLines(text)),
+          (names) => names.join('\n'),
+        )
+    const used = [...node.search.listUsed('options'), ...node.search.listUsed('attributes')]
+    const names = [...new Set(used.map(({ name }) => name))].join(', ')
+    return {
+      filters: lines(t('Options and attributes, one per line'), 6, names && t('In use: {names}', { names })),
+      color: lines(t('Color')),
+      size: lines(t('option|Size')),
+      material: lines(t('Material')),
+      pattern: lines(t('Pattern')),
+    }
+  },
+  save: (values, { shop, revision }) => shop.node.settings.write(attributeSetting, values, revision),
+  layout: ({ filters, ...properties }) => [
+    section(
+      t('Filters'),
+      filters,
+      t(
+        'Product lists offer these filters, in this order. If you enter none, they offer the six most used options.',
+      ),
+    ),
+    section(
+      t('Product feed'),
+      pair(Object.values(properties)),
+      t(
+        'Enter the options and attributes that have these properties, one per line. If a field is empty, Souk looks for the usual names.',
+      ),
+    ),
+  ],
+})

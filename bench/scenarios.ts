@@ -1,5 +1,6 @@
 import type { Scenario } from './scenario.ts'
 import { additions } from './scenarios/additions.ts'
+import { attributes } from './scenarios/attributes.ts'
 import { catalog } from './scenarios/catalog.ts'
 import { failover } from './scenarios/failover.ts'
 import { languages } from './scenarios/languages.ts'
@@ -21,6 +22,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     additions,
     catalog,
     languages,
+    attributes,
     start,
     overload,
     regions,

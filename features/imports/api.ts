@@ -1,7 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { idempotencyKey, requireBody, requireType, streamUpload } from '#http/core/routes/input.ts'
+import {
+  idempotencyKey,
+  pathParameter,
+  requireBody,
+  requireType,
+  streamUpload,
+} from '#http/core/routes/input.ts'
 import { changeHeaders, exportQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import { eventStreamResponse, streamEndpoint } from '#http/core/routes/streams.ts'
@@ -60,7 +66,7 @@ export const importRoutes = [
     summary: 'Get an import’s progress, and its result or problem once it has finished',
     responses: { 200: importJobResponse },
     handler: async ({ shop, context, staff }) =>
-      formatJob(await getImportJobs(shop).get(context.req.param('id') ?? ''), staff),
+      formatJob(await getImportJobs(shop).get(pathParameter(context, 'id')), staff),
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}/events', {
     ...streamEndpoint,
@@ -68,7 +74,7 @@ export const importRoutes = [
     problems: ['not-found', 'overloaded'],
     handler: async ({ shop, context, staff }) => {
       const imports = getImportJobs(shop)
-      const { id } = await imports.get(context.req.param('id') ?? '')
+      const { id } = await imports.get(pathParameter(context, 'id'))
       return await eventStreamResponse(shop, context, {
         kind: 'administrator',
         // Streams with the same subject share their events, and what a job shows depends on the role.

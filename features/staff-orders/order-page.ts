@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { buttonLink, hidden, notice, quietNotice } from '#http/core/ui/components.ts'
+import { buttonLink, hidden, notice, paragraph, quietNotice } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { field, type Choice } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -49,7 +49,7 @@ function requestMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
   const email = formatEmail(order.contact?.email ?? '')
   const content = [
     hidden({ key: randomUUID() }),
-    html`<p>${t('Emails {email} what is due, and how to pay.', { email })}</p>`,
+    paragraph(t('Emails {email} what is due, and how to pay.', { email })),
   ]
   const canMail = shop.node.mail.isConfigured() && findRequestProblem(order) === null
   return actionMenu(t('Request payment'), [

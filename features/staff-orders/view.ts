@@ -6,7 +6,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { listLanguages } from '#http/core/languages.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
-import { alert, factList, hidden, itemList } from '#http/core/ui/components.ts'
+import { alert, factList, finePrint, hidden, itemList } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { formatSignedMoney } from '#http/core/ui/format.ts'
 import {
@@ -305,7 +305,7 @@ function summaryHtml(page: DraftPage): Html {
   }
   const totals = html`${shippingHtml(page)}
   ${totalsHtml(formats, preview.current, shop.node.catalog.currency().code)} ${balanceHtml(page)}`
-  const confirm = html`<p><small>${warning}</small></p>
+  const confirm = html`${finePrint(warning)}
     <button name="confirm" value="${preview.current.total}">${action}</button>`
   return html`<section id="summary" class="box" ${refreshes('summary', 'change')}>
     <h2>${t('Summary')}</h2>

@@ -18,13 +18,21 @@ import { wordingLengthMax } from '#features/subscribers/node/subscriber.ts'
 import { subscriberActions } from '#features/subscribers/slots.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage } from '#http/core/routes/admin-page.ts'
-import { check, readQuery } from '#http/core/routes/input.ts'
+import { check, pathParameter, readQuery } from '#http/core/routes/input.ts'
 import { readForm, readMultipart, seeOther } from '#http/core/routes/page.ts'
 import { exportQuery, keyField } from '#http/core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime, toSentence } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { alert, buttonLink, hidden, secondaryButton, textLink } from '#http/core/ui/components.ts'
+import {
+  alert,
+  buttonLink,
+  hidden,
+  paragraph,
+  secondaryButton,
+  smallText,
+  textLink,
+} from '#http/core/ui/components.ts'
 import { columnSelects, readColumnSelects } from '#http/core/ui/forms/columns.ts'
 import {
   disclosure,
@@ -203,23 +211,23 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   const { id, kind, dryRun, state, created, updated, rejectedLines, importedAs, previewedAs } = job
   if (previewedAs !== undefined) {
     const values = { a: linkTo(importHref(previewedAs)) }
-    return html`<p>${tHtml('This file has a <a>newer preview</a>.', values)}</p>`
+    return paragraph(tHtml('This file has a <a>newer preview</a>.', values))
   }
   if (state !== 'done') return ''
-  if (!dryRun && kind) return html`<p>${buttonLink(`/admin/${kind}`, t(listTexts[kind].list))}</p>`
-  if (!dryRun) return html`<p>${buttonLink(shop.hosts.homeHref, t('View shop'))}</p>`
+  if (!dryRun && kind) return paragraph(buttonLink(`/admin/${kind}`, t(listTexts[kind].list)))
+  if (!dryRun) return paragraph(buttonLink(shop.hosts.homeHref, t('View shop')))
   if (importedAs !== undefined)
-    return html`<p>${tHtml('This file has been <a>imported</a>.', { a: linkTo(importHref(importedAs)) })}</p>`
+    return paragraph(tHtml('This file has been <a>imported</a>.', { a: linkTo(importHref(importedAs)) }))
   const count = created + updated
   if (count === 0 && (job.answer?.redirectsCreated ?? job.answer?.translations) === undefined)
     return html`<p>${t('There is nothing to import.')} ${textLink(path, t('Choose another file'))}</p>`
   const label = kind
     ? t(listTexts[kind].confirm, { count })
     : t('Import {count, plural, one {# product} other {# products}}', { count })
-  const caution = kind && kind !== 'redirects' ? html`<small>${t(listTexts[kind].caution)}</small>` : ''
+  const caution = kind && kind !== 'redirects' ? smallText(t(listTexts[kind].caution)) : ''
   return html`<form method="post" action="${importHref(id)}" class="confirm-form row">
     <button>${label}</button>
-    ${caution} ${rejectedLines === 0 ? '' : html`<small>${t('Lines with errors will be skipped.')}</small>`}
+    ${caution} ${rejectedLines === 0 ? '' : smallText(t('Lines with errors will be skipped.'))}
     ${textLink(path, t('Choose another file'))}
   </form>`
 }
@@ -346,10 +354,10 @@ export const importPages = [
     return await attempt(start, (message) => importsView(shop, message))
   }),
   adminPage('catalog:read').get('/admin/imports/:id', async ({ shop, context, staff }) =>
-    jobView(shop, toVisibleJob(await getImportJobs(shop).get(context.req.param('id') ?? ''), staff)),
+    jobView(shop, toVisibleJob(await getImportJobs(shop).get(pathParameter(context, 'id')), staff)),
   ),
   adminPage('catalog:write').post('/admin/imports/:id', async ({ shop, context, staff }) => {
-    const preview = context.req.param('id') ?? ''
+    const preview = pathParameter(context, 'id')
     const jobs = getImportJobs(shop)
     const form = await readForm(context)
     const metafields = 'metafields' in form ? listChecked(form, 'metafield.').join() : undefined

@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import type { ImportReport, Subjects } from '#features/imports/schemas.ts'
 import type { AppContext } from '#http/core/context.ts'
-import { table, warningNotice, type Cells } from '#http/core/ui/components.ts'
+import { paragraph, table, warningNotice, withDetail, type Cells } from '#http/core/ui/components.ts'
 import { disclosure } from '#http/core/ui/forms/fields.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
@@ -22,13 +22,13 @@ export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<Import
   const rows = diff.slice(0, previewRowsMax).map((one) => {
     const { handle, change, title } = one
     return [
-      html`${change === 'created' ? title : productLink(handle, title)}<small>${handle}</small>`,
+      withDetail(change === 'created' ? title : productLink(handle, title), handle),
       changeHtml(i18n, one),
     ]
   })
   const limitNote = t('Showing the first {count}. Use the API to see more.', { count: previewRowsMax })
   return html`${titledTable(t('Changes'), 'list differences', [t('Product'), t('noun|Change')], rows)}
-  ${diff.length > previewRowsMax ? html`<p>${limitNote}</p>` : ''}`
+  ${diff.length > previewRowsMax ? paragraph(limitNote) : ''}`
 }
 
 function redirectTable({ diff = [] }: ImportReport): Html[] {

@@ -14,14 +14,21 @@ import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { orderExemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shippingMethodLengthMax, shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
-import { messageSchema, orderIdSchema, requestLocaleSchema, text, variantIdSchema } from '#util/id-schemas.ts'
+import {
+  messageSchema,
+  nonNegativeInt,
+  orderIdSchema,
+  requestLocaleSchema,
+  text,
+  variantIdSchema,
+} from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { priceAmountSchema } from '#util/money.ts'
 
 /** The most units in a line. */
 export const lineQuantityMax = 1_000_000
 
-const baseSchema = z.object({ order: orderIdSchema, revision: z.int().min(0).optional() })
+const baseSchema = z.object({ order: orderIdSchema, revision: nonNegativeInt.optional() })
 
 /**
  * The schema of a draft. With `edit` or `exchange`, the contact and the note come from the existing order.
@@ -44,7 +51,7 @@ export const draftSchema = z.object({
          * over, possibly with another variant. Defaults to a line with the same variant, or else with the
          * same product.
          */
-        line: z.int().min(0).optional(),
+        line: nonNegativeInt.optional(),
       }),
     )
     .max(orderLinesMax),
@@ -77,7 +84,7 @@ export const draftSchema = z.object({
   /** Set for an exchange: the original order, and which of its `lines` the customer returns. */
   exchange: baseSchema.extend(transitionBody.pick({ lines: true, restock: true }).shape).optional(),
   /** A precondition: the total that staff saw in the preview, either in `current` or in `quote`. */
-  total: z.int().min(0).optional(),
+  total: nonNegativeInt.optional(),
 })
 /** The items, prices and customer of an order as staff enter them. */
 export type Draft = z.infer<typeof draftSchema>

@@ -9,6 +9,7 @@ import type { Currency } from '#util/currencies.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isMoney, type Money } from '#util/money.ts'
+import type { ByName } from '#util/objects.ts'
 import { type VariantBody, productBody, productPatchBody } from './schemas.ts'
 
 /**
@@ -49,7 +50,7 @@ export function toProductFields(body: z.output<typeof productBody>, currency: Cu
   return { ...rest, options: options ?? deriveOptions(variants), variants: toVariants(variants, currency) }
 }
 
-const defaults: { readonly [name: string]: unknown } = { ...productDefaults, metadata: null }
+const defaults: ByName<unknown> = { ...productDefaults, metadata: null }
 
 /**
  * Converts a JSON merge patch (RFC 7396): absent fields stay, `null` resets to the default, and arrays are

@@ -1,7 +1,6 @@
 /** The public catalog API. */
 
-import { z } from '@hono/zod-openapi'
-import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { createItemsSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import { JsonText, sharedEndpoint } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { listRelatedProducts, requirePathProduct } from './actions.ts'
@@ -30,7 +29,7 @@ export const catalogRoutes = [
   sharedEndpoint('/api/products/{handle}/related', {
     summary: 'List up to four available products that are similar to a product, the most similar first',
     cost: costs.search,
-    responses: { 200: z.object({ items: z.array(productResponse) }) },
+    responses: { 200: createItemsSchema(productResponse) },
     handler: ({ shop, params }) => ({
       items: listRelatedProducts(shop, requirePathProduct(shop, params)).map((one) =>
         toApiProduct(shop.node, one, 'shoppers'),

@@ -1,7 +1,7 @@
 /** The parts of the checkout form that depend on its quote. `checkout.js` replaces them by their ids. */
 
 import { html, raw } from 'hono/html'
-import { hidden, textLink } from '#http/core/ui/components.ts'
+import { hidden, strongText, textLink } from '#http/core/ui/components.ts'
 import { privateThumbnail } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { decidesTax } from '#http/shop/addresses/api-input.ts'
@@ -153,8 +153,7 @@ export function discountFields(checkout: PricedCheckout): Html {
   const orderLink =
     codeError?.order && html` ${textLink(`/orders/${codeError.order}`, i18n.t('checkout.orderedLink'))}`
   const describe = (code: string) =>
-    unusedCodeText(i18n, code, quoted) ||
-    i18n.write('discount.applied', { code: html`<strong>${code}</strong>` })
+    unusedCodeText(i18n, code, quoted) || i18n.write('discount.applied', { code: strongText(code) })
   const appliedHtml = (code: string): Html =>
     html`<p class="applied-code spread">
       <span class="breakable" id="applied-code">${describe(code)}</span>

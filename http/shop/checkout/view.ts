@@ -5,7 +5,15 @@ import { sumByVariant } from '#crdt/lines.ts'
 import { noteLengthMax } from '#crdt/order-details.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { alert, buttonLink, hidden, textLink, warningNotice } from '#http/core/ui/components.ts'
+import {
+  alert,
+  buttonLink,
+  finePrint,
+  hidden,
+  paragraph,
+  textLink,
+  warningNotice,
+} from '#http/core/ui/components.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { checkbox, field, type Errors, type FormState } from '#http/core/ui/forms/fields.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -126,8 +134,8 @@ function contactFields(checkout: PricedCheckout, filled: FormState): Html {
   })
   return html`<fieldset>
       <legend>${i18n.t('checkout.contact')}</legend>
-      ${isForGuest ? html`<p><small>${i18n.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}
-      ${emailField} ${checkoutContactFields.render(shop, filled)}
+      ${isForGuest ? finePrint(i18n.write('checkout.logOn', { link: loginLink })) : ''} ${emailField}
+      ${checkoutContactFields.render(shop, filled)}
     </fieldset>
     <fieldset id="destination">
       <legend>${i18n.t(isShipped ? 'checkout.address' : 'billing.address')}</legend>
@@ -279,9 +287,9 @@ export function checkoutView(checkout: PricedCheckout, feedback: Feedback = {}):
   const { message = null, errors = {}, attemptedHash } = feedback
   const count = Object.keys(errors).length
   const notice = count > 0 ? i18n.t('checkout.wrong', { count }) : message
-  const nothing = html`<p>${buttonLink('/', i18n.t('cart.look'))}</p>`
+  const nothing = paragraph(buttonLink('/', i18n.t('cart.look')))
   const body = html`<h1>${title}</h1>
-    ${alert(notice === null ? null : html`<p>${notice}</p>`)}
+    ${alert(notice === null ? null : paragraph(notice))}
     ${cart.items.length === 0 && attemptedHash === undefined ? nothing : checkoutForm(checkout, feedback)}`
   // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account
   // holders keep the default `no-store`, because their address book must not reappear after logout.

@@ -5,7 +5,7 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { indexingNotice, listTable } from '#http/core/ui/admin-lists.ts'
-import { textLink } from '#http/core/ui/components.ts'
+import { paragraph, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -56,7 +56,7 @@ export function resultsSection(
   return html`<section class="box">
     <h2>${title}</h2>
     ${listTable('list brief amounts', [], rows, empty)}
-    ${link === null ? '' : html`<p>${textLink(href, link)}</p>`}
+    ${link === null ? '' : paragraph(textLink(href, link))}
   </section>`
 }
 

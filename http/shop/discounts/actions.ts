@@ -1,11 +1,12 @@
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { discountCodeLengthMax, normalizeCode, type Discount } from '#node/shop/discounts/discount.ts'
 import { SoukError } from '#util/errors.ts'
 
 /** Returns the discount code in the path. */
 export function pathCode(context: Context): string {
-  return normalizeCode((context.req.param('code') ?? '').slice(0, 4 * discountCodeLengthMax))
+  return normalizeCode(pathParameter(context, 'code').slice(0, 4 * discountCodeLengthMax))
 }
 
 /**

@@ -8,7 +8,15 @@ import { readForm } from '#http/core/routes/page.ts'
 import { unmatchedRevision } from '#http/core/routes/versions.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import { searchInput, pageHead, listTable } from '#http/core/ui/admin-lists.ts'
-import { badge, buttonLink, nextPageLink, secondaryButton, textLink } from '#http/core/ui/components.ts'
+import {
+  badge,
+  buttonLink,
+  nextPageLink,
+  secondaryButton,
+  smallText,
+  textLink,
+  withDetail,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { pair, section, selectOptions, type Choice } from '#http/core/ui/forms/fields.ts'
@@ -51,8 +59,8 @@ function discountRow(shop: AppContext, discount: Discount): (Html | string)[] {
   const { code, title, isAutomatic, uses, usesMax } = discount
   const conditions = [isAutomatic ? t('automatic') : [], listConditions(shop, discount)].flat().join(' · ')
   return [
-    html`${textLink(`${path}/${encodeURIComponent(code)}`, code)}${title && html`<small>${title}</small>`}`,
-    html`${capitalize(describeValue(shop, discount))}<small>${capitalize(conditions)}</small>`,
+    html`${textLink(`${path}/${encodeURIComponent(code)}`, code)}${title && smallText(title)}`,
+    withDetail(capitalize(describeValue(shop, discount)), capitalize(conditions)),
     statusBadge(shop, discount),
     usesMax === null ? String(uses) : t('{count} of {total}', { count: uses, total: usesMax }),
   ]
@@ -111,7 +119,7 @@ function linkHtml({ shopUrl }: AppContext, { code, isAutomatic }: Discount): Htm
 function usesHtml({ staff }: AdminVisit, { code, uses }: Discount): Html {
   const text = t('{count, plural, one {# use} other {# uses}}', { count: uses })
   const href = `/admin/orders${toQueryString({ discount: code })}`
-  return html`<small>${hasPermission(staff, 'orders:read') ? textLink(href, text) : text}</small>`
+  return smallText(hasPermission(staff, 'orders:read') ? textLink(href, text) : text)
 }
 
 /** Returns the variants of the products that match a search text, as the choices of the field for a gift. */

@@ -1,6 +1,7 @@
 import { trackingLengthMax, type Tracking } from '#node/shop/orders/order.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import type { ByName } from '#util/objects.ts'
 import { normalizeUnicode } from '#util/unicode.ts'
 
 /** The tracking URL prefix of each known carrier. The tracking number is appended. */
@@ -23,7 +24,7 @@ export const carrierNames = Object.keys(trackingPages)
 
 type Carrier = keyof typeof trackingPages
 
-const otherNames: { readonly [name: string]: Carrier } = {
+const otherNames: ByName<Carrier> = {
   'Austrian Post': 'Österreichische Post',
   'Federal Express': 'FedEx',
   'Post AT': 'Österreichische Post',

@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import { type Fact, factList } from '#http/core/ui/components.ts'
+import { strongText, type Fact, factList } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listCurrentPromotions, type Quote } from '#node/shop/quotes/quote.ts'
@@ -74,8 +74,7 @@ export function totalsHtml(
   const { before, included } = listTotals(i18n, quote, currency)
   const rows = (amounts: Amount[]): Fact[] => amounts.map(({ label, value }) => [label, value])
   const total = i18n.money(quote.total, currency)
-  const amount =
-    totalId === undefined ? html`<strong>${total}</strong>` : html`<strong id="${totalId}">${total}</strong>`
+  const amount = totalId === undefined ? strongText(total) : html`<strong id="${totalId}">${total}</strong>`
   return html`${factList('totals', rows(before))}
     <p class="total">${totalLabel} ${amount}</p>
     ${factList('totals included', rows(included))}`

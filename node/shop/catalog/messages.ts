@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { rpc, topic } from '#node/core/network/messages.ts'
-import { digestSchema, text } from '#util/id-schemas.ts'
+import { digestSchema, nonNegativeInt, text } from '#util/id-schemas.ts'
 import { catalogVersionSchema } from './product.ts'
 
-const index = z.int().min(0)
+const index = nonNegativeInt
 /** Maximum catalog versions per pull response. A separate limit bounds the response's size in bytes. */
 export const versionsPerPullMax = 1_000
 

@@ -1,7 +1,14 @@
 import { z } from 'zod'
 import { fieldChangeSchema, fieldChangesMax } from '#util/audit.ts'
 import type { ErrorCode } from '#util/errors.ts'
-import { digestSchema, handleSchema, text } from '#util/id-schemas.ts'
+import {
+  digestSchema,
+  handleSchema,
+  nonNegativeInt,
+  optionalTrue,
+  positiveInt,
+  text,
+} from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
 import { focalPointSchema } from '#util/image.ts'
 import type { Message } from '#util/message.ts'
@@ -113,7 +120,7 @@ export const storedProductSchema = productFieldsSchema
      */
     imageCopies: z.array(imageCopySchema).max(imageCopiesMax).optional(),
     handle: handleSchema,
-    catalogVersion: z.int().min(1),
+    catalogVersion: positiveInt,
     updatedAt: text().max(40),
   })
 /** A product as it is stored, hashed and broadcast. `encodeProduct` says which fields it omits. */
@@ -131,7 +138,7 @@ export type ProductPatch = z.infer<typeof productPatchSchema>
  * A precondition: the expected `catalogVersion`, `'*'` (the product must exist) or `'none'` (it must not
  * exist).
  */
-const ifMatchSchema = z.union([z.int().min(0), z.literal('*'), z.literal('none')]).optional()
+const ifMatchSchema = z.union([nonNegativeInt, z.literal('*'), z.literal('none')]).optional()
 
 export const productChangeSchema = z.discriminatedUnion('op', [
   /** Omitted fields keep their values. A product that does not exist is created with defaults. */
@@ -147,12 +154,12 @@ export const productChangeSchema = z.discriminatedUnion('op', [
     /**
      * If set, the variants that `fields.variants` does not name stay as they are. Otherwise they are deleted.
      */
-    keepsOtherVariants: z.literal(true).optional(),
+    keepsOtherVariants: optionalTrue,
     /**
      * If set, a new product's compare-at prices are accepted as the prices at which it was last sold. Imports
      * set this, because the product's price history is in the previous shop.
      */
-    trustsCompareAtPrices: z.literal(true).optional(),
+    trustsCompareAtPrices: optionalTrue,
     ifMatch: ifMatchSchema,
   }),
   /** Omitted fields get their defaults. Variants keep their ids. */
@@ -200,7 +207,7 @@ export type ProductOutcome = {
 export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] }
 
 export const catalogHistoryEntrySchema = z.object({
-  version: z.int().min(1),
+  version: positiveInt,
   at: text(),
   /** `by` is the administrator's name, and `node` is the node that received the request. */
   by: text(),
@@ -229,7 +236,7 @@ export function isImageCopy({ by, node }: CatalogHistoryEntry): boolean {
  * same rows.
  */
 export const catalogVersionSchema = z.object({
-  version: z.int().min(1),
+  version: positiveInt,
   previousDigest: digestSchema,
   digest: digestSchema,
   changes: z.array(z.object({ handle: handleSchema, product: storedProductSchema.nullable() })).max(1_000),

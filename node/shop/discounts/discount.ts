@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
-import { omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
+import { omitUndefined, optionalTrue, positiveInt, text, variantIdSchema } from '#util/id-schemas.ts'
 import { percentSchema, priceAmountSchema } from '#util/money.ts'
 import { normalizeUnicode } from '#util/unicode.ts'
 
@@ -87,7 +87,7 @@ export const discountFieldsSchema = z.object({
   /** The code is valid from `startsAt` until just before `endsAt`. */
   startsAt: instantSchema.nullable(),
   endsAt: instantSchema.nullable(),
-  usesMax: z.int().min(1).nullable(),
+  usesMax: positiveInt.nullable(),
   /**
    * Whether each customer may use the code only once. Customers are recognized by their account, guest
    * session or e-mail address.
@@ -96,12 +96,12 @@ export const discountFieldsSchema = z.object({
   /** The handles of the collections whose products it covers. Absent for all products. */
   collections: z.array(text().min(1).max(255)).min(1).max(discountCollectionsMax).optional(),
   /** Set if the discount does not apply to items that already cost less than their regular price. */
-  excludesReduced: z.literal(true).optional(),
+  excludesReduced: optionalTrue,
   /**
    * Set for a promotion, which applies without the shopper entering a code. Its uses are unlimited, and its
    * `code` only identifies the promotion for staff.
    */
-  isAutomatic: z.literal(true).optional(),
+  isAutomatic: optionalTrue,
   /** What shoppers read as the promotion's name. */
   title: text().min(1).max(promotionTitleLengthMax).optional(),
   /** The fewest units that the promotion must cover in the cart. */

@@ -4,7 +4,7 @@ import type { OrderIntent } from '#crdt/types.ts'
 import { command } from '#node/core/log/commands.ts'
 import { invoiceNumberLengthMax } from '#node/shop/invoices/invoice.ts'
 import { named } from '#util/audit.ts'
-import { orderIdSchema, tagSchema, text } from '#util/id-schemas.ts'
+import { emptySchema, optionalTrue, orderIdSchema, tagSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { watchOrder, watchTransition } from './audit.ts'
 import { applyTransition } from './changes/apply-change.ts'
@@ -69,7 +69,7 @@ export const placeOrder = command('order.place', {
  */
 export const refuseOrder = command('order.refuse', {
   level: 1,
-  body: placeBody.extend({ hasFailed: z.literal(true).optional() }),
+  body: placeBody.extend({ hasFailed: optionalTrue }),
   result: placeResult.nullable(),
   apply: (rows: OrderRows, { intent, hasFailed }, position) =>
     applyOrderRefuse(rows, intent, position, hasFailed),
@@ -196,7 +196,7 @@ export const releaseOrder = command('order.release', {
 /** Ends the review of orders after a restore or recovery, if no order is left to review. */
 export const endReview = command('review.end', {
   level: 1,
-  body: z.object({}),
+  body: emptySchema,
   apply: applyReviewEnd,
   audit: () => named('review.ended'),
 })

@@ -6,11 +6,18 @@ import { rpc } from '#node/core/network/messages.ts'
 import { cartViewSchema, shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import { keySchema } from '#node/shop/carts/messages.ts'
 import { offerSchema } from '#node/shop/quotes/offer.ts'
-import { clientIdSchema, requestLocaleSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import {
+  clientIdSchema,
+  nonNegativeInt,
+  optionalTrue,
+  requestLocaleSchema,
+  text,
+  userIdSchema,
+} from '#util/id-schemas.ts'
 import { orderRecordSchema, orderUpdateSchema } from './order.ts'
 import { choiceFields } from './placing/intent.ts'
 
-const index = z.int().min(0)
+const index = nonNegativeInt
 
 const orderRequestSchema = z.object({
   key: keySchema,
@@ -28,7 +35,7 @@ const orderRequestSchema = z.object({
    */
   availabilityIndex: index,
   /** Set if the voters have just confirmed that no variant is sold out. */
-  isStockConfirmed: z.literal(true).optional(),
+  isStockConfirmed: optionalTrue,
 })
 /**
  * A checkout request as it is sent to the user's home server, which is the node that serves the user's cart.

@@ -14,7 +14,15 @@ import { creditSchema } from '#node/shop/quotes/credits.ts'
 import type { Offer } from '#node/shop/quotes/offer.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
-import { orderIdSchema, requestLocaleSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import {
+  nonNegativeInt,
+  optionalTrue,
+  orderIdSchema,
+  requestLocaleSchema,
+  tagSchema,
+  text,
+  userIdSchema,
+} from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
 import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
@@ -169,7 +177,7 @@ export const itemsSchema = z.object({
       /** The units that were not in stock when the order took them. Absent if there were none. */
       backordered: z.int().optional(),
       /** Set for the one free unit that a promotion has added. It needs feature level 3. */
-      isGift: z.literal(true).optional(),
+      isGift: optionalTrue,
     }),
   ),
   /**
@@ -245,7 +253,7 @@ const historyEntrySchema = z.object({
    * Set if the credited units come back from a shipment. Otherwise those that have yet to ship are credited
    * first.
    */
-  isReturn: z.literal(true).optional(),
+  isReturn: optionalTrue,
   /** The credited units that the customer has yet to send back. They are not in stock until they arrive. */
   awaited: unitsSchema.optional(),
   /** For `return-received` and `return-waived`: the units that are no longer awaited. */
@@ -269,13 +277,13 @@ const historyEntrySchema = z.object({
   /**
    * Set on the cancellation of an exchange if the customer keeps the items that they were going to return.
    */
-  voidsReturn: z.literal(true).optional(),
+  voidsReturn: optionalTrue,
   /** For `changed`: how the order is to be paid from then on. */
   paymentMethod: paymentMethodSchema.optional(),
   /** Set on a void that gives the order units to ship again, so that a `shipped` order becomes open again. */
-  isUnshipping: z.literal(true).optional(),
+  isUnshipping: optionalTrue,
   /** Set if the entry is the outcome of a `refund-requested` entry. */
-  wasPending: z.literal(true).optional(),
+  wasPending: optionalTrue,
   /**
    * With `wasPending`: the index of that `refund-requested` entry, if staff have requested the refund. Stored
    * from feature level 3 on.
@@ -285,14 +293,14 @@ const historyEntrySchema = z.object({
    * Set on a `refunded` entry that is a chargeback, and on the `refund-failed` that reverses it. A chargeback
    * credits nothing, so the customer owes the money again.
    */
-  isChargeback: z.literal(true).optional(),
+  isChargeback: optionalTrue,
   /** For `edited`: the order's items before the edit. */
   previous: itemsSchema.optional(),
   /**
    * For `edited`: set if the edit kept all stored lines and credits, and only added to them. Otherwise the
    * edit replaced the lines, and earlier credits no longer count.
    */
-  keepsLines: z.literal(true).optional(),
+  keepsLines: optionalTrue,
   /**
    * Set on an offset between an order and its exchange, and identifies the other order. The entry's `amount`
    * only moves between the two orders, and is no real payment or refund.
@@ -337,9 +345,9 @@ export const orderRecordSchema = z.object({
    * Set while the provider processes a delayed payment, such as a direct debit. The order does not expire
    * meanwhile.
    */
-  isPaymentProcessing: z.literal(true).optional(),
+  isPaymentProcessing: optionalTrue,
   /** Set if the delayed payment still needs the shopper to act, for example to pay a voucher in a store. */
-  isShopperActionNeeded: z.literal(true).optional(),
+  isShopperActionNeeded: optionalTrue,
   /**
    * The log index of the last correction of the e-mail address. Links to the order that were issued before it
    * no longer work.
@@ -397,21 +405,21 @@ export const orderRecordSchema = z.object({
    * Set if the order was refused after the shopper's request had ended, for example with status 202. The
    * shopper must then be notified.
    */
-  isRefusedLate: z.literal(true).optional(),
+  isRefusedLate: optionalTrue,
   /**
    * Set if staff deleted the order as spam. It is then hidden from all lists, unless a payment arrives for
    * it.
    */
-  isDeleted: z.literal(true).optional(),
+  isDeleted: optionalTrue,
   /**
    * Never stored. Set in the result of a read if the account did not place the order, and sees it only
    * because the order has the account's e-mail address.
    */
-  isMatchedByEmail: z.literal(true).optional(),
+  isMatchedByEmail: optionalTrue,
   /** Set on an exchange: the original order, whose returned items this order replaces. */
   exchangeFor: orderReferenceSchema.optional(),
   /** Set while the order has an awaited return. It is derived from the history, and stored for an index. */
-  awaitsReturn: z.literal(true).optional(),
+  awaitsReturn: optionalTrue,
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),
   /**
@@ -512,14 +520,14 @@ export const orderPageQuerySchema = z.object({
    * With `user`: also include the orders that have the account's verified e-mail address, whoever placed
    * them.
    */
-  includesMatchedByEmail: z.literal(true).optional(),
+  includesMatchedByEmail: optionalTrue,
   /** The whole e-mail address of the contact, ignoring case. */
   email: text().max(254).optional(),
   status: orderStatusSchema.optional(),
   payment: orderPaymentSchema.optional(),
   open: openOrdersSchema.optional(),
   /** Only the orders that are listed for review after a restore or recovery. */
-  review: z.literal(true).optional(),
+  review: optionalTrue,
   /** Whether the shop has a payment provider. An unpaid order without a method then awaits payment. */
   hasProvider: z.boolean().optional(),
   /** Exact match on the order number. */
@@ -531,7 +539,7 @@ export const orderPageQuerySchema = z.object({
   /** Bounds on `createdAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
   from: text().max(40).optional(),
   to: text().max(40).optional(),
-  oldest: z.literal(true).optional(),
+  oldest: optionalTrue,
   limit: z.int().min(1).max(200),
   cursor: text().max(500).optional(),
 })
@@ -540,7 +548,7 @@ export type OrderPageQuery = z.infer<typeof orderPageQuerySchema>
 
 /** An order's latest status and the ids of the cart entries that it bought, as of log index `index`. */
 export const orderUpdateSchema = z.object({
-  index: z.int().min(0),
+  index: nonNegativeInt,
   user: userIdSchema,
   order: orderIdSchema,
   status: orderStatusSchema.exclude(['pending']),

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { text } from '#util/id-schemas.ts'
+import { positiveInt, text } from '#util/id-schemas.ts'
 import { countrySchema } from './places.ts'
 import { taxRateSchema, type TaxRate } from './tax-rate.ts'
 
@@ -14,7 +14,7 @@ export const postalRatesSizeBytesMax = 2_600_000
 
 /** The summary of the imported table that is stored in the checkout settings. */
 export const postalRatesSummarySchema = z.object({
-  count: z.int().min(1),
+  count: positiveInt,
   countries: z.array(countrySchema).max(300),
   hash: text().max(64),
 })

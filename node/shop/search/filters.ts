@@ -45,7 +45,7 @@ export function computeFilterMisses(
   if (vendor !== undefined)
     markNotAmong(misses, filterBits.vendor, columns.vendor, selectNames(vendors, [vendor]))
   if (tag !== undefined) markNoneAmong(misses, filterBits.tag, columns.tags, selectNames(tagNames, [tag]))
-  const { minPrice = 0, maxPrice = Number.POSITIVE_INFINITY } = filters
+  const { minPrice = 0, maxPrice = Infinity } = filters
   const isPriced = filters.minPrice !== undefined || filters.maxPrice !== undefined
   const { available, ...others } = filters
   if (available === true && !narrowsVariants(others)) markSoldOut(misses, columns)
@@ -117,7 +117,7 @@ function markOutOfScope(misses: Uint8Array, columns: ProductColumns, filter: Sco
   if (vendors.length > 0) markNotAmong(misses, bit, columns.vendor, selectNames(columns.vendors, vendors))
   if (tags.length > 0) markNoneAmong(misses, bit, columns.tags, selectNames(columns.tagNames, tags))
   if (minPrice !== null || maxPrice !== null)
-    markOutside(misses, bit, columns.variants.prices, minPrice ?? 0, maxPrice ?? Number.POSITIVE_INFINITY)
+    markOutside(misses, bit, columns.variants.prices, minPrice ?? 0, maxPrice ?? Infinity)
 }
 
 function markNotAmong(misses: Uint8Array, bit: number, column: Int32Array, codes: Uint8Array): void {

@@ -2,7 +2,7 @@ import type { Context } from 'hono'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
-import { buttonLink } from '#http/core/ui/components.ts'
+import { buttonLink, strongText } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { privateThumbnail, productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -87,7 +87,7 @@ export function giftRows(shop: AppContext, quoted: CartQuote): Html[] {
 /** Renders how much more the shopper must spend to get free shipping, or nothing if that doesn't apply. */
 export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string): Html | '' {
   if (quoted.missingForFreeShipping === null) return ''
-  const amount = html`<strong>${i18n.money(quoted.missingForFreeShipping, currency)}</strong>`
+  const amount = strongText(i18n.money(quoted.missingForFreeShipping, currency))
   return html`<p class="free-shipping">${i18n.write('cart.freeShipping', { amount })}</p>`
 }
 

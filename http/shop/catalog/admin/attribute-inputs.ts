@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { toSentence } from '#http/core/ui/admin-components.ts'
+import { finePrint } from '#http/core/ui/components.ts'
 import { datalist, field, fieldError, type Field, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { moveToPositions } from '#http/core/ui/forms/form-input.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -70,11 +71,7 @@ export function attributeInputs(shop: AppContext, attributes: readonly Attribute
   const listNames = (items: readonly { name: string }[]): string[] => items.map(({ name }) => name)
   return html`<section class="box" id="attributes">
     <h2>${t('Attributes')}</h2>
-    <p>
-      <small
-        >${t('Shoppers see these on the product page. To remove an attribute, delete its values.')}</small
-      >
-    </p>
+    ${finePrint(t('Shoppers see these on the product page. To remove an attribute, delete its values.'))}
     ${fieldError('attributes-error', error)} ${rows} ${datalist('attribute-names', listNames(used))}
     ${datalist('attribute-values-0', [])}
     ${used.map(({ values }, at) => datalist(`attribute-values-${at + 1}`, listNames(values)))}

@@ -8,7 +8,7 @@ import { nonEmptyQuery, adminPage, type AdminVisit } from '#http/core/routes/adm
 import { checkQuery } from '#http/core/routes/input.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
-import { hidden, nextPageLink } from '#http/core/ui/components.ts'
+import { hidden, nextPageLink, paragraph, smallText, withDetail } from '#http/core/ui/components.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -25,7 +25,7 @@ import { changeHtml } from './changes.ts'
 const recentEntriesMax = 10
 
 function authorHtml(shop: AppContext, { by, at }: CatalogHistoryEntry): Html {
-  return html`${by}<small>${relativeTime(shop, at)}</small>`
+  return withDetail(by, relativeTime(shop, at))
 }
 
 async function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): Promise<Html> {
@@ -50,7 +50,7 @@ async function historyTable(shop: AppContext, items: readonly CatalogHistoryEntr
  */
 function restoreForm(shop: AppContext, entry: CatalogHistoryEntry, current: number | null): Html | '' {
   const { handle, version } = entry
-  if (version === current) return html`<small>${t('Current version')}</small>`
+  if (version === current) return smallText(t('Current version'))
   // Offer no button if the version is no longer available. Nodes retain only about 2,000 catalog versions.
   if (shop.node.catalog.productAt(handle, version) === null) return ''
   const fields = hidden({ key: randomUUID(), to: String(version), version: current?.toString() })
@@ -83,7 +83,7 @@ export async function productHistory(visit: AdminVisit, handle: Handle, current:
     return historySection(html`${listTable('list history', [], rows, t('No changes recorded.'))} ${more}`)
   } catch (error) {
     if (!hasErrorCode(error, 'no-primary')) throw error
-    return historySection(html`<p>${t('The history is temporarily unavailable.')}</p>`)
+    return historySection(paragraph(t('The history is temporarily unavailable.')))
   }
 }
 

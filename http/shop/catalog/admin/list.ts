@@ -11,7 +11,18 @@ import {
   searchForm,
   emptyState,
 } from '#http/core/ui/admin-lists.ts'
-import { badge, buttonLink, hidden, nextPageLink, table, textLink } from '#http/core/ui/components.ts'
+import {
+  badge,
+  buttonLink,
+  hidden,
+  nextPageLink,
+  paragraph,
+  smallText,
+  table,
+  textLink,
+  toolbar,
+  withDetail,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues, Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
@@ -68,10 +79,10 @@ export function productRow(shop: AppContext, product: Product): Html[] {
   const skus =
     variants.length === 1 ? (variants[0]?.sku ?? '') : t('{count} variants', { count: variants.length })
   const image = images[0]?.src ?? variants.find((variant) => variant.image !== null)?.image
-  const priceNotes = listPriceNotes(shop, product).map((note) => html`<small>${note}</small>`)
+  const priceNotes = listPriceNotes(shop, product).map((note) => smallText(note))
   return [
     html`<span class="thumb">${productImage(image, '')}</span>`,
-    html`${textLink(productHref(handle), title)}<small>${skus}</small>`,
+    withDetail(textLink(productHref(handle), title), skus),
     badge(formatProductStatus(status), status),
     html`${category}`,
     relativeTime(shop, updatedAt),
@@ -156,17 +167,14 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const searchField = searchInput(query.q, { placeholder: t('Search products') })
   const body = html`<header class="page-head">
       <h1>${t('Products')} <small>${found.total.toLocaleString(getAdminLanguage())}</small></h1>
-      <div class="toolbar">
-        ${buttonLink('/admin/new', t('New product'), 'needs-write')}
-        ${hasRoute(shop, '/admin/import') ? importAndExportLinks() : ''}
-      </div>
+      ${toolbar(buttonLink('/admin/new', t('New product'), 'needs-write'), hasRoute(shop, '/admin/import') ? importAndExportLinks() : '')}
     </header>
     ${filterTabs(t('Status'), path, filter, 'status', [[undefined, t('All')], ...statuses])}
     ${searchForm(path, t('Find products'), [hidden(others), searchField])}
     <details class="filter-panel">
       <summary>${t('Filter')}</summary>
       <div class="facets chips">${facetPanel(panel, facets)}</div>
-      ${isUntaxed ? '' : html`<p>${textLink(toggled, t('Products with untaxed variants'))}</p>`}
+      ${isUntaxed ? '' : paragraph(textLink(toggled, t('Products with untaxed variants')))}
     </details>
     ${activeFilters(panel, isUntaxed ? [removalLink(panel.i18n, toggled, t('Untaxed'))] : [])}
     ${saveFilterLink(filter)} ${products.length === 0 ? emptyState(t('No products found.')) : list}

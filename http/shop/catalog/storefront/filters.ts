@@ -2,7 +2,7 @@
 
 import type { z } from '@hono/zod-openapi'
 import { html, raw } from 'hono/html'
-import { hidden, itemList } from '#http/core/ui/components.ts'
+import { hidden, itemList, smallText } from '#http/core/ui/components.ts'
 import { toQueryString, type QueryValues } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { formatAmount } from '#http/core/ui/forms/numbers.ts'
@@ -80,7 +80,7 @@ function filterLink({ path, filter }: FacetPanel, change: FormValues, label: str
     ${isIndexed ? '' : raw('rel="nofollow"')}
     ${isCurrent ? raw('aria-current="true"') : ''}
   >
-    <span>${label}</span>${count === undefined ? '' : html`<small>${count}</small>`}
+    <span>${label}</span>${count === undefined ? '' : smallText(count)}
   </a>`
 }
 
@@ -90,7 +90,7 @@ function filterLink({ path, filter }: FacetPanel, change: FormValues, label: str
  */
 export function facetMenu(id: string, title: string, content: Html, chosenCount = 0): Html {
   return html`<details class="facet" name="facet" id="facet-${id}">
-    <summary><span>${title}</span>${chosenCount === 0 ? '' : html`<small>${chosenCount}</small>`}</summary>
+    <summary><span>${title}</span>${chosenCount === 0 ? '' : smallText(chosenCount)}</summary>
     <div class="choices popup">${content}</div>
   </details>`
 }

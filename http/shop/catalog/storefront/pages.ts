@@ -8,7 +8,15 @@ import { checkQuery } from '#http/core/routes/input.ts'
 import type { HeaderList } from '#http/core/routes/responses.ts'
 import { sharedPage, type SharedVisit } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { buttonLink, notice, hidden, select, itemList, textLink } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  notice,
+  hidden,
+  paragraph,
+  select,
+  itemList,
+  textLink,
+} from '#http/core/ui/components.ts'
 import { toQueryString, type QueryValues } from '#http/core/ui/format.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -124,12 +132,12 @@ function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filte
   const isTooNarrow = total > 0 && (isFiltered || tagHandles !== undefined)
   const message = q === undefined ? i18n.t('catalog.empty') : i18n.t('catalog.none', { q })
   const everywhere = i18n.t('catalog.everywhere', { count: total })
-  const clearFilters = html`<p>${buttonLink(`${path}${toQueryString({ q })}`, everywhere)}</p>`
+  const clearFilters = paragraph(buttonLink(`${path}${toQueryString({ q })}`, everywhere))
   const categories = search.categories()
   return html`<div class="empty-state">
     <p>${isTooNarrow ? i18n.t('catalog.noneFiltered') : message}</p>
     ${isTooNarrow ? clearFilters : ''}
-    ${categories.length === 0 ? '' : [html`<p>${i18n.t('catalog.tips')}</p>`, categoryLinks(i18n, categories)]}
+    ${categories.length === 0 ? '' : [paragraph(i18n.t('catalog.tips')), categoryLinks(i18n, categories)]}
   </div>`
 }
 

@@ -5,7 +5,7 @@ import { pickAddress } from '#crdt/order-details.ts'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import { adminPage } from '#http/core/routes/admin-page.ts'
 import { seeOther } from '#http/core/routes/page.ts'
-import { textLink, warningNotice } from '#http/core/ui/components.ts'
+import { paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -30,7 +30,7 @@ function isCorrectable({ contact, status }: OrderRecord): boolean {
 /** Renders the link to the address page, if the order has an address that can be corrected. */
 export function addressLink(staff: Staff, order: OrderRecord): Html | '' {
   if (!isCorrectable(order) || !hasPermission(staff, 'orders:write')) return ''
-  return html`<p>${textLink(addressHref(order), t('Edit address'))}</p>`
+  return paragraph(textLink(addressHref(order), t('Edit address')))
 }
 
 /**

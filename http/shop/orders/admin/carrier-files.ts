@@ -12,7 +12,16 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/adm
 import { parseJson, check, checkQuery } from '#http/core/routes/input.ts'
 import { bestEffort, readForm } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
-import { alert, hidden, itemList, secondaryButton, table, textLink } from '#http/core/ui/components.ts'
+import {
+  alert,
+  hidden,
+  itemList,
+  paragraph,
+  secondaryButton,
+  table,
+  textLink,
+  withDetail,
+} from '#http/core/ui/components.ts'
 import { columnSelects, readColumnSelects } from '#http/core/ui/forms/columns.ts'
 import {
   checkable,
@@ -127,7 +136,7 @@ function resultsTable(shop: AppContext, results: readonly TrackingResult[], isDo
     const showsStatus = outcome === 'not-ready' || (outcome === 'recorded' && !isDone)
     return [
       line,
-      order === null ? reference : html`${orderLink(order)}<small>${formatCustomer(order)}</small>`,
+      order === null ? reference : withDetail(orderLink(order), formatCustomer(order)),
       html`<span class="breakable">${tracking}</span><small>${carrier}</small>`,
       html`<span class="${isChange(result) || outcome === 'unchanged' ? '' : 'error'}">${text}</span>
         ${order !== null && showsStatus ? statusBadge(shop, order) : ''}`,
@@ -189,7 +198,7 @@ async function preview({ shop, context, staff }: AdminVisit): Promise<View> {
       <p>${explanation}</p>
       <p><button>${t('{count, plural, one {Update # order} other {Update # orders}}', { count })}</button></p>
     </form>`
-    const action = count === 0 ? html`<p>${t('This file changes no order.')}</p>` : form
+    const action = count === 0 ? paragraph(t('This file changes no order.')) : form
     const lacksCarrier = rows.some((row) => row.carrier + row.url === '')
     const columns = columnsForm(typed, bytes, file, count === 0 || lacksCarrier)
     return toView(title, warning, action, columns, resultsTable(shop, results, false))
@@ -266,10 +275,10 @@ export const carrierPages = [
           ? null
           : t('Left out, because they have no parcel that is ready to ship: {orders}.', { orders: others }),
       ),
-      html`<p>${contents}</p>`,
+      paragraph(contents),
       houseNumberNotice(shop, orders),
       orders.length === 0 ? '' : downloadForm('post', picked),
-      html`<p>${textLink(carrierPath, t('Import tracking numbers'))}</p>`,
+      paragraph(textLink(carrierPath, t('Import tracking numbers'))),
     )
   }),
 ]

@@ -5,7 +5,7 @@ import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { describeError, relativeTime } from '#http/core/ui/admin-components.ts'
 import { selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
-import { badge, notice, table, hidden } from '#http/core/ui/components.ts'
+import { badge, notice, table, hidden, withDetail } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import {
   fieldError,
@@ -115,7 +115,7 @@ export const paymentLabels = {
 export function customerHtml(order: OrderRecord): Html {
   const { contact } = order
   const email = contact?.name === undefined ? '' : formatEmail(contact.email ?? '')
-  return html`${formatCustomer(order)}<small>${email}</small>`
+  return withDetail(formatCustomer(order), email)
 }
 
 function nameStatus(shop: AppContext, order: OrderRecord): string {
@@ -320,7 +320,7 @@ export function describeFailure(shop: AppContext, error: unknown): Failure {
 /** Returns the cells that summarize an order in a list: its number, customer, items, status and total. */
 export function orderCells(shop: AppContext, order: OrderRecord): (Html | string)[] {
   return [
-    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+    withDetail(orderLink(order), relativeTime(shop, order.createdAt)),
     formatCustomer(order),
     itemsHtml(order),
     statusBadge(shop, order),

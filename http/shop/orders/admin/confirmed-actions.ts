@@ -11,7 +11,7 @@ import { computeCommandId } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { rowCheckbox } from '#http/core/ui/admin-lists.ts'
-import { alert, hidden } from '#http/core/ui/components.ts'
+import { alert, hidden, paragraph, withDetail } from '#http/core/ui/components.ts'
 import { rowError } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -81,7 +81,7 @@ const payment: Action = {
       'Compare each amount with your bank statement. Together they are {amount}. The customers are told, and invoices are issued. For another amount, open the order.',
       { amount },
     )
-    return html`<p>${text}</p>`
+    return paragraph(text)
   },
   amount: { title: msg('Amount due'), read: getAmountDue },
   findObstacle: findPaymentObstacle,
@@ -132,7 +132,7 @@ const confirmation: Action = {
   done: 'confirmed',
   title: msg('Confirm orders'),
   failure: msg('{count} of {total, plural, one {# order} other {# orders}} confirmed. See the errors below.'),
-  explain: () => html`<p>${t('A confirmed order keeps its stock until you ship or cancel it.')}</p>`,
+  explain: () => paragraph(t('A confirmed order keeps its stock until you ship or cancel it.')),
   findObstacle: (order) =>
     getConfirmationDeadline(order) === null ? t('This order needs no confirmation.') : null,
   apply: ({ shop }, { id }) => shop.node.orders.confirm(id),
@@ -148,7 +148,7 @@ const deletion: Action = {
     const text = t(
       'Open orders are canceled and restocked, and no email is sent. Names, addresses and notes are erased, and the orders leave all lists and exports. This can’t be undone.',
     )
-    return html`<p>${text}</p>`
+    return paragraph(text)
   },
   findObstacle(order) {
     const reason = findReasonToKeep(order)
@@ -171,7 +171,7 @@ function confirmationView(action: Action, selection: OrderSelection, message: st
     const error = rowError(reason)
     return [
       obstacle === null ? html`${rowCheckbox(id, formatOrderNumber(order), true)}${revision}` : '',
-      html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+      withDetail(orderLink(order), relativeTime(shop, order.createdAt)),
       customerHtml(order),
       itemsHtml(order),
       html`${statusBadge(shop, order)}${error}`,

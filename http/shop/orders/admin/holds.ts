@@ -8,7 +8,7 @@ import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { quietNotice, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
+import { paragraph, quietNotice, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
 import { checkable, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
@@ -58,7 +58,7 @@ function reviewCard({ id }: OrderRecord, isWriter: boolean): Html {
   const form = html`<form method="post" action="${orderHref(id)}/release">
     ${releaseCheckboxes()} <button>${t('Release order')}</button>
   </form>`
-  return section(t('In review'), [html`<p>${text}</p>`, isWriter ? form : ''])
+  return section(t('In review'), [paragraph(text), isWriter ? form : ''])
 }
 
 function reopenCard(shop: AppContext, order: OrderRecord, isLimited: boolean): Html {
@@ -139,7 +139,7 @@ function holdCard(shop: AppContext, order: OrderRecord, hold: HoldBody['hold'], 
   const [title, text, action] = holdTexts[hold]
   const form = buttonForm(`${orderHref(order.id)}/holds/${hold}/release`, t(action), 'secondary')
   const comparison = hold === 'unverified-buyer' ? buyerComparison(shop, order) : ''
-  return section(t(title), [html`<p>${t(text)}</p>`, comparison, isWriter ? form : ''])
+  return section(t(title), [paragraph(t(text)), comparison, isWriter ? form : ''])
 }
 
 function confirmationCard({ branding }: AppContext, order: OrderRecord, isWriter: boolean): Html | '' {

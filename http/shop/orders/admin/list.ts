@@ -22,9 +22,12 @@ import {
   buttonLink,
   hidden,
   nextPageLink,
+  paragraph,
   quietNotice,
   select,
+  smallText,
   textLink,
+  withDetail,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
@@ -166,16 +169,14 @@ function filterForm(filter: FormValues): Html {
  */
 function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
   const deadline = getDeadline(order) ?? getConfirmationDeadline(order)
-  return deadline === null
-    ? ''
-    : html`<small>${t('Expires {time}', { time: branding.admin.time(deadline) })}</small>`
+  return deadline === null ? '' : smallText(t('Expires {time}', { time: branding.admin.time(deadline) }))
 }
 
 function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
   const { currency, createdAt } = order
   return [
     shipmentCheckbox(shop, order),
-    html`${orderLink(order)}<small>${relativeTime(shop, createdAt)}</small>`,
+    withDetail(orderLink(order), relativeTime(shop, createdAt)),
     customerHtml(order),
     itemsHtml(order),
     html`${statusBadge(shop, order)}${shipmentHtml(order)}${deadlineHtml(shop, order)}`,
@@ -344,7 +345,7 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const body = html`${pageHead(t('Orders'), headActions(shop, staff, filter))}
   ${doneNotices(context.req.query())} ${staleNotice(found)} ${indexingNotice(found)}
   ${tabsHtml(filter, counts)} ${filterForm(filter)}
-  ${everywhere === null ? '' : html`<p>${textLink(everywhere, t('Search all orders'))}</p>`} ${activeFilters}
+  ${everywhere === null ? '' : paragraph(textLink(everywhere, t('Search all orders')))} ${activeFilters}
   ${await discountLink(visit, filter)} ${listHtml(visit, found, filter)}
   ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())

@@ -8,11 +8,14 @@ import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
 import {
   alert,
+  paragraph,
   quietNotice,
   secondaryButton,
+  smallText,
   table,
   textLink,
   warningNotice,
+  withDetail,
 } from '#http/core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -84,7 +87,7 @@ import { parcelLeftCard, selectInStock, shipCard, shipmentCards } from './shipme
 function changesTable({ i18n, node }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
   if (changes.length === 0) return ''
   const rows = changes.map((change) => [
-    html`${node.catalog.variantLabel(change.variant).title}<small>${change.sku}</small>`,
+    withDetail(node.catalog.variantLabel(change.variant).title, change.sku),
     i18n.money(change.old, currency),
     change.new === null ? t('Unavailable') : i18n.money(change.new, currency),
   ])
@@ -98,7 +101,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   const { lines, quote } = getCurrent(order)
   const shipped = countReturnable(order)
   const unshipped = countUnshipped(order)
-  const remark = (isShown: boolean, text: string): Html | '' => (isShown ? html`<small>${text}</small>` : '')
+  const remark = (isShown: boolean, text: string): Html | '' => (isShown ? smallText(text) : '')
   const rows = lines.map(
     ({
       variant,
@@ -132,7 +135,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
       ]
     },
   )
-  const none = html`<p>${branding.admin.t('order.noItems')}</p>`
+  const none = paragraph(branding.admin.t('order.noItems'))
   // Format the totals with labels in the admin's language, but with numbers in the shop's locale.
   const mixed = {
     t: branding.admin.t.bind(branding.admin),
@@ -181,8 +184,8 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
     ${order.quote?.lacksTaxRate ? warningNotice(untaxed) : ''}
     ${hasUnknownPlace ? warningNotice(unknownPlace) : ''}
     ${hasZipOfOtherState(contact ?? {}) ? quietNotice(unusualZip) : ''}
-    ${email === undefined ? '' : html`<p>${textLink(toMailtoUrl(email), formatEmail(email))}</p>`}
-    ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`}
+    ${email === undefined ? '' : paragraph(textLink(toMailtoUrl(email), formatEmail(email)))}
+    ${contact?.phone === undefined ? '' : paragraph(contact.phone)}
     ${locale && html`<p>${t('Language')}: ${nameLanguage(locale)}</p>`} ${buyerHtml(shop, order)}
     ${exemptionHtml(order)} ${note === undefined ? '' : quietNotice(note)} ${addressLink(staff, order)}
     <p>${textLink(all, t('View this customer’s orders'))}</p>`

@@ -6,7 +6,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { hidden, factList, warningNotice } from '#http/core/ui/components.ts'
+import { hidden, factList, paragraph, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
 import { checkable, field, type FormState, type Field, disclosure, pair } from '#http/core/ui/forms/fields.ts'
 import { formatAmount, readAmount } from '#http/core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
@@ -285,9 +285,7 @@ function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState
     order,
     'written-off',
     html`<p>${writeOffAdvice}</p>
-      <button class="secondary">
-        ${t('Write off {amount}', { amount: shop.i18n.money(balance, order.currency) })}
-      </button>`,
+      ${secondaryButton(t('Write off {amount}', { amount: shop.i18n.money(balance, order.currency) }))}`,
   )
   const chargeback = moneyForm(shop, order, 'charged-back', failed)
   const isManual = listEventsOf(order, 'paid').some(({ by }) => by === 'admin')
@@ -344,9 +342,9 @@ export function paymentCard(
   const methodHtml =
     method === undefined
       ? ''
-      : html`<p>
-          ${tHtml('Payment method: <strong>{method}</strong>', { method: describeMethod(method, record) })}
-        </p>`
+      : paragraph(
+          tHtml('Payment method: <strong>{method}</strong>', { method: describeMethod(method, record) }),
+        )
   const expiry =
     deadline === null
       ? ''

@@ -7,7 +7,14 @@ import { check } from '#http/core/routes/input.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { selectedIds } from '#http/core/ui/admin-lists.ts'
 import { coreAssets } from '#http/core/ui/assets/sources.ts'
-import { quietNotice, table, warningNotice } from '#http/core/ui/components.ts'
+import {
+  paragraph,
+  quietNotice,
+  smallText,
+  strongText,
+  table,
+  warningNotice,
+} from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
@@ -29,7 +36,7 @@ import { selectionLimits, selectionPage } from './selection.ts'
 type Slip = { readonly order: OrderRecord; readonly shipment?: Shipment }
 
 /** Renders a text in the shop's own language for the packer, if the customer reads another text. */
-const original = (shown: string, own: string): Html | '' => (shown === own ? '' : html`<small>${own}</small>`)
+const original = (shown: string, own: string): Html | '' => (shown === own ? '' : smallText(own))
 
 function packingTable(shop: AppContext, { order, shipment }: Slip): Html {
   const { i18n } = shop
@@ -67,7 +74,7 @@ function slipHtml(shop: AppContext, slip: Slip): Html {
       <p>${i18n.day(createdAt)}</p>
     </header>
     <address>${addressHtml(shop, order)}</address>
-    ${packingTable(shop, slip)} ${note === undefined ? '' : html`<p>${i18n.t('sheet.note', { note })}</p>`}
+    ${packingTable(shop, slip)} ${note === undefined ? '' : paragraph(i18n.t('sheet.note', { note }))}
     ${orderFieldsHtml(shop, order)} ${collect === 0 ? '' : html`<p><strong>${due}</strong></p>`}
     ${from === undefined ? '' : html`<footer>${from}</footer>`}
   </article>`
@@ -146,18 +153,11 @@ function pickListRow({
   orders,
 }: PickList['items'][number]): (Html | string)[] {
   const backorder =
-    backordered === 0
-      ? ''
-      : html`<small>${t('{count} on backorder when ordered', { count: backordered })}</small>`
+    backordered === 0 ? '' : smallText(t('{count} on backorder when ordered', { count: backordered }))
   const shares = Object.entries(orders).map(
     ([number, units]) => html`<span class="nowrap">${number} × ${units}</span> `,
   )
-  return [
-    '☐',
-    html`<strong>${quantity}</strong>`,
-    html`${title}<small>${sku}</small> ${backorder}`,
-    html`<small>${shares}</small>`,
-  ]
+  return ['☐', strongText(quantity), html`${title}<small>${sku}</small> ${backorder}`, smallText(shares)]
 }
 
 function pickListView({ branding, now }: AppContext, { items, orders, leftOut, isComplete }: PickList): View {

@@ -19,6 +19,7 @@ import {
   factList,
   textLink,
   warningNotice,
+  withDetail,
 } from '#http/core/ui/components.ts'
 import { formatSignedMoney } from '#http/core/ui/format.ts'
 import {
@@ -168,7 +169,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
   ])
   if (sum(shares) > 0)
     rows.push([
-      html`${t('Shipping')}<small>${money(sum(shares))}</small>`,
+      withDetail(t('Shipping'), money(sum(shares))),
       flagBox(state.typed, 'shipping', t('All shipping')),
       reductionInput(state, 'shippingAmount', t('Amount off shipping')),
     ])

@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { hidden, table } from '#http/core/ui/components.ts'
+import { hidden, table, withDetail } from '#http/core/ui/components.ts'
 import { field, section, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -39,7 +39,7 @@ export function returnCards({ shop, staff }: AdminVisit, order: OrderRecord): Ht
       const { title, sku } = order.lines[line]!
       const name = `returned-${line}`
       const state = { typed: { [name]: String(quantity) }, optional: '' }
-      return [html`${title}<small>${sku}</small>`, unitsInput(state, name, title, quantity)]
+      return [withDetail(title, sku), unitsInput(state, name, title, quantity)]
     })
     const items = table('list lines returns', [], rows)
     // The second button overrides the form's hidden `status`, because the last value of a field counts.

@@ -5,7 +5,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { check, computeCommandId } from '#http/core/routes/input.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { rowCheckbox, selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
-import { alert, hidden, table } from '#http/core/ui/components.ts'
+import { alert, finePrint, hidden, table } from '#http/core/ui/components.ts'
 import { datalist, rowError } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -118,7 +118,7 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
     <form method="post" action="/admin/orders/ship" class="selectable">
       ${noImplicitSubmit} ${selectionActions(selection, t('Ship'), carrierField(form['carrier']))}
       ${carrierList()} ${table('list parcels', heads, rows)}
-      <p><small>${t('Tracking numbers are optional. Enter goes to the next order.')}</small></p>
+      ${finePrint(t('Tracking numbers are optional. Enter goes to the next order.'))}
     </form>`
   return { title, body }
 }

@@ -4,7 +4,15 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { badge, hidden, itemList, secondaryButton, table, textLink } from '#http/core/ui/components.ts'
+import {
+  badge,
+  hidden,
+  itemList,
+  paragraph,
+  secondaryButton,
+  table,
+  textLink,
+} from '#http/core/ui/components.ts'
 import {
   disclosure,
   section,
@@ -162,7 +170,7 @@ export function parcelLeftCard(
     order,
     'shipped',
     hidden({ hasLeft: 'true' }),
-    html`<p>${effect}</p>`,
+    paragraph(effect),
     unitsTable(shop, order, state, true),
     isPickup(order) ? '' : trackingFields(state),
     secondaryButton(t('Record shipment')),
@@ -233,15 +241,13 @@ export async function shipCard(
   )
   const amount = shop.i18n.money(collect, order.currency)
   return section(isPickup(order) ? t('Pickup') : t('Ship order'), [
-    method === undefined
-      ? ''
-      : html`<p>${tHtml('Shipping method: <strong>{method}</strong>', { method })}</p>`,
-    collect === 0 ? '' : html`<p>${tHtml('Collect on delivery: <strong>{amount}</strong>', { amount })}</p>`,
-    isEarly || getDeadline(order) !== null ? html`<p>${unpaid}</p>` : '',
+    method === undefined ? '' : paragraph(tHtml('Shipping method: <strong>{method}</strong>', { method })),
+    collect === 0 ? '' : paragraph(tHtml('Collect on delivery: <strong>{amount}</strong>', { amount })),
+    isEarly || getDeadline(order) !== null ? paragraph(unpaid) : '',
     hasInStock
-      ? html`<p>
-          ${textLink(`${orderHref(order.id)}?ship=in-stock`, t('Select only the items that were in stock'))}
-        </p>`
+      ? paragraph(
+          textLink(`${orderHref(order.id)}?ship=in-stock`, t('Select only the items that were in stock')),
+        )
       : '',
     isNext ? form : disclosure(t('Ship it anyway'), form, isTyped),
   ])
@@ -278,7 +284,7 @@ function shipmentForms(
     'shipment-cancelled',
     number,
     hidden({ onlyOvershipped: 'true' }),
-    html`<p>${secondaryButton(t('Restock overshipped items'))}</p>`,
+    paragraph(secondaryButton(t('Restock overshipped items'))),
   )
   const plan = planShipment({ to: 'shipment-cancelled', shipmentNumber: shipment.number }, order)
   return html`${shipment.overshipped && restocking}

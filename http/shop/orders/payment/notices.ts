@@ -2,7 +2,15 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { buttonLink, type Fact, factList, notice, quietNotice, textLink } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  paragraph,
+  type Fact,
+  factList,
+  notice,
+  quietNotice,
+  textLink,
+} from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
@@ -38,7 +46,7 @@ function deadlineHtml(i18n: I18n, order: OrderRecord): Html | '' {
   const deadline = getDeadline(order)
   if (deadline === null) return ''
   const time = html`<time datetime="${deadline}">${i18n.time(deadline)}</time>`
-  return html`<p>${i18n.write('order.payByText', { time })}</p>`
+  return paragraph(i18n.write('order.payByText', { time }))
 }
 
 /**
@@ -116,6 +124,6 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
   const alternative =
     own.method === 'online' || onlinePath === null
       ? ''
-      : html`<p>${textLink(onlinePath, i18n.t('pay.onlineInstead'))}</p>`
+      : paragraph(textLink(onlinePath, i18n.t('pay.onlineInstead')))
   return html`<div class="notice how-to-pay">${main} ${deadline} ${alternative}</div>`
 }

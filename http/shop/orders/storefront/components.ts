@@ -7,6 +7,7 @@ import {
   factList,
   itemList,
   notice,
+  paragraph,
   quietNotice,
   textLink,
   type Fact,
@@ -131,7 +132,7 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
   if (order.reason !== undefined)
     return html`<div class="notice" role="alert">
       <p>${i18n.t(`order.because.${order.reason}`)}</p>
-      ${listRefusalDetails(i18n, withCustomerTitles(order, i18n.translate)).map((text) => html`<p>${text}</p>`)}
+      ${listRefusalDetails(i18n, withCustomerTitles(order, i18n.translate)).map((text) => paragraph(text))}
       <p>${textLink('/cart', i18n.t('cart.show'))}</p>
     </div>`
   if (isInReview(order)) return quietNotice(i18n.t('order.inReview'))
@@ -420,7 +421,7 @@ function exchangesHtml(i18n: I18n, order: OrderRecord): Html[] {
       isVoided ? [] : i18n.t('order.replacedBy', { number, items: formatCredited(order, entry) }),
     ),
   ]
-  return texts.map((text) => html`<p>${text}</p>`)
+  return texts.map((text) => paragraph(text))
 }
 
 /** Renders what an order contains, and how it is shipped and paid. It leaves out the recipient. */

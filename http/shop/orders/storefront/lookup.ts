@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { visitors } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { finePrint } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { renderInputs } from '#http/core/ui/forms/input.ts'
 import { InputTypes, createInputs } from '#http/core/ui/forms/inputs.ts'
@@ -65,8 +66,7 @@ export function foundOrderView(shop: AppContext, found: OrderReadResult, documen
   const { order } = found
   const body = html`<section class="order" data-status="${order.status}">
     ${staleNotice(i18n, found)} ${headline(shop, order)} ${paymentNotice(shop, order)}
-    ${orderContents(shop, order)} ${orderHistory(i18n, order)}
-    ${documents || html`<p><small>${i18n.t('find.less')}</small></p>`}
+    ${orderContents(shop, order)} ${orderHistory(i18n, order)} ${documents || finePrint(i18n.t('find.less'))}
   </section>`
   return { title: order.number ?? '', body }
 }

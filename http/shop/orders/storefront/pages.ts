@@ -14,9 +14,12 @@ import {
   hidden,
   nextPageLink,
   notice,
+  paragraph,
   secondaryButton,
+  strongText,
   table,
   textLink,
+  toolbar,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -93,7 +96,7 @@ function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, payi
   const register = textLink(`/register?next=/orders/${id}`, i18n.t('order.registerLink'))
   const arrival = isPending
     ? i18n.t('order.arriving')
-    : i18n.write('order.arrived', { number: html`<strong>${number}</strong>` })
+    : i18n.write('order.arrived', { number: strongText(number) })
   const registerOffer =
     viewer === 'guest'
       ? html`<p class="notice no-print">${i18n.write('order.register', { link: register })}</p>`
@@ -152,9 +155,7 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
   const again = buttonForm(`/orders/${order.id}/again`, i18n.t('order.again'), 'secondary', key)
   const canCancel =
     isOpen(order) && !isInReview(order) && !hasShipment(order) && !hasHold(order, 'cancellation-requested')
-  return html`<div class="toolbar">
-      ${order.number !== null && !isNew ? again : ''} ${canCancel ? cancelForm(i18n, order) : ''}
-    </div>
+  return html`${toolbar(order.number !== null && !isNew ? again : '', canCancel ? cancelForm(i18n, order) : '')}
     <p class="toolbar no-print">
       ${isNew ? textLink('/', i18n.t('cart.look')) : ''} ${textLink('/orders', i18n.t('order.all'))}
     </p>`
@@ -249,9 +250,7 @@ async function saveAddressLink(shop: AppContext, shopper: Shopper, { id, contact
   const lines = addressLines(shop.i18n, contact).join('\n')
   const saved = await savedAddresses(shop, shopper)
   if (saved.some((address) => addressLines(shop.i18n, address).join('\n') === lines)) return ''
-  return await html`<p>
-    ${textLink(`/account/addresses/new?order=${id}`, shop.i18n.t('order.saveAddress'))}
-  </p>`
+  return await paragraph(textLink(`/account/addresses/new?order=${id}`, shop.i18n.t('order.saveAddress')))
 }
 
 /** Fills in a new saved address from the order that `?order=` names, if the account has placed it. */
@@ -292,11 +291,11 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
   // Offer guests the order lookup, because orders that they placed on another device are not in this
   // session's list.
   const lookup = () =>
-    rows.length > 0 ? html`<p>${textLink('/find-order', i18n.t('find.other'))}</p>` : lookupForm(shop)
+    rows.length > 0 ? paragraph(textLink('/find-order', i18n.t('find.other'))) : lookupForm(shop)
   const heads = (['number', 'day', 'status', 'total'] as const).map((name) => i18n.t(`orders.${name}`))
   const body = html`<h1>${i18n.t('orders.title')}</h1>
     ${staleNotice(i18n, found)}
-    ${rows.length === 0 ? html`<p>${i18n.t('orders.none')}</p>` : table('amounts', heads, rows)}
+    ${rows.length === 0 ? paragraph(i18n.t('orders.none')) : table('amounts', heads, rows)}
     ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))}
     ${isGuest(claims.user) ? lookup() : await accountOrdersBlocks.render(shop, claims.user)}`
   const aligned = rows.length === 0 && isGuest(claims.user) ? html`<div class="narrow">${body}</div>` : body

@@ -5,7 +5,15 @@ import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { seeOther, readForm } from '#http/core/routes/page.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
-import { buttonLink, hidden, introText, table, textLink } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  hidden,
+  introText,
+  smallText,
+  table,
+  textLink,
+  withDetail,
+} from '#http/core/ui/components.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { asPair, pair, section, type Content } from '#http/core/ui/forms/fields.ts'
 import { doneNotice, settingsView, settingsHead } from '#http/core/ui/forms/form-page.ts'
@@ -68,13 +76,12 @@ function describeDelivery({ deliveryDays }: ShippingRate): string {
 function rateRow(shop: AppContext, rate: ShippingRate): Html[] {
   const { name, price, freeFrom } = rate
   const freeNote =
-    freeFrom === null
-      ? ''
-      : html`<small>${t('Free from {amount}', { amount: formatMoney(shop, freeFrom) })}</small>`
+    freeFrom === null ? '' : smallText(t('Free from {amount}', { amount: formatMoney(shop, freeFrom) }))
   return [
-    html`${textLink(`${path}/${fingerprint(rate)}`, name)}<small
-        >${[rate.pickup && t('Pickup'), describeDelivery(rate)].filter(Boolean).join(' · ')}</small
-      >`,
+    withDetail(
+      textLink(`${path}/${fingerprint(rate)}`, name),
+      [rate.pickup && t('Pickup'), describeDelivery(rate)].filter(Boolean).join(' · '),
+    ),
     html`${describeConditions(shop, rate)}`,
     html`${price === 0 ? t('price|Free') : formatMoney(shop, price)} ${freeNote}`,
   ]

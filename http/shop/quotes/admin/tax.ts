@@ -6,10 +6,19 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb, capitalize } from '#http/core/ui/admin-components.ts'
 import { searchInput, listTable, pageHead, addLink } from '#http/core/ui/admin-lists.ts'
-import { introText, nextPageLink, secondaryButton, select, textLink } from '#http/core/ui/components.ts'
+import {
+  introText,
+  nextPageLink,
+  secondaryButton,
+  select,
+  smallText,
+  textLink,
+  withDetail,
+} from '#http/core/ui/components.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { untitledSection, type Choice, type Content } from '#http/core/ui/forms/fields.ts'
 import { confirmButton, doneNotice, settingsView, settingsHead } from '#http/core/ui/forms/form-page.ts'
@@ -55,12 +64,11 @@ function sortCountries(countries: Iterable<string>): string[] {
 }
 
 function rateHtml({ i18n }: AppContext, { rate, parts = [], exemption }: TaxRate): Html {
-  if (exemption !== undefined)
-    return html`${t('No tax')}<small>${t(exemptionLabels[exemption.reason])}</small>`
+  if (exemption !== undefined) return withDetail(t('No tax'), t(exemptionLabels[exemption.reason]))
   const names = parts.map((part) =>
     parts.length === 1 ? part.name : `${part.name} ${i18n.percent(part.rate)}`,
   )
-  return html`${i18n.percent(rate)}<small>${names.join(' + ')}</small>`
+  return withDetail(i18n.percent(rate), names.join(' + '))
 }
 
 function listScheduled({ taxRates }: CheckoutSettings, country: string): TaxRate[] {
@@ -191,7 +199,7 @@ function describePlace({ country, region, postalPrefix, city }: TaxRate): string
 function rateRow(shop: AppContext, rate: TaxRate, place: Html): (Html | string)[] {
   const start = rate.startsAt && t('from {day} on', { day: shop.branding.admin.day(rate.startsAt) })
   return [
-    html`${place}${start && html`<small>${start}</small>`}`,
+    html`${place}${start && smallText(start)}`,
     rate.taxClass ?? t('Standard'),
     rate.taxClass === null ? t(shippingLabels[rate.shipping]) : '',
     rateHtml(shop, rate),
@@ -258,7 +266,7 @@ function countryView(visit: AdminVisit, message: Content): View {
  * @throws `not-found`
  */
 function requireCountry({ context }: AdminVisit): string {
-  const country = context.req.param('country') ?? ''
+  const country = pathParameter(context, 'country')
   if (country === othersSegment) return otherCountries
   if (!isCountry(country)) throw new SoukError('not-found', t('there is no such country'))
   return country

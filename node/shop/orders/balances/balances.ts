@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { nonNegativeInt, orderIdSchema, text } from '#util/id-schemas.ts'
 
 const sumSchema = z.object({ orders: z.int(), amount: z.int() })
 /** What was owed at an instant, and the orders that lack documents. */
@@ -40,7 +40,7 @@ export const periodSchema = z.object({ from: text().max(40), to: text().max(40),
 export type BalancePeriod = z.infer<typeof periodSchema>
 
 /** A request for the open balances of single orders. `after` is the `next` of the previous page. */
-export const balancePageQuerySchema = z.object({ before: text().max(40), after: z.int().min(0) })
+export const balancePageQuerySchema = z.object({ before: text().max(40), after: nonNegativeInt })
 /** A request for the open balances of single orders. */
 export type BalancePageQuery = z.infer<typeof balancePageQuerySchema>
 

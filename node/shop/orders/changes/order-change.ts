@@ -11,7 +11,7 @@ import {
   trackingSchema,
   type HistoryEntry,
 } from '#node/shop/orders/order.ts'
-import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { nonNegativeInt, orderIdSchema, positiveInt, text, userIdSchema } from '#util/id-schemas.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
 
@@ -47,7 +47,7 @@ export const transitionBody = z.object({
    */
   reference: text().max(referenceLengthMax).optional(),
   /** Precondition: the order's current revision (optimistic concurrency). */
-  revision: z.int().min(0).optional(),
+  revision: nonNegativeInt.optional(),
   /**
    * The tracking details, only for `shipped`. They correct an existing shipment if `shipmentNumber` is given,
    * or if the order has already shipped and `revision` is given.
@@ -57,7 +57,7 @@ export const transitionBody = z.object({
    * The number of the shipment to correct or cancel. Null always records a new shipment, whatever the order's
    * status.
    */
-  shipmentNumber: z.int().min(1).nullable().optional(),
+  shipmentNumber: positiveInt.nullable().optional(),
   /**
    * The amount of money.
    * - For `paid`, it defaults to the amount due. If nothing is due, it defaults to the order's total.
@@ -66,7 +66,7 @@ export const transitionBody = z.object({
    *   beyond what the shop owes is also credited, as goodwill.
    * - For `credited`, it is an amount to take off in addition to `lines` and `shipping`.
    */
-  amount: z.int().min(1).optional(),
+  amount: positiveInt.optional(),
   /**
    * For `refunded` and `credited`: the units to credit, and an `amount` off the units that the customer
    * keeps. `line` is an index into the order's lines. Like `shippingAmount` and `fee`, the amount includes
@@ -74,7 +74,7 @@ export const transitionBody = z.object({
    * `return-received` and `return-waived`: the units of the return, by default all that are still awaited.
    */
   lines: z
-    .array(z.object({ line: z.int().min(0), quantity: z.int().min(0), amount: z.int().min(1).optional() }))
+    .array(z.object({ line: nonNegativeInt, quantity: nonNegativeInt, amount: positiveInt.optional() }))
     .max(orderLinesMax)
     .optional(),
   /**
@@ -82,7 +82,7 @@ export const transitionBody = z.object({
    * credits a part of them.
    */
   shipping: z.boolean().optional(),
-  shippingAmount: z.int().min(1).optional(),
+  shippingAmount: positiveInt.optional(),
   /**
    * Declares that earlier credits of a plain amount were really for these `lines` and this shipping. Only the
    * rest of their value is then credited. For example, after a $5 refund that named no items, crediting a $30
@@ -93,7 +93,7 @@ export const transitionBody = z.object({
    * For a shipped order: a restocking fee, which is deducted from the credit for `lines` and `shipping`. It
    * includes tax only if prices do.
    */
-  fee: z.int().min(1).optional(),
+  fee: positiveInt.optional(),
   /** Whether credited, canceled or received units go back into stock. By default, only unshipped units do. */
   restock: z.boolean().optional(),
   /**
@@ -136,7 +136,7 @@ export const transitionBody = z.object({
    * The index of a history entry. For `voided`, it is the entry to void. For `return-received` and
    * `return-waived`, it is the entry that has credited the awaited units.
    */
-  entry: z.int().min(0).optional(),
+  entry: nonNegativeInt.optional(),
 })
 /** The body of `order.transition`. */
 export type TransitionBody = z.infer<typeof transitionBody>

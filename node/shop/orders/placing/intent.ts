@@ -11,6 +11,8 @@ import { offerSchema, type Offer } from '#node/shop/quotes/offer.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import {
   clientIdSchema,
+  nonNegativeInt,
+  optionalTrue,
   orderIdSchema,
   requestLocaleSchema,
   tagSchema,
@@ -54,23 +56,23 @@ export const orderIntentSchema = z.object({
   tags: z.array(tagSchema).max(5_000),
   dots: z.array(text().max(200)).max(5_000),
   ...orderDetailsSchema.shape,
-  catalogVersion: z.int().min(0),
+  catalogVersion: nonNegativeInt,
   /**
    * The home server's check of the cart. Any value but `agreed` becomes the reason for refusing the order.
    */
   verdict: z.enum(['agreed', 'cart-changed', 'empty-cart']),
   createdAtMs: z.number().min(0),
   terms: z.object({
-    total: z.int().min(0).optional(),
+    total: nonNegativeInt.optional(),
     ...choiceFields,
     client: clientIdSchema.optional(),
     locale: requestLocaleSchema,
-    availabilityIndex: z.int().min(0),
+    availabilityIndex: nonNegativeInt,
     offer: text()
       .max(offerLengthMax)
       .refine((json) => offerSchema.safeParse(tryParseJson(json)).success)
       .optional(),
-    isFromHold: z.literal(true).optional(),
+    isFromHold: optionalTrue,
   }),
 })
 

@@ -144,7 +144,7 @@ export class Outbox {
   applied(order: OrderRecord): void {
     const task = this.#tasks.get(order.id)
     if (task === undefined || task.result !== null) return
-    this.#setResult(task, { order, tags: this.#context.stores.shop.orders.getSoldTags(order.id) })
+    this.#setResult(task, { order, tags: this.#context.shop.orders.getSoldTags(order.id) })
   }
 
   /**

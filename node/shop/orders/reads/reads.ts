@@ -206,14 +206,14 @@ export class OrderReads {
   }
 
   #getLocal(id: OrderId, user: UserId | undefined): OrderRecord | null {
-    const order = this.#context.stores.shop.orders.get(id)
+    const order = this.#context.shop.orders.get(id)
     return order === null ? null : this.#asOwned(order, user)
   }
 
   /** Returns the order with `user` as its owner if that account has access to it. */
   #asOwned(order: OrderRecord, user: UserId | undefined): OrderRecord {
     if (user === undefined || order.user === user) return order
-    const access = findAccess(this.#context.stores.shop, order, user)
+    const access = findAccess(this.#context.shop, order, user)
     if (access === null) return order
     return access === 'email' ? { ...order, user, isMatchedByEmail: true } : { ...order, user }
   }

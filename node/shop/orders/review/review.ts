@@ -3,7 +3,7 @@ import { query } from '#node/core/module.ts'
 import type { Release } from '#node/shop/orders/changes/order-change.ts'
 import { endReview, releaseOrder } from '#node/shop/orders/commands.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
-import { orderIdSchema } from '#util/id-schemas.ts'
+import { emptySchema, orderIdSchema } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { reviewCountMax, reviewSchema, type Review } from './review-state.ts'
 
@@ -15,10 +15,10 @@ const batchMax = 20
 /** The most orders that one call of `finish` releases, which takes a few seconds. */
 const finishedOrdersMax = 2_000
 
-const stateQuery = query('review', { level: 1, request: z.object({}), response: reviewSchema })
+const stateQuery = query('review', { level: 1, request: emptySchema, response: reviewSchema })
 const listQuery = query('review-orders', {
   level: 1,
-  request: z.object({}),
+  request: emptySchema,
   response: z.array(orderIdSchema),
 })
 

@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import { itemList } from '#http/core/ui/components.ts'
+import { finePrint, itemList, smallText } from '#http/core/ui/components.ts'
 import { datalist, disclosure } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -28,7 +28,7 @@ function valuesHtml({ errors, action, rows }: Section, { name, values }: OptionD
     shown: shown.length,
     total: values.length,
   })
-  const note = shown.length < values.length ? html`<small>${partial}</small>` : ''
+  const note = shown.length < values.length ? smallText(partial) : ''
   return html`${itemList(items, 'option-values plain-list')} ${note} ${datalist(`known-${column}`, known)}`
 }
 
@@ -67,8 +67,7 @@ export function optionsSection(section: Section): Html {
     : t('Add options if the product comes in several sizes or colors.')
   return html`<section class="box" id="options">
     <h2>${t('Options')}</h2>
-    <p><small>${help}</small></p>
-    ${options.map((option, column) => optionHtml(section, option, column))}
+    ${finePrint(help)} ${options.map((option, column) => optionHtml(section, option, column))}
     ${options.length < optionsMax ? another : ''}
     <div class="buttons toolbar">
       ${stepButton(`${section.action}#variants`, 'update', t('Update variants'))}

@@ -20,6 +20,7 @@ import {
   notice,
   alert,
   hidden,
+  paragraph,
   table,
   itemList,
   textLink,
@@ -175,7 +176,7 @@ function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: Pr
   const rows = describeChanges(shop.i18n, diffProducts(saved, own))
   const differences =
     rows.length === 0
-      ? html`<p>${t('The saved product matches this form.')}</p>`
+      ? paragraph(t('The saved product matches this form.'))
       : table('striped', [t('Field'), t('Saved version'), t('Your version')], rows)
   const advice = tHtml('Save again to overwrite their changes, or <a>discard yours</a>.', {
     a: linkTo(productHref(saved.handle)),

@@ -1,0 +1,49 @@
+/** The promotions, attributes and costs of the recorded shop. */
+
+import assert from 'node:assert/strict'
+import { call, privateReads } from './client.ts'
+import { one, order, usd } from './orders.ts'
+
+/** Gives products attributes and a cost, gives a vendor attributes, and chooses the filters. */
+export async function describeProducts(): Promise<void> {
+  await call('PATCH admin/products/tea', {
+    vendor: 'Leaf & Co',
+    attributes: [{ name: 'Origin', values: ['Japan', 'Korea'] }],
+    variants: [{ sku: 'TEA', cost: usd(310) }],
+  })
+  const attributes = [{ name: 'Manufacturer', values: ['Leaf & Co', 'Teeweg 1, Hamburg'] }]
+  await call('PUT admin/vendors/Leaf%20%26%20Co', { name: 'Leaf & Co', attributes })
+  await call('PUT admin/attributes', { filters: ['Origin', 'Size'] }, { headers: { 'if-match': '*' } })
+  privateReads.push({ route: 'GET /api/products?option=Origin:Japan&facets=true', token: '' })
+  for (const path of ['vendors', 'attributes']) privateReads.push({ route: `GET /api/admin/${path}` })
+}
+
+/** Sells with each kind of promotion and a code, in French. Then refunds and edits that order. */
+export async function runPromotions(): Promise<void> {
+  const variant = (await call('GET admin/products/lamp'))['variants']![0]!['id']
+  const conditions = { automatic: true, collections: ['gifts'], quantityMin: 6 }
+  for (const promotion of [
+    { code: 'THREE', title: '3 for 2', value: { type: 'multi-buy', buy: 3, pay: 2 } },
+    { code: 'PRESENT', title: 'A free lamp', value: { type: 'gift', variant } },
+    { code: 'POSTAGE', title: 'Free shipping from 6', value: { type: 'free-shipping' } },
+  ])
+    await call('POST admin/discounts', { ...conditions, ...promotion })
+  const items = [{ source: '3 for 2', context: 'promotion', translation: '3 pour 2' }]
+  await call('PATCH admin/languages/fr/texts', { items })
+  const { placed, staff, pay, edit } = await order(
+    { LAMP: 1, TEA: 6 },
+    { discountCode: 'FIVE' },
+    undefined,
+    'fr',
+  )
+  assert.equal(placed['promotions']!.length, 3)
+  await pay()
+  await staff('POST /refunds', { reference: 'a', lines: one })
+  await edit([
+    { sku: 'TEA', quantity: 7 },
+    { sku: 'LAMP', quantity: 1 },
+  ])
+  privateReads.push({ route: 'GET /api/admin/orders?discount=THREE' })
+  for (const by of ['variant', 'discount'])
+    privateReads.push({ route: `GET /api/admin/reports/sales?from=2026-01-01&to=2026-03-01&by=${by}` })
+}

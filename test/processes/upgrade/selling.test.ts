@@ -1,0 +1,166 @@
+// @module-tag slow
+
+/**
+ * Tests a rolling upgrade from 1.0.0-rc.4 of a shop with automatic discounts, a translation and open orders.
+ * `upgrade.test.ts` tests the mechanism of an upgrade, under load.
+ */
+
+import { randomUUID } from 'node:crypto'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { buyerContact } from '#test/fixtures/invoices.ts'
+import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
+import type { Json } from '#test/fixtures/shop.ts'
+import { history, installRelease, releases } from '#test/formats/releases.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { runProgram } from '#test/harness/run-program.ts'
+import { allAlive, waitForConvergence, waitForPrimary } from '#test/processes/cluster-state.ts'
+import { root } from '#test/repository/sources.ts'
+import { useRelease } from './released-data.ts'
+
+const nodes = ['n1', 'n2', 'n3']
+const usd = (amount: number) => ({ amount, currency: 'USD' })
+const mug = { title: 'Mug', variants: [{ sku: 'MUG', price: usd(1_200) }] }
+
+/** Sends requests below /api/ to one node, by default as the admin. */
+function connect(cluster: TestCluster, node: string) {
+  const send = async (route: string, json?: object, headers: object = {}) => {
+    const [method = '', path = ''] = route.split(' ')
+    const response = await fetch(cluster.url(node, `/api/${path}`), {
+      method,
+      body: json ? JSON.stringify(json) : null,
+      headers: {
+        ...cluster.adminHeaders(),
+        'content-type': 'application/json',
+        'idempotency-key': randomUUID(),
+        ...headers,
+      },
+    })
+    return {
+      status: response.status,
+      etag: response.headers.get('etag'),
+      json: (await response.json()) as Json,
+    }
+  }
+  const call = async (...request: Parameters<typeof send>): Promise<Json> => {
+    const { status, json } = await send(...request)
+    if (status >= 300) throw new Error(`${node}: ${request[0]}: ${JSON.stringify(json)}`)
+    return json
+  }
+  return { send, call }
+}
+
+async function setUp(cluster: TestCluster): Promise<void> {
+  const { call } = connect(cluster, 'n1')
+  const replace = (path: string, json: object) => call(`PUT admin/${path}`, json, { 'if-match': '*' })
+  await call('PUT admin/products/sock', { title: 'Sock', variants: [{ sku: 'SOCK', price: usd(1_000) }] })
+  await call('PUT admin/products/mug', mug)
+  await replace('checkout-settings', {
+    country: 'DE',
+    pricesIncludeTax: true,
+    shippingRates: [{ name: 'DHL', countries: ['DE'], price: usd(690) }],
+    taxRates: [{ country: 'DE', rate: '19', shipping: 'goods' }],
+  })
+  await call('PUT admin/discounts/THIRD', { automatic: true, value: { type: 'percent', percent: '30' } })
+  await call('PUT admin/discounts/SHIP', { automatic: true, value: { type: 'free-shipping' } })
+  await replace('languages', { invoiceLanguage: 'order', languages: [{ locale: 'fr', isPublished: false }] })
+  await call('PATCH admin/languages/fr/texts', { items: [{ source: 'Sock', translation: 'Chaussette' }] })
+  await replace('languages', { invoiceLanguage: 'order', languages: [{ locale: 'fr', isPublished: true }] })
+  await waitForConvergence(cluster, nodes)
+}
+
+/** Orders three socks in French at the quoted total, and pays for them. */
+async function buy(cluster: TestCluster, node: string): Promise<Json> {
+  const { call } = connect(cluster, node)
+  const shopper = {
+    authorization: `Bearer ${(await call('POST guests', undefined, { authorization: '' }))['token']}`,
+  }
+  await call('POST cart/items', { sku: 'SOCK', quantity: 3 }, shopper)
+  const { hash } = await call('POST cart/quote', { contact: buyerContact }, shopper)
+  const order = await call('POST orders?language=fr', { hash, contact: buyerContact }, shopper)
+  expect(order['lines']).toMatchObject([{ title: 'Chaussette' }])
+  await call(`PATCH admin/orders/${order['id']}`, { status: 'paid', reference: 'bank' })
+  return order
+}
+
+/** Refunds one sock of an order and adds a mug. Returns the refund, and what the mug costs. */
+async function refundAndEdit(cluster: TestCluster, node: string, order: Json): Promise<unknown[]> {
+  const { send, call } = connect(cluster, node)
+  const path = `admin/orders/${order['id']}`
+  await call(`POST ${path}/refunds`, { reference: 'sock', lines: [{ line: 0, quantity: 1 }] })
+  const lines = [
+    { sku: 'SOCK', quantity: 2 },
+    { sku: 'MUG', quantity: 1 },
+  ]
+  const { etag } = await send(`GET ${path}`)
+  const { refunded, balance } = await call(`PUT ${path}/lines`, { lines }, { 'if-match': etag })
+  return [refunded!['amount'], balance!['amount']]
+}
+
+/** Returns the statuses of requests that need feature level 3, and the messages of those that fail. */
+async function tryNewFeatures(cluster: TestCluster, node: string): Promise<string[]> {
+  const { send } = connect(cluster, node)
+  const value = { type: 'multi-buy', buy: 3, pay: 2 }
+  const responses = [
+    await send('PUT admin/discounts/MUGS', { automatic: true, enabled: false, value }),
+    await send('PATCH admin/products/mug', { attributes: [{ name: 'Material', values: ['Clay'] }] }),
+    await send('PATCH admin/products/mug', { variants: [{ sku: 'MUG', cost: usd(500) }] }),
+    await send('GET admin/reports/sales'),
+  ]
+  return responses.map(({ status, json }) => `${status} ${json['detail'] ?? ''}`.trim())
+}
+
+const release = releases.find(({ version }) => version === '1.0.0-rc.4')!
+
+test(
+  'a shop sells as in 1.0.0-rc.4 during a rolling upgrade and a rollback, and combines its discounts once the upgrade is finalized',
+  needs(history),
+  async () => {
+    const old = installRelease(release)
+    await withCluster({ nodes: 3, release: old }, async (cluster) => {
+      await setUp(cluster)
+      const upgraded = new Set<string>()
+      const single = { total: { amount: 2_790 }, discountCode: 'THIRD' }
+      let open = await buy(cluster, 'n1')
+      /** Restarts a node on another release. Each node then sells, and changes an order of another node. */
+      const move = async (node: string, tree: string): Promise<void> => {
+        await cluster.stop(node)
+        useRelease(cluster, tree)
+        await cluster.command('start', node)
+        await until(`all nodes see ${node} alive again`, () => allAlive(cluster, nodes))
+        await waitForPrimary(cluster, nodes)
+        if (tree === root) upgraded.add(node)
+        else upgraded.delete(node)
+        for (const seller of nodes) {
+          expect(await refundAndEdit(cluster, seller, open)).toEqual([700, 840])
+          open = await buy(cluster, seller)
+          expect(open).toMatchObject(single)
+          // Saving a product must not send the new fields' defaults, which an older primary would refuse.
+          await connect(cluster, seller).call('PUT admin/products/mug', mug)
+        }
+        for (const staffNode of upgraded)
+          for (const response of await tryNewFeatures(cluster, staffNode))
+            expect(response, staffNode).toMatch(/^409 .*upgrade/)
+      }
+      for (const node of nodes) await move(node, root)
+      for (const node of nodes) await move(node, old)
+      for (const node of nodes) await move(node, root)
+
+      const SOUK_ADMIN_TOKEN_FILE = join(cluster.directory, 'admin-token')
+      const env = { ...cluster.env, SOUK_URL: cluster.url('n1'), SOUK_ADMIN_TOKEN_FILE }
+      expect(await runProgram(join(root, 'scripts/souk'), ['upgrade', 'finalize'], { env })).toMatchObject({
+        code: 0,
+      })
+      await waitForConvergence(cluster, nodes)
+      expect(await refundAndEdit(cluster, 'n2', open)).toEqual([700, 840])
+      const combined = await buy(cluster, 'n3')
+      expect(combined).toMatchObject({
+        total: { amount: 2_100 },
+        promotions: [{ code: 'THIRD' }, { code: 'SHIP' }],
+      })
+      expect(await refundAndEdit(cluster, 'n1', combined)).toEqual([700, 1_200])
+      expect(await tryNewFeatures(cluster, 'n2')).toEqual(['200', '200', '200', '200'])
+      for (const node of nodes) expect(cluster.log(node)).not.toMatch(/is invalid here|diverged|is damaged/)
+    })
+  },
+)

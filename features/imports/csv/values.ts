@@ -85,10 +85,10 @@ export class ValueReader {
     return { amount: 0, currency: this.#numbers.currency.code }
   }
 
-  optionalPrice(row: Row, column: Column): Money | null | undefined {
+  optionalPrice(row: Row, column: Column, rounds = false): Money | null | undefined {
     const text = row.text(column)
     if (!text) return text === '' ? null : undefined
-    const price = this.#numbers.readPrice(text, this.warn)
+    const price = this.#numbers.readPrice(text, this.warn, rounds)
     return isMessage(price) ? this.skip(column, 'clearly a price') : price
   }
 

@@ -264,7 +264,8 @@ function readVariant(reading: Reading, row: Row): VariantPatch {
     price: values.price(row, columns.price),
     compareAtPrice: values.optionalPrice(row, columns.compareAtPrice),
     scheduledSale: readScheduledSale(reading, row),
-    cost: values.optionalPrice(row, columns.cost),
+    // Round a cost, because an average purchase price often has more decimal places than the currency.
+    cost: values.optionalPrice(row, columns.cost, true),
     image: image === '' ? null : image,
     barcode: readBarcode(reading, row),
     weightGrams:

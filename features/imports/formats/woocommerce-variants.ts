@@ -168,7 +168,7 @@ export function readVariant(reading: WooReading, row: Row, parent = row): Varian
     sku: values.sku(row, columns.sku),
     options: {},
     ...readPrices(reading, row),
-    cost: values.optionalPrice(inherited, columns.cost),
+    cost: values.optionalPrice(inherited, columns.cost, true),
     barcode: values.code(row, barcodeColumn),
     weightGrams: values.grams(weighed, columns.weight, columns.gramsPerUnit),
     taxable: taxStatus ? !/^(none|shipping)$/i.test(taxStatus) : undefined,

@@ -39,9 +39,10 @@ export async function commitProductChange(
 export async function readHistory({ shop, staff }: AdminVisit, query: CatalogHistoryQuery) {
   const page = await shop.node.catalog.history(query)
   if (hasPermission(staff, 'costs:read')) return page
+  // A long SKU truncates a field's path before its last part, so any truncated path may be that of a cost.
   const items = page.items.map((entry) => ({
     ...entry,
-    fields: entry.fields.filter(({ field }) => !field.endsWith('.cost')),
+    fields: entry.fields.filter(({ field }) => !/\.cost$|.…$/s.test(field)),
   }))
   return { ...page, items }
 }

@@ -87,6 +87,16 @@ test('no page or endpoint shows a cost to a shopper or a packer', async () => {
   expect(await listLeaks(...packer, { authorization: `Bearer ${order.token}` })).toEqual([])
 })
 
+test('a packer’s history has no cost of a variant whose long SKU truncates the field’s path', async () => {
+  const app = await setUp()
+  const sku = 'L'.repeat(200)
+  const { id } = app.node.catalog.product(parseHandle('lamp'))!.variants[0]!
+  await send(app, 'PATCH', { variants: [{ id, sku, cost: usd(73_198) }] })
+  expect(await readText(app, `${path}/history`, asAdmin)).toContain('73198')
+  const packer = await createKey(app, 'packer', 'packer')
+  expect(await readText(app, `${path}/history`, packer)).not.toMatch(costPattern)
+})
+
 test('a product’s events have no cost', async () => {
   const { text } = await fetchFrom(await setUp(), '/api/admin/events', { headers: asAdmin })
   expect(text).toContain('"sku":"LAMP"')
@@ -121,6 +131,20 @@ describe('a cost stays', () => {
     expect((await importCsv(app, text)).json).toMatchObject({ updated: 0, rejected: [] })
     expect(readCost(app)).toBe(73_197)
   })
+})
+
+test('a new size gets the cost of the variant whose price it gets', async () => {
+  const app = await setUp()
+  const clerk = await AdminClient.at(app)
+  const inputs = readFormFields((await clerk.get('/admin/products/lamp')).text, 'product-edit')
+  const review = await clerk.post('/admin/products/lamp', {
+    ...inputs,
+    'option.0': 'Size',
+    'values.0': 'S, L',
+  })
+  await clerk.post('/admin/products/lamp', readFormFields(review.text, 'product-edit'))
+  const { variants } = app.node.catalog.product(parseHandle('lamp'))!
+  expect(variants.map(({ cost }) => cost?.amount)).toEqual([73_197, 73_197])
 })
 
 describe('a cost is removed', () => {
@@ -158,6 +182,18 @@ test.for([
   expect((await importCsv(app, file)).json).not.toHaveProperty('ignoredColumns')
   expect(readCost(app, handle)).toBe(450)
 })
+
+test.for([
+  ['lamp', 'SKU,Cost\nLAMP,4.1667\n'],
+  ['tea', 'Type,SKU,Name,Regular price,Cost of goods\nsimple,TEA,Tea,9.00,4.1667\n'],
+] as const)(
+  'an import rounds the cost of %s to the currency’s decimal places, and says so',
+  async ([handle, file]) => {
+    const app = await setUp()
+    expect((await importCsv(app, file)).text).toContain('rounded to 2 decimal places')
+    expect(readCost(app, handle)).toBe(417)
+  },
+)
 
 describe('below feature level 3', () => {
   test('a cost is refused, and a change without a cost is accepted', async () => {

@@ -87,14 +87,14 @@ function checkOptions(options: readonly OptionDraft[], locale: string): Errors {
 }
 
 /**
- * Returns a new variant with the prices, weight, tax and shipping settings of `template`. Its SKU, barcode,
+ * Returns a new variant with the prices, cost, weight, tax and shipping settings of `template`. Its SKU, barcode,
  * image and quantity are left empty.
  */
 export function createVariant(template: VariantDraft, values: VariantDraft['values']): VariantDraft {
   const { price, compareAtPrice, saleLastDay, weightGrams, taxable, requiresShipping, taxClass } = template
-  const { scheduledPrice, scheduledFirstDay, scheduledLastDay } = template
+  const { scheduledPrice, scheduledFirstDay, scheduledLastDay, cost } = template
   const prices = { price, compareAtPrice, saleLastDay, scheduledPrice, scheduledFirstDay, scheduledLastDay }
-  return { ...blankVariant, ...prices, weightGrams, taxable, requiresShipping, taxClass, values }
+  return { ...blankVariant, ...prices, cost, weightGrams, taxable, requiresShipping, taxClass, values }
 }
 
 /**

@@ -85,7 +85,7 @@ export type SalesPage = Awaited<ReturnType<typeof loadSales>>
 function listCsvColumns({ node }: AppContext, { by }: Choice): Columns<Row> {
   const { code, digits } = node.catalog.currency()
   const cell =
-    (name: keyof Row, decimals = 0) =>
+    (name: Exclude<keyof Row, 'isDeleted'>, decimals = 0) =>
     (row: Row): Cell => {
       const value = row[name]
       return typeof value === 'number' ? toMoneyCell(value, decimals) : value

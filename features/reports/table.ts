@@ -42,24 +42,29 @@ export function formatValue(shop: AppContext, column: Column, value: number | nu
   return isMoney ? formatMoney(shop, value) : value.toLocaleString(getAdminLanguage())
 }
 
-/** Returns how many variants a margin leaves out, or else the margin's share of the net sales. */
-export function describeMargin({ margin, netSales, variantsWithoutCost: count }: Partial<Row>): string {
+/**
+ * Returns how many variants a margin leaves out, or else the margin's share of the items' net sales. Shipping
+ * and adjustments have no margin, so they must not lower the share of the totals.
+ */
+export function describeMargin(row: Partial<Row> & { adjustments?: number }): string {
+  const { margin, netSales = 0, adjustments = 0, variantsWithoutCost: count } = row
   if (typeof margin !== 'number') return ''
   if (count) return t('{count, plural, one {# variant} other {# variants}} without a cost', { count })
-  return netSales ? (margin / netSales).toLocaleString(getAdminLanguage(), { style: 'percent' }) : ''
+  const sales = netSales - adjustments
+  return sales ? (margin / sales).toLocaleString(getAdminLanguage(), { style: 'percent' }) : ''
 }
 
 /** Renders a row's title, as a link to its product, its products or its discount. */
-function titleHtml({ by }: Choice, { id, title, sku, handle }: Row): Html | string {
+function titleHtml({ by }: Choice, { id, title, sku, handle, isDeleted }: Row): Html | string {
   if (by === 'vendor' || by === 'category') {
     if (id) return textLink(`/admin/products${toQueryString({ [by]: id })}`, title)
     return id === null ? t('Deleted products') : t('(none)')
   }
-  if (by === 'discount')
-    return html`${textLink(`/admin/discounts/${encodeURIComponent(id!)}`, title)}
-      <small>${title === id ? '' : id}</small>`
-  return html`${handle ? textLink(productHref(handle), title) : t('{name} (deleted)', { name: title })}
-    <small>${sku}</small>`
+  const [href, note] =
+    by === 'discount'
+      ? [!isDeleted && `/admin/discounts/${encodeURIComponent(id!)}`, title === id ? '' : id]
+      : [handle && productHref(handle), sku]
+  return html`${href ? textLink(href, title) : t('{name} (deleted)', { name: title })} <small>${note}</small>`
 }
 
 /** Renders a page of rows, with headings that sort them. The totals cover the rows of all pages. */

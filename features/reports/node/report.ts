@@ -66,6 +66,7 @@ export function createReportShape(money: z.ZodType<number>) {
     handle: text().optional().describe('The product, unless the variant was deleted'),
     daysOfStock: z.number().nullable().optional().describe('Null without sales or tracked stock'),
     discount: money.optional().describe('What the discount took off when its orders were placed'),
+    isDeleted: z.boolean().optional().describe('Whether the discount no longer exists'),
   })
   return {
     totals,

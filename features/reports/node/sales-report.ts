@@ -94,7 +94,8 @@ function* scanCatalog(reader: Reader, visit: (variant: Listed) => void): Steps<v
 
 /** Returns the fields that name the row of a variant. A deleted variant has no product, so it is its own. */
 function nameRow(by: Grouping, { id, title, sku, product }: Listed): Row {
-  if (by === 'vendor' || by === 'category') return { id: product?.[by] ?? null, title: product?.[by] ?? '' }
+  if (by === 'vendor' || by === 'category')
+    return { id: product?.[by] ?? null, title: product?.[by] ?? 'Deleted products' }
   if (product === undefined) return { id, title, sku }
   const { handle } = product
   return by === 'variant' ? { id, title, sku, handle } : { id: handle, title: product.title, handle }
@@ -150,7 +151,10 @@ export const salesReport: Report<SalesRequest, SalesResult> = {
     for (const { variants } of [sales, earlier])
       for (const [id, { title, sku }] of variants) count({ id, title, sku })
     const rows = discounts
-      ? [...discounts.rows.values()]
+      ? Array.from(discounts.rows.values(), (row) => ({
+          ...row,
+          isDeleted: !reader.one('SELECT 1 FROM discounts WHERE code = ?', row.id),
+        }))
       : Array.from(groups.values(), ([row, own]) =>
           Object.assign(row, own.getSums(), { daysOfStock: own.getDaysOfStock(days) }),
         )

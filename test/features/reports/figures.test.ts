@@ -70,7 +70,7 @@ describe('three mugs and a book with 10% off, after a refund of one mug and 5.00
 
   test('count for their code with what it took off at first, and with the whole net total', () => {
     expect(report(setUp(), { by: 'discount' }).items).toEqual([
-      { id: 'WELCOME10', title: 'WELCOME10', orders: 1, discount: 560, netSales: 3_659 },
+      { id: 'WELCOME10', title: 'WELCOME10', orders: 1, discount: 560, netSales: 3_659, isDeleted: false },
     ])
   })
 
@@ -121,6 +121,16 @@ test('a gift is a unit without sales, whose cost lowers the margin', () => {
   expect(findRow(shop, 'mug')).toMatchObject({ units: 1, netSales: 0, margin: -500 })
 })
 
+test('a gift of a refunded order is returned only if it was credited', () => {
+  const shop = new SockShop(['GIFT'])
+  const refund = (lines: ReturnType<typeof one>) =>
+    shop.change(shop.checkOut({ jacket: 1 }).id, 'paid', 'shipped', { to: 'refunded', lines })
+  expect(shop.get(refund(one())).status).toBe('refunded')
+  expect(findRow(shop, 'mug')?.returned).toBe(0)
+  refund([...one(), ...one(1)])
+  expect(findRow(shop, 'mug')?.returned).toBe(1)
+})
+
 describe('the rows', () => {
   test('include active variants without sales, and drafts only with sales', () => {
     const shop = new LedgerShop()
@@ -143,7 +153,11 @@ describe('the rows', () => {
     expect(findRow(shop, 'mug')).toMatchObject({ title: 'Beaker', units: 2 })
     expect(findRow(shop, 'mug')).not.toHaveProperty('handle')
     expect(findRow(shop, 'Acme', { by: 'vendor' })).toMatchObject({ units: 1, netSales: 8_403 })
-    expect(findRow(shop, null, { by: 'vendor' })).toMatchObject({ units: 2, netSales: 2_000 })
+    expect(findRow(shop, null, { by: 'vendor' })).toMatchObject({
+      title: 'Deleted products',
+      units: 2,
+      netSales: 2_000,
+    })
   })
 
   test('have the margin of only the variants with a cost, and none if no sold variant has a cost', () => {
@@ -199,7 +213,7 @@ describe('by discount', () => {
   test('an order is in the row of each of its promotions and of its code', () => {
     const shop = new SockShop(['SOCKS', 'GIFT'])
     shop.checkOut({ sock: 3, jacket: 1 }, { discountCode: 'WELCOME10' })
-    const sums = { orders: 1, netSales: 13_025 }
+    const sums = { orders: 1, netSales: 13_025, isDeleted: false }
     expect(report(shop, { by: 'discount' }).items).toEqual([
       { id: 'SOCKS', title: '3 for 2', discount: 1_000, ...sums },
       { id: 'GIFT', title: 'A free mug', discount: 0, ...sums },

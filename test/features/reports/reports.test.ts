@@ -1,6 +1,6 @@
 /** The sales report's page, endpoint and CSV file. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { reportsModule } from '#features/reports/node/module.ts'
 import { putCode } from '#test/fixtures/checkout.ts'
 import { buyerContact, buyLamps, configure, returnLamp } from '#test/fixtures/invoices.ts'
@@ -51,7 +51,12 @@ test('the API, the CSV file, the page and the dashboard have the same figures, o
   expect((await clerk.get('/admin')).text).toMatch(/\$399\.77[^]*Best sellers[^]*\$327\.71/)
 })
 
-test('a row by discount leads to its discount', async () => {
+test('the total margin is the same share as that of the only product sold, whatever shipping costs', async () => {
+  const { text } = await (await setUp()).clerk.get('/admin/reports')
+  expect(text).toMatch(/<tbody>[^]*54%[^]*<tfoot>[^]*54%/)
+})
+
+test('a row by discount leads to its discount, unless the discount was deleted', async () => {
   const { app, clerk } = await setUp()
   await putCode(app.node, 'TEN')
   const { token } = (await fetchFrom(app, '/api/guests', { method: 'POST' })).json as unknown as {
@@ -64,6 +69,10 @@ test('a row by discount leads to its discount', async () => {
     /href="\/admin\/discounts\/TEN"[^]*\$13\.00/,
   )
   expect((await get(app, '/export?by=discount')).text.split('\n')[1]).toBe('TEN,TEN,1,USD,102.43,13.00')
+  await fetchFrom(app, '/api/admin/discounts/TEN', { method: 'DELETE', headers: asAdmin })
+  const { text } = await clerk.get('/admin/reports?by=discount')
+  expect(text).toContain('TEN (deleted)')
+  expect(text).not.toContain('/admin/discounts/TEN')
 })
 
 test('the pages of a report have each row once, and the totals of all rows', async () => {
@@ -124,4 +133,15 @@ test('a bad period or column gets an error that names it, and the page lets staf
     }
     expect((await clerk.get(`/admin/reports?${query}`)).text).toContain('name="from"')
   }
+})
+
+test('below feature level 3, the report says why it is missing, and the dashboard still opens', async () => {
+  const { app, clerk } = await setUp()
+  vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 3)
+  const pages = [await get(app), await get(app, '/export'), await clerk.get('/admin/reports')]
+  for (const { status, text } of pages) {
+    expect(status).toBe(409)
+    expect(text).toContain('upgrade')
+  }
+  expect((await clerk.get('/admin')).text).toContain('$399.77')
 })

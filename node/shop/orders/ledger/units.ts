@@ -46,11 +46,13 @@ export function countReturned(order: LedgerOrder): number[] {
 
 /**
  * Returns how many units of each line were credited after they had shipped. In a refunded order, that is every
- * shipped unit, even if the refund named only an amount.
+ * shipped unit, even if the refund named only an amount. A gift stays with the customer unless it is credited.
  */
 export function countSentBack(order: LedgerOrder & Pick<OrderRecord, 'status'>): number[] {
   const shipped = order.status === 'refunded' ? countShipped(order) : []
-  return countCredited(order).map(({ returned }, line) => Math.max(returned, shipped[line] ?? 0))
+  return countCredited(order).map(({ returned }, line) =>
+    order.lines[line]!.isGift ? returned : Math.max(returned, shipped[line] ?? 0),
+  )
 }
 
 /**

@@ -48,8 +48,11 @@ export type Part = Omit<Draft['lines'][number], 'line'> & {
   readonly reduction: number
   /** Set if the part is a gift that the order has, or had before its last edit. */
   readonly isGift?: true | undefined
-  /** Set if `unitPrice` is the price in the shop's country, from which an export may deduct the tax. */
-  readonly isHomePrice?: true
+  /**
+   * The agreed price before a switch between pickup and delivery. If it is set, `unitPrice` is the price in
+   * the shop's country, from which an export may deduct the tax.
+   */
+  readonly formerPrice?: number
 }
 
 /** Units of an order's line that a draft's line takes over. */

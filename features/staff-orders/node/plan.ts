@@ -130,8 +130,11 @@ function checkLines(
   units: DraftPlan['units'],
 ) {
   if (lines.length === 0) return { problem: 'an order needs at least one item', path: 'lines' }
-  if (draft.edit !== undefined && !base!.exchangeFor && lines.every(({ isGift }) => isGift))
-    return { problem: 'a gift can’t ship alone; cancel the order instead', path: 'lines' }
+  const isGiftAlone =
+    lines.some(({ isGift }) => isGift) &&
+    lines.every((line) => line.isGift || line.requiresShipping === false)
+  if (draft.edit !== undefined && !base!.exchangeFor && isGiftAlone)
+    return { problem: 'a gift can’t ship alone; remove the gift, or cancel the order', path: 'lines' }
   if (items.lines.length > orderLinesMax)
     return {
       problem: withValues('an order has at most {count} lines', { count: orderLinesMax }),

@@ -6,7 +6,7 @@
 import { fullTitle } from '#node/shop/catalog/product.ts'
 import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
 import { getQuote, getRemainder, listCredits, listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
-import { listEvents } from '#node/shop/orders/ledger/events.ts'
+import { listEvents, listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import type { HeldLine } from '#node/shop/orders/ledger/shared-code.ts'
 import type { OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -81,6 +81,17 @@ function keepsShipping({ pricing }: OrderRows, subject: Subject, code: AppliedDi
 }
 
 /**
+ * Returns whether a promotion made this shipping method free at the checkout. The method is then free again if
+ * staff change to another method and back.
+ */
+function isPromotedMethod({ base }: Subject, name: string | undefined): boolean {
+  const { quote } = (base && (listEventsOf(base, 'edited')[0]?.previous ?? base)) ?? {}
+  return (
+    quote?.shippingMethod?.name === name && !!quote?.promotions?.some(({ type }) => type === 'free-shipping')
+  )
+}
+
+/**
  * Quotes all lines of a draft at today's tax and shipping rates. If staff enter a shipping price but there is
  * no method to name it, the result has the `shippingProblem` `no-rate`.
  */
@@ -92,9 +103,9 @@ function quoteDraft(
 ) {
   const { draft, base, contact: destination } = subject
   const { pricing, variants } = tables
-  const lines = parts.map(({ variant, quantity, unitPrice, isHomePrice, isGift }) => {
+  const lines = parts.map(({ variant, quantity, unitPrice, formerPrice, isGift }) => {
     const listed = variants.get(variant)?.price ?? 0
-    const isPriceFinal = unitPrice !== undefined && !isHomePrice
+    const isPriceFinal = unitPrice !== undefined && formerPrice === undefined
     return { variant, quantity, unitPrice: unitPrice ?? listed, isPriceFinal, isGift }
   })
   const placed = base?.quote?.shippingMethod ?? undefined
@@ -106,7 +117,9 @@ function quoteDraft(
   const offer = (exemption ?? shipping) && { exemption, shipping }
   const choices = { destination, discount, shippingMethod, offer }
   const rated = pricing.quote(lines, choices)
-  const price = draft.shippingPrice ?? (draft.exchange || keepsShipping(tables, subject, discount) ? 0 : null)
+  const isFree =
+    draft.exchange || keepsShipping(tables, subject, discount) || isPromotedMethod(subject, shippingMethod)
+  const price = draft.shippingPrice ?? (isFree ? 0 : null)
   if (price === null) return rated
   const own = shippingMethod === undefined ? null : { name: shippingMethod, deliveryDays: null }
   const listed = rated.shippingProblem === null && rated.quote.shippingMethod
@@ -204,8 +217,21 @@ function withHomePrices(tables: OrderRows, { draft, base }: Subject, parts: Part
     const isFixed = staying > 0 || !tables.variants.get(variant) || draft.lines[row]!.unitPrice !== undefined
     if (isFixed || unitPrice === undefined) return part
     const deducted = base!.quote?.isHomeTaxDeducted ? parsePercent(quote.lines[row]!.rate) : 0
-    return { ...part, unitPrice: scale(unitPrice, wholePercent + deducted, wholePercent), isHomePrice: true }
+    const homePrice = scale(unitPrice, wholePercent + deducted, wholePercent)
+    return { ...part, unitPrice: homePrice, formerPrice: unitPrice }
   })
+}
+
+/**
+ * Returns a part's reduction at its new unit price. If a switch between pickup and delivery changes the tax in
+ * that price, the share of a percentage or of a multi-buy changes too, so that one of three socks stays free.
+ */
+function scaleReduction({ base }: Subject, part: Part, unitPrice: number): number {
+  const { formerPrice, reduction } = part
+  const promotion = base?.quote?.promotions?.find(({ code }) => code === findPromotion(base, part))
+  return formerPrice && promotion && promotion.type !== 'amount'
+    ? scale(reduction, unitPrice, formerPrice)
+    : reduction
 }
 
 /**
@@ -266,7 +292,12 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
       !findContinued(subject, part) || (isMoved && staying === 0 && tables.variants.get(variant) !== null)
     const { rate } = isTaxedAnew ? rated.lines[index]! : totals.lines[origin]!
     const amount = quantity * prices[index]!
-    return { ...part, amount, rate, reduction: Math.min(amount, part.reduction) }
+    return {
+      ...part,
+      amount,
+      rate,
+      reduction: Math.min(amount, scaleReduction(subject, part, prices[index]!)),
+    }
   })
   const { shares, beside } = divideDiscount(tables, subject, priced, { ...rated, ...totals })
   const lines = priced.map((part, index) => {

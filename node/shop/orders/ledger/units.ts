@@ -27,13 +27,16 @@ function countCredited(order: LedgerOrder) {
       const left =
         (items.lines[line]?.quantity ?? 0) - Math.max(count.credited, count.removed + shipped[line]!)
       const unshipped = isOpenStatus(before) ? left : 0
-      // A return also credits a gift that has not shipped, which therefore does not come back.
-      const returned = entry.isReturn && !order.lines[line]!.isGift ? named : Math.max(0, named - unshipped)
+      // A return also credits a gift that has not shipped, which therefore does not come back. That gift is
+      // restocked even if the returned items are not.
+      const isGiftInReturn = entry.isReturn && order.lines[line]!.isGift
+      const returned = entry.isReturn && !isGiftInReturn ? named : Math.max(0, named - unshipped)
       const dropped = isEnd ? unshipped : named - returned
       count.credited = isEnd ? count.quantity : count.credited + named
       count.removed += isEnd ? 0 : dropped
       count.returned += returned
-      count.restocked += (entry.restock === false ? 0 : dropped) + (entry.restock === true ? returned : 0)
+      count.restocked +=
+        (entry.restock === false && !isGiftInReturn ? 0 : dropped) + (entry.restock === true ? returned : 0)
     }
   }
   return counts

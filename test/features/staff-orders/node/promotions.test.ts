@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listCurrentPromotions } from '#node/shop/quotes/quote.ts'
+import { buyerContact, exportingSettings } from '#test/fixtures/invoices.ts'
 import { toLines, type Items } from '#test/fixtures/ledger-shop.ts'
 import { SockShop } from '#test/fixtures/sock-shop.ts'
 import { variantId } from '#test/fixtures/stores.ts'
@@ -163,6 +164,13 @@ describe('a gift', () => {
     expect(shop.get(id).history.findLast(({ awaited }) => awaited)!.awaited).toEqual(lines)
   })
 
+  test('that has not shipped is restocked even if the returned paid unit is not', () => {
+    const { shop, id } = buy({ jacket: 1 })
+    const lines = [{ line: 0, quantity: 1 }]
+    shop.change(id, { to: 'shipped', lines }, { to: 'refunded', lines, isReturn: true, restock: false })
+    expect(shop.stock('mug')).toBe(10)
+  })
+
   test('still ships if the last paid unit is exchanged', () => {
     const { shop, id } = buy({ jacket: 1 })
     shop.exchange(shop.change(id, { to: 'shipped', lines: [{ line: 0, quantity: 1 }] }), { wool: 1 })
@@ -207,4 +215,45 @@ describe('a gift', () => {
     shop.edit(shop.change(id, 'paid'), { jacket: 1, sock: 1, mug: 2 })
     expect(shop.balance(id)).toBe(1_200)
   })
+})
+
+describe('a switch between delivery and pickup', () => {
+  const parcel = { ...exportingSettings.shippingRates[0]!, price: 690, freeFrom: null }
+  const shippingRates = [parcel, { ...parcel, name: 'Pickup', price: 0, pickup: { instructions: '' } }]
+  const taxRates = exportingSettings.taxRates.map((rate) =>
+    rate.country === 'CH' ? { ...rate, deductsHomeTax: true } : rate,
+  )
+  const swiss = { ...buyerContact, country: 'CH', postalCode: '8001' }
+
+  /** Switches an order of 3 socks to a pickup and back, and returns its three totals. */
+  function switchTwice(shop: SockShop, contact = buyerContact): number[] {
+    const { id, total } = shop.checkOut({ sock: 3 }, {}, contact)
+    const totals = ['Pickup', parcel.name].map((shippingMethod) => {
+      shop.edit(id, { sock: 3 }, { shippingMethod })
+      return getCurrent(shop.get(id)).quote.total
+    })
+    return [total, ...totals]
+  }
+
+  test('and back restores the free shipping of a promotion', () => {
+    expect(switchTwice(new SockShop(['SHIP'], { shippingRates }))).toEqual([3_000, 3_000, 3_000])
+  })
+
+  test('keeps one of 3 exported socks free, although the shop’s tax changes their price', () => {
+    const shop = new SockShop(['SOCKS'], { shippingRates, taxRates })
+    expect(switchTwice(shop, swiss)).toEqual([1_680 + 690, 2_000, 1_680 + 690])
+  })
+
+  test('keeps the amount of a promotion that takes off a fixed amount', () => {
+    const shop = new SockShop([], { shippingRates, taxRates })
+    shop.promote('OFF', { value: { type: 'amount', amount: 500 } })
+    expect(switchTwice(shop, swiss)).toEqual([2_020 + 690, 2_500, 2_020 + 690])
+  })
+})
+
+test('an edit can’t leave a gift as the only item of a parcel', () => {
+  const shop = new SockShop(['GIFT'])
+  shop.editProduct('book', { variants: [{ id: variantId('book'), requiresShipping: false }] })
+  const { id } = shop.checkOut({ jacket: 1, book: 1 })
+  expect(() => shop.edit(id, { book: 1, mug: 1 })).toThrow('can’t ship alone')
 })

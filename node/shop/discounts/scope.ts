@@ -54,14 +54,15 @@ function isInAny({ records }: ScopeRows, product: Product, collections: readonly
 /**
  * Returns the variants of the lines that a discount does not cover. With `excludesReduced`, that includes
  * each line that costs less than its variant's regular price.
+ * @param products The products that were already read. Share it between discounts, to parse each product once.
  */
 export function listExcluded(
   rows: ScopeRows,
   { collections, excludesReduced }: Pick<AppliedDiscount, 'collections' | 'excludesReduced'>,
   lines: readonly ScopeLine[],
+  products = new Map<Handle, Product | null>(),
 ): VariantId[] {
   if (collections === undefined && excludesReduced !== true) return []
-  const products = new Map<Handle, Product | null>()
   const read = (handle: Handle): Product | null => rows.products.get(handle)
   const isExcluded = ({ variant: id, unitPrice }: ScopeLine): boolean => {
     const handle = rows.variants.get(id)?.handle

@@ -278,9 +278,13 @@ export class QuoteService {
     const isPayable = ({ quote: { total } }: QuoteResult): boolean =>
       this.#isPayable({ total, requiresShipping: this.requiresShipping(cart) })
     const findPayable = (shippingMethod: string | undefined) => {
-      const quotes = listQuotes(shop, basket, { ...choices, shippingMethod, discount })
+      const chosen = { ...choices, shippingMethod, discount }
+      const quotes = listQuotes(shop, basket, chosen)
       const best = quotes.next().value!
       if (promotions.length === 0 || isPayable(best)) return best
+      // Don't search if the promotions are not the cause, as with a total above a gateway's limit. Anybody
+      // can fill such a cart, and the search would price that cart once per promotion and shipping method.
+      if (!isPayable(shop.pricing.quote(cart.items, chosen))) return best
       // No payment method accepts the best total, and the shopper can't remove a promotion. So use the next
       // quote that can be paid. The state machine accepts the total of any of these quotes.
       const other = quotes.find(isPayable)

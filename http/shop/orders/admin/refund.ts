@@ -159,8 +159,14 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
   const { quantities, values, shipping: shares } = getRemainder(order)
   const quote = getQuote(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
-  const details = order.lines.map(({ sku, unitPrice }, line) =>
-    [sku, money(unitPrice), quote.lines[line]!.discount > 0 && t('discounted')].filter(Boolean).join(' · '),
+  const details = order.lines.map(({ sku, unitPrice, isGift }, line) =>
+    [
+      sku,
+      isGift ? t('A gift. If it has not shipped, it is credited with the last paid item.') : money(unitPrice),
+      quote.lines[line]!.discount > 0 && t('discounted'),
+    ]
+      .filter(Boolean)
+      .join(' · '),
   )
   const rows = getCurrent(order).lines.map(({ title, line }) => [
     html`${title}${lineMetadataHtml(shop, order, line)}<small>${details[line]}</small>`,

@@ -138,6 +138,23 @@ describe('a cart', () => {
     expect(toText(shopper.text)).toContain(text)
   })
 
+  test('skips a promotion whose total no payment method accepts', async () => {
+    const { app } = await stockedShop()
+    await promote(app, 'X', twoForOne)
+    app.node.quotes.setPayableCheck(({ total }) => total > 5_000)
+    expect((await fillCart(app, 2)).cart['total']).toMatchObject({ amount: 9_800 })
+  })
+
+  test('is not priced again for each promotion if it can’t be paid without promotions either', async () => {
+    const { app } = await stockedShop()
+    for (const code of 'ABCDE') await promote(app, code, twoForOne)
+    const { token } = await fillCart(app, 2)
+    const isPayable = vi.fn<() => boolean>(() => false)
+    app.node.quotes.setPayableCheck(isPayable)
+    await fetchFrom(app, '/api/cart', { token })
+    expect(isPayable).toHaveBeenCalledTimes(2)
+  })
+
   test('says that a promotion needs no code', async () => {
     const { app } = await stockedShop()
     await promote(app, 'X', twoForOne)
@@ -212,6 +229,14 @@ describe('staff', () => {
       await AdminClient.at(app)
     ).post('/admin/discounts/summary', { type: 'gift', variant: 'brass' })
     expect(text).toMatch(/<option value="LAMP"[^>]*>Brass Lamp/)
+  })
+
+  test('read in the refund form that a gift is credited with the last paid item', async () => {
+    const { app } = await startFrenchShop()
+    await promoteLamp(app)
+    const { id } = await buy(app)
+    const { text } = await (await AdminClient.at(app)).get(`/admin/orders/${id}/refund`)
+    expect(text).toContain('LAMP · A gift. If it has not shipped, it is credited')
   })
 
   test('find and export the orders of a promotion, unless they may not read discounts', async () => {

@@ -43,7 +43,7 @@ export type BookedEntry = {
 export type BookedOrder = {
   readonly id: string
   readonly status: string
-  readonly lines: readonly (BookedLine & { readonly unitPrice: number })[]
+  readonly lines: readonly (BookedLine & { readonly unitPrice: number; readonly isGift?: true | undefined })[]
   /** The order whose returned items this one replaces. */
   readonly exchangeFor?: string | undefined
   readonly code: string | null
@@ -208,7 +208,8 @@ export function countUnpaidUnits({ orders, stock }: Books): number {
         ),
     )
     .flatMap((order) => order.lines.filter((line) => stock.some(({ variant }) => variant === line.variant)))
-  return sum(lines.map(({ quantity }) => quantity))
+  // A gift counts toward no limit, because the shopper has not asked for the gift.
+  return sum(lines.map(({ quantity, isGift }) => (isGift ? 0 : quantity)))
 }
 
 function* checkStock({ stock }: Books, balances: readonly Balance[]): Generator<string> {

@@ -89,8 +89,8 @@ export type RecordsDefinition<Of extends Fields> = {
 export type Records<Of extends Fields> = { readonly fields: Of }
 
 /**
- * A product. Its titles are in the shopper's language, but its category and tags are not. Amounts are in
- * minor units.
+ * A product. Its titles are in the shopper's language, but its category, tags and attributes are not.
+ * Amounts are in minor units.
  */
 export type Product = {
   readonly handle: string
@@ -100,6 +100,8 @@ export type Product = {
   readonly vendor: string
   readonly category: string
   readonly tags: readonly string[]
+  /** The product's attributes, followed by those of its vendor. */
+  readonly attributes: readonly { readonly name: string; readonly values: readonly string[] }[]
   /** Its first image, for `shop.image`. */
   readonly image: string | null
   readonly variants: readonly {

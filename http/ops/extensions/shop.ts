@@ -15,6 +15,7 @@ import { getAdminLanguage } from '#http/core/ui/i18n/admin.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import { readFields } from '#http/shop/carts/fields.ts'
+import { withVendorAttributes } from '#http/shop/catalog/attributes.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
 import type { Batch, Line, Order, Product, Shop, WritableShop, Shopper } from '#node/extension.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
@@ -92,7 +93,20 @@ export function toProduct({ node, i18n }: AppContext, product: StoredProduct): P
     },
   }))
   const image = images[0]?.src ?? null
-  return { handle, title, path: productPath(handle), vendor, category, tags: [...tags], image, variants }
+  return {
+    handle,
+    title,
+    path: productPath(handle),
+    vendor,
+    category,
+    tags: [...tags],
+    image,
+    variants,
+    // Use a getter here too, so that a cached page does not depend on the vendors without need.
+    get attributes() {
+      return structuredClone(withVendorAttributes(node, product).attributes)
+    },
+  }
 }
 
 type StoredLine = Pick<Line, 'sku' | 'title' | 'quantity' | 'unitPrice'> & {

@@ -260,3 +260,18 @@ test('staff enter a gift message and a name tag when they create an order, and a
   await callAdmin(app, 'POST', 'erasures', { email: ada.email })
   expect((await callAdmin(app, 'GET', 'orders')).text).not.toContain('Enjoy')
 })
+
+test('a field can depend on the attributes of a product and of its vendor', async () => {
+  const extension = await install((souk) =>
+    souk.lineFields(
+      { text: { type: 'text', label: 'Engraving' } },
+      (_shop, { attributes }) => attributes.map(({ values }) => values[0]).join() === 'Brass,Yes',
+    ),
+  )
+  const { app } = await stockedShop({ extensions: [[extension]] })
+  const attributes = [{ name: 'Material', values: ['Brass'] }]
+  await callAdmin(app, 'PATCH', 'products/lamp', { vendor: 'Acme', attributes })
+  expect((await fetchFrom(app, '/products/lamp')).text).not.toContain('Engraving')
+  await callAdmin(app, 'PUT', 'vendors/Acme', { attributes: [{ name: 'Engravable', values: ['Yes'] }] })
+  expect((await fetchFrom(app, '/products/lamp')).text).toContain('Engraving')
+})

@@ -33,7 +33,7 @@ const frozen = {
   HttpRequest: 'header text form signal shopper',
   Page: 'title body description image head',
   Slots: 'product productAction head menu footer sitemap cart order adminOrder dashboard card productData',
-  Product: 'handle title path vendor category tags image variants',
+  Product: 'handle title path vendor category tags attributes image variants',
   Order: 'id number status createdAt total locale balance lines isPaid fields',
   Line: 'sku title quantity unitPrice variant product weightGrams requiresShipping fields',
   Shopper: 'id email name isVerified',

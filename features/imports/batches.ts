@@ -52,9 +52,9 @@ const importRetryMs = 10_000
 const importRetryPauseMs = 250
 
 const largeEditWarning =
-  'The file changes translated texts. Shoppers read the new originals in every language, until you translate them again or keep the old translations under Languages.'
+  'This changes translated texts. Shoppers read the new originals in every language, until you translate them again or keep the old translations under Languages.'
 const correctionWarning =
-  'The file corrects translated texts. Their translations stay, and are listed as outdated under Languages.'
+  'This corrects translated texts. Their translations stay, and are listed as outdated under Languages.'
 const priorPriceWarning =
   'Shoppers see a lower compare-at price, or none. In the EU it is at most the lowest price in the 30 days before the reduction.'
 

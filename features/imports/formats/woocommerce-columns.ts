@@ -249,7 +249,7 @@ export function findWooColumns(header: Header) {
   const attributes = Array.from({ length: attributesMax }, (_, index) => {
     const list = (part: keyof typeof attributeTranslations): string[] => listAttributeTitles(index, part)
     if (!header.has(...list('name')) || !header.has(...list('value'))) return []
-    const visible = header.find(...list('visible'))
+    const visible = header.keepFirst(...list('visible'))
     return [{ name: header.keep(...list('name')), value: header.keep(...list('value')), visible }]
   })
   const weightTitle = header.names.find((title) => /^(weight|gewicht|poids|peso|вес)\s?\(/i.test(title))

@@ -107,6 +107,7 @@ test('WooCommerce’s visible attributes become attributes, and not a table in t
     attributes: [{ name: 'Volume', values: ['0,5 l', '1 l'] }],
   })
   expect(listWarnings(report)).toContain('neither options nor visible')
+  expect(report.ignoredColumns).toBeUndefined()
   await load(`${header}1,simple,Jug,Glass,9,Volume,,1,,,\n`)
   expect(product('jug').attributes).toEqual([])
 })

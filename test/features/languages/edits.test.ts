@@ -295,7 +295,7 @@ test('the preview of an import warns of the translations that the file takes off
     type: 'text/csv',
     body: 'Handle,Title\nlamp,Lamp of brass\n',
   })
-  expect(text).toContain('The file changes translated texts')
+  expect(text).toContain('This changes translated texts')
   expect(new Dictionary(app.node, 'fr').table.listEdits(10)).toEqual([])
 })
 

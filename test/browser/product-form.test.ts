@@ -131,4 +131,17 @@ describe('the product form in a browser', needs(chromium), () => {
     expect(await page.locator(`#${await added.getAttribute('list')} [value=Silk]`).count()).toBe(1)
     expect(errors).toEqual([])
   })
+
+  test('one click on Save stores a value that was just typed for a vendor’s attribute', async () => {
+    const json = { attributes: [{ name: 'Manufacturer', values: ['Acme Ltd'] }] }
+    await fetchFrom(shop.app, '/api/admin/vendors/Acme', { method: 'PUT', headers: asAdmin, json })
+    const { page } = await shop.visit()
+    await logInToAdmin(page)
+    await page.goto('/admin/vendors/Acme/edit')
+    await page.getByLabel('Add a value').first().fill('1 Old Road')
+    await page.getByRole('button', { name: 'Save' }).click({ position: { x: 20, y: 5 } })
+    await page.waitForURL(/done=saved/)
+    const { text } = await fetchFrom(shop.app, '/api/admin/vendors/Acme', { headers: asAdmin })
+    expect(text).toContain('["Acme Ltd","1 Old Road"]')
+  })
 })

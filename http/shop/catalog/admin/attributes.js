@@ -11,6 +11,9 @@ for (const row of document.querySelectorAll('.attribute-edit')) {
   })
   // Move an added value into the list of values, so that staff can pick the next value.
   added.addEventListener('change', () => {
+    // Don't move the value while staff press Save. The longer list would push the button away from the pointer,
+    // and the click would be lost. The form submits this input too.
+    if (document.querySelector('button:hover')) return
     values.value = `${values.value.trim()}\n${added.value}`.trim()
     added.value = ''
   })

@@ -10,11 +10,16 @@ import {
   type Attribute,
 } from '#node/shop/catalog/attributes.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
+import { toValueKey } from '#node/shop/search/option-keys.ts'
+import { ascending } from '#util/lists.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 
 type Vendor = { readonly name: string }
 
-/** For each version of the list of vendors, the vendors by the keys of their names. */
+/**
+ * For each version of the list of vendors, the vendors by the keys of their names. As in the filter by vendor,
+ * a straight apostrophe equals a curly apostrophe.
+ */
 const vendorsByKey = new WeakMap<object, Map<string, Vendor[]>>()
 
 /**
@@ -23,8 +28,8 @@ const vendorsByKey = new WeakMap<object, Map<string, Vendor[]>>()
  */
 export function withVendorAttributes({ records }: SharedContext['node'], product: Product): Product {
   const all = records.list(vendorRecords)
-  const byKey = vendorsByKey.getOrInsertComputed(all, () => Map.groupBy(all, ({ name }) => toNameKey(name)))
-  const vendors = byKey.get(toNameKey(product.vendor))
+  const byKey = vendorsByKey.getOrInsertComputed(all, () => Map.groupBy(all, ({ name }) => toValueKey(name)))
+  const vendors = byKey.get(toValueKey(product.vendor))
   if (vendors === undefined) return product
   const vendor = vendors.find(({ name }) => name === product.vendor) ?? vendors[0]!
   const inherited = records.find(vendorRecords, vendor.name)?.value.attributes ?? []
@@ -39,7 +44,10 @@ export function translateAttribute({ translate }: Translator, { name, values }: 
   }
 }
 
-/** The properties by which Google lets variants differ, and the names that usually mean them. */
+/**
+ * The properties by which Google lets variants differ, and the names that usually mean them. The first match
+ * applies, so "Fabric color" is a color.
+ */
 const usualNames = [
   ['color', /\b(colou?rs?|couleur|colore|kleur|cor|kolor|färg|farve|farge|barva|farba|väri|szín)\b|farbe/i],
   [
@@ -52,7 +60,7 @@ const usualNames = [
 
 /**
  * Maps the names of a product's options and attributes to schema.org properties. Each property is used once,
- * and an option takes precedence.
+ * and an option takes precedence. Among attributes, the shortest name does, so "Color" wins over "Band color".
  *
  * If the merchant has chosen names for a property, only those count. Otherwise the usual names do. If a name
  * means no property, its translations count.
@@ -64,9 +72,9 @@ export function mapProperties(
 ): ReadonlyMap<string, string> {
   const chosen = node.settings.read(attributeSetting).value
   const findUsual = (name: string) =>
-    usualNames.findLast(([property, usual]) => chosen[property].length === 0 && usual.test(name))
+    usualNames.find(([property, usual]) => chosen[property].length === 0 && usual.test(name))
   const names = new Map<string, string>()
-  for (const { name } of [...options, ...attributes]) {
+  for (const { name } of [...options, ...attributes.toSorted(ascending((one) => one.name.length))]) {
     const [property] =
       usualNames.find(([one]) => chosen[one].map(toNameKey).includes(toNameKey(name))) ??
       findUsual(name) ??

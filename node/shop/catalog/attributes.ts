@@ -111,6 +111,7 @@ export const vendorRecords = defineRecords({
     }),
   }),
   idField: 'name',
+  toIdKey: toNameKey,
   countMax: 5_000,
   detailFields: ['attributes'],
   secretFields: [],

@@ -101,6 +101,11 @@ export class Batch {
     const isInEffect = !isRenamed && isEqual(current.value, value)
     if (!isInEffect && current.revision > 0 && (isNew || previousId !== id))
       throw invalidField(kind.idField, withValues('“{id}” is already in use', { id }))
+    const { toIdKey } = kind
+    if (toIdKey && current.revision === 0)
+      for (const other of this.#context.table.list(kind.kind))
+        if (other.id !== previousId && toIdKey(other.id) === toIdKey(id))
+          throw invalidField(kind.idField, withValues('“{id}” is already in use', { id: other.id }))
     if (!isInEffect && revision !== null && revision !== previous.revision) throw stale(previous.revision)
     const renamed = isRenamed && { previousId, before: previous.value }
     this.#add({ codec: kind, id, before: current.value, after: value, position, ...renamed })

@@ -51,6 +51,7 @@ export type RecordKind<Value, Summary = unknown> = Codec<Value> & {
   readonly noun: string
   readonly plural: string
   readonly idField: string
+  readonly toIdKey?: (id: string) => string
   readonly countMax: number
 }
 
@@ -72,6 +73,8 @@ type Definition<Value, Detail, Fields> = {
   readonly plural?: string
   /** The field that identifies a record. A write may change it. */
   readonly idField: TextField<Value>
+  /** If set, a new id is refused if another record's id has the same key, as "Acme" and "ACME" may. */
+  readonly toIdKey?: (id: string) => string
   readonly countMax: number
   /** The feature level that storing a record needs. */
   readonly level?: number

@@ -31,8 +31,9 @@ function createSharedCounter(column: ListColumn, own: number): (id: number) => n
 function countWords(title: string, words: readonly string[]): number {
   let count = 0
   for (const word of words) {
-    const at = title.indexOf(word)
-    if (at === 0 || (at > 0 && title[at - 1] === ' ')) count += 1
+    let at = title.indexOf(word)
+    while (at > 0 && title[at - 1] !== ' ') at = title.indexOf(word, at + 1)
+    if (at >= 0) count += 1
   }
   return count
 }

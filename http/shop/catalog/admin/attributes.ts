@@ -52,7 +52,14 @@ export const vendorPages = recordPages(vendorRecords, {
   route: { path: '/admin/vendors', ...access },
   title: msg('Vendors'),
   noun: msg('vendor'),
-  columns: () => [[t('Vendor'), ({ name }) => name]],
+  // Show the number of products, because a misspelled or renamed vendor has none.
+  columns: ({ node }) => [
+    [t('Vendor'), ({ name }) => name],
+    [
+      t('Products'),
+      ({ name }) => String(node.search.products({ vendor: name, sort: 'title', limit: 1 }).total),
+    ],
+  ],
   inputs: (input, { shop }) => ({
     name: input.text(t('Vendor'), {
       lengthMax: attributeNameLengthMax,

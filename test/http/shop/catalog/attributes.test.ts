@@ -1,6 +1,7 @@
 /** Attributes: their limits, filters, pages, vendors, feed and translations. */
 
 import { describe, expect, test, vi } from 'vitest'
+import { vendorRecords } from '#node/shop/catalog/attributes.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
@@ -209,6 +210,24 @@ describe('the product form', () => {
       expect(text).toContain(`<option value="${suggested}">`)
   })
 
+  test('saves a product that has the most attributes and the most variants', async () => {
+    const { app } = await startShop()
+    const values = Array.from({ length: 20 }, (_, at) => `Value ${at}`)
+    const attributes = Object.fromEntries(Array.from({ length: 50 }, (_, at) => [`N${at}`, values]))
+    await put(
+      app,
+      'tee',
+      attributes,
+      withOption('Size', ...Array.from({ length: 2_048 }, (_, at) => `s${at}`)),
+    )
+    const clerk = await AdminClient.at(app)
+    const form = readFormFields((await clerk.get('/admin/products/tee')).text, 'product-edit')
+    expect(Object.keys(form).length).toBeLessThan(1_200)
+    const { status } = await clerk.post('/admin/products/tee', { ...form, 'attribute.49.values': 'New' })
+    expect(status).toBe(303)
+    expect(read(app, 'tee')).toEqual(toList({ ...attributes, N49: ['New'] }))
+  })
+
   test('copies the attributes to a duplicate', async () => {
     const { app } = await startClothesShop()
     const clerk = await AdminClient.at(app)
@@ -370,6 +389,31 @@ describe('a vendor’s attributes', () => {
     expect(etags.size).toBe(2)
   })
 
+  test('are shown although the product spells the vendor with another apostrophe', async () => {
+    const { app } = await startShop()
+    await put(app, 'belt', {}, { vendor: 'Tanner’s Gate' })
+    await write(app, 'PUT', "vendors/Tanner's Gate", { attributes: toList({ Manufacturer: ['Gate Ltd'] }) })
+    expect(await page(app, '/products/belt')).toContain('Gate Ltd')
+  })
+
+  test('can’t be stored a second time under another case of the name', async () => {
+    const { app } = await startShop()
+    await setVendor(app, '1 Old Road')
+    const { status, text } = await send(app, 'PUT', 'vendors/ACME', { attributes: [] })
+    expect(status).toBe(400)
+    expect(text).toContain('“Acme” is already in use')
+    const clerk = await AdminClient.at(app)
+    const revision = String(app.node.records.find(vendorRecords, 'Acme')!.revision)
+    expect((await clerk.post('/admin/vendors/Acme/edit', { name: 'ACME', revision })).status).toBe(303)
+  })
+
+  test('are listed with the number of products that show them', async () => {
+    const { app } = await startClothesShop()
+    for (const name of ['Acme', 'Akme']) await write(app, 'PUT', `vendors/${name}`, { attributes: [] })
+    const { text } = await (await AdminClient.at(app)).get('/admin/vendors')
+    expect(text.replaceAll(/<[^>]*>|\s/g, '')).toContain('Acme2Akme0')
+  })
+
   test('are edited in the admin', async () => {
     const { app } = await startClothesShop()
     const clerk = await AdminClient.at(app)
@@ -410,6 +454,17 @@ describe('search engines', () => {
     expect(await listProperties()).toEqual(['size>S', 'size>M', 'size>30 cm'])
     await choose(app, { size: ['numer', 'Rozmiar'], color: ['Nyans'] })
     expect(await listProperties()).toEqual(['color>Röd', 'size>M', 'size>42'])
+  })
+
+  test('get the right color if several names mention a color or a material', async () => {
+    const { app } = await startShop()
+    await put(app, 'a', {}, { variants: [{ options: { Fabric: 'Linen', 'Fabric color': 'Red' }, price }] })
+    await put(app, 'b', { 'Band color': ['Black'], Color: ['Gold'] })
+    expect((await page(app, '/feeds/google.xml')).match(/(?<=<g:)(material|color)>[^<]+/g)).toEqual([
+      'material>Linen',
+      'color>Red',
+      'color>Gold',
+    ])
   })
 })
 
@@ -488,5 +543,16 @@ describe('similar products', () => {
     expect(await listRelated(app, 'a')).toEqual(['z', 'y', 'x', 'b'])
     expect(await listRelated(app, 'lamp')).toEqual([])
     expect((await fetchFrom(app, '/api/products/draft/related')).status).toBe(404)
+  })
+
+  test('share a word of the title that also occurs inside an earlier word', async () => {
+    const { app } = await startShop()
+    for (const [handle, title] of Object.entries({
+      a: 'Red Mug',
+      b: 'Hammered Tray',
+      c: 'Hammered Red Bowl',
+    }))
+      await put(app, handle, {}, { title })
+    expect(await listRelated(app, 'a')).toEqual(['c', 'b'])
   })
 })

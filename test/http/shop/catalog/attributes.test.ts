@@ -1,67 +1,25 @@
-/** Attributes: their limits, filters, pages, vendors, feed and translations. */
+/** Attributes: their limits, filters, pages, feed and translations. */
 
 import { describe, expect, test, vi } from 'vitest'
-import { vendorRecords } from '#node/shop/catalog/attributes.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
-import { parseHandle } from '#util/ids.ts'
-
-type Values = { readonly [name: string]: readonly string[] }
-type Facet = { name: string; values: { name: string; count: number }[] }
-type List = { total: number; items: { handle: string }[]; facets: { options: Facet[] } }
-
-const price = { amount: 1_000, currency: 'USD' }
-const toList = (attributes: Values) => Object.entries(attributes).map(([name, values]) => ({ name, values }))
-const withOption = (name: string, ...values: string[]) => ({
-  variants: values.map((value) => ({ id: value, options: { [name]: value }, price })),
-})
-
-function send(app: TestNode, method: string, path: string, json: object) {
-  return fetchFrom(app, `/api/admin/${path}`, { method, headers: asAdmin, json })
-}
-
-async function write(app: TestNode, method: string, path: string, json: object): Promise<void> {
-  const { status, text } = await send(app, method, path, json)
-  expect(status, text).toBeLessThan(300)
-}
-
-async function put(app: TestNode, handle: string, attributes: Values, more = {}): Promise<void> {
-  const product = { title: handle, variants: [{ price }], attributes: toList(attributes), ...more }
-  await write(app, 'PUT', `products/${handle}`, product)
-}
-
-async function choose(app: TestNode, setting: object): Promise<void> {
-  const { json } = await fetchFrom(app, '/api/admin/attributes', { headers: asAdmin })
-  await write(app, 'PUT', 'attributes', { ...setting, revision: json['revision'] })
-}
-
-async function sellOut(app: TestNode, variant: string): Promise<void> {
-  await write(app, 'PATCH', `stock/${variant}`, { quantity: 0, expectedQuantity: '*' })
-  await expect.poll(() => app.node.stock.isSoldOut(variant as never)).toBe(true)
-}
-
-const read = (app: TestNode, handle: string) => app.node.catalog.product(parseHandle(handle))!.attributes
-const page = async (app: TestNode, path: string) => (await fetchFrom(app, path)).text.replaceAll(/\s+/g, ' ')
-const list = async (app: TestNode, query: string) =>
-  JSON.parse((await fetchFrom(app, `/api/products?facets=true&${query}`)).text) as List
-const find = async (app: TestNode, query: string) =>
-  (await list(app, query)).items.map(({ handle }) => handle)
-
-async function count(app: TestNode, query: string) {
-  const { options } = (await list(app, query)).facets
-  return Object.fromEntries(
-    options.map(({ name, values }) => [name, Object.fromEntries(values.map((one) => [one.name, one.count]))]),
-  )
-}
-
-async function startClothesShop(nodes = 1) {
-  const shop = await startShop({ nodes })
-  await put(shop.app, 'scarf', { Material: ['Wool', 'Cashmere'], Origin: ['Italy'] }, { vendor: 'Acme' })
-  await put(shop.app, 'sock', { Material: ['Wool'], Origin: ['Portugal'] }, { vendor: 'ACME' })
-  await put(shop.app, 'shirt', { Material: ['Cotton'], Origin: ['Portugal'] }, withOption('Size', 'S', 'M'))
-  return shop
-}
+import {
+  choose,
+  count,
+  find,
+  list,
+  page,
+  price,
+  put,
+  read,
+  sellOut,
+  send,
+  startClothesShop,
+  toList,
+  withOption,
+  write,
+} from './attribute-shop.ts'
 
 describe('a change', () => {
   test('keeps the attributes in a PATCH without the field, and removes them in a PUT without it', async () => {
@@ -348,84 +306,6 @@ test('the search finds the values of attributes', async () => {
   const { app } = await startClothesShop()
   expect(await find(app, 'q=cashmere')).toEqual(['scarf'])
   expect(await find(app, 'q=origin+portugal+wool')).toEqual(['sock'])
-})
-
-describe('a vendor’s attributes', () => {
-  const setVendor = (app: TestNode, address: string) =>
-    write(app, 'PUT', 'vendors/Acme', {
-      attributes: toList({ Manufacturer: ['Acme Ltd', address], origin: ['Peru'] }),
-    })
-
-  test('follow the product’s own, which hide those of the same name, for shoppers only', async () => {
-    const { app } = await startClothesShop()
-    await setVendor(app, '1 Old Road')
-    const own = toList({ Material: ['Wool'], Origin: ['Portugal'] })
-    expect((await fetchFrom(app, '/api/products/sock')).json['attributes']).toEqual([
-      ...own,
-      ...toList({ Manufacturer: ['Acme Ltd', '1 Old Road'] }),
-    ])
-    expect(
-      (await fetchFrom(app, '/api/admin/products/sock', { headers: asAdmin })).json['attributes'],
-    ).toEqual(own)
-    expect(await find(app, 'option=Manufacturer:Acme Ltd')).toEqual([])
-  })
-
-  test('change every page, the API and the feed with the next request', async () => {
-    const { app } = await startClothesShop()
-    const paths = [
-      '/products/scarf',
-      '/products/sock',
-      '/api/products/sock',
-      '/api/products',
-      '/feeds/google.xml',
-    ]
-    const etags = new Set<string | null>()
-    for (const path of paths) expect(await page(app, path)).not.toContain('Road')
-    for (const address of ['1 Old Road', '2 New Road']) {
-      await setVendor(app, address)
-      for (const path of paths) expect(await page(app, path), path).toContain(address)
-      etags.add((await fetchFrom(app, '/api/products/sock')).headers.get('etag'))
-    }
-    expect(etags.size).toBe(2)
-  })
-
-  test('are shown although the product spells the vendor with another apostrophe', async () => {
-    const { app } = await startShop()
-    await put(app, 'belt', {}, { vendor: 'Tanner’s Gate' })
-    await write(app, 'PUT', "vendors/Tanner's Gate", { attributes: toList({ Manufacturer: ['Gate Ltd'] }) })
-    expect(await page(app, '/products/belt')).toContain('Gate Ltd')
-  })
-
-  test('can’t be stored a second time under another case of the name', async () => {
-    const { app } = await startShop()
-    await setVendor(app, '1 Old Road')
-    const { status, text } = await send(app, 'PUT', 'vendors/ACME', { attributes: [] })
-    expect(status).toBe(400)
-    expect(text).toContain('“Acme” is already in use')
-    const clerk = await AdminClient.at(app)
-    const revision = String(app.node.records.find(vendorRecords, 'Acme')!.revision)
-    expect((await clerk.post('/admin/vendors/Acme/edit', { name: 'ACME', revision })).status).toBe(303)
-  })
-
-  test('are listed with the number of products that show them', async () => {
-    const { app } = await startClothesShop()
-    for (const name of ['Acme', 'Akme']) await write(app, 'PUT', `vendors/${name}`, { attributes: [] })
-    const { text } = await (await AdminClient.at(app)).get('/admin/vendors')
-    expect(text.replaceAll(/<[^>]*>|\s/g, '')).toContain('Acme2Akme0')
-  })
-
-  test('are edited in the admin', async () => {
-    const { app } = await startClothesShop()
-    const clerk = await AdminClient.at(app)
-    const form = {
-      name: 'Acme',
-      'attribute.0.name': 'Manufacturer',
-      'attribute.0.values': 'Acme Ltd\r\n1 Old Road, Leeds',
-    }
-    expect((await clerk.post('/admin/vendors/new', form)).status).toBe(303)
-    expect((await clerk.get('/admin/vendors/Acme/edit')).text).toContain('Acme Ltd\n1 Old Road, Leeds')
-    expect(await page(app, '/products/sock')).toContain('<div>1 Old Road, Leeds</div>')
-  })
 })
 
 describe('search engines', () => {

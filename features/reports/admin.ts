@@ -17,6 +17,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
 import { barChart, figureHtml } from '#http/shop/dashboard/bars.ts'
 import { dashboardRankings } from '#http/shop/dashboard/slots.ts'
+import { fullTitle } from '#node/shop/catalog/product.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import type { VariantId } from '#util/ids.ts'
 import { Temporal } from '#util/temporal.ts'
@@ -197,9 +198,10 @@ export const bestSellers = dashboardRankings.fill({
       .catch(ignoreExpected)
     if (best === null) return ''
     const rows = best.map(({ id, sku, title, units, netSales }) => {
-      const handle = shop.node.catalog.variant(id as VariantId)?.handle
-      const name = handle === undefined ? title : textLink(productHref(handle), title)
-      return [html`${name}<small>${sku}</small>`, units!, formatMoney(shop, netSales!)]
+      // Name a variant as the report does: by today's catalog, or by its last order if it was deleted.
+      const listed = shop.node.catalog.variant(id as VariantId)
+      const name = listed ? textLink(productHref(listed.handle), fullTitle(listed)) : title
+      return [html`${name}<small>${listed ? listed.sku : sku}</small>`, units!, formatMoney(shop, netSales!)]
     })
     return html`<section class="box">
       <h2>${t('Best sellers')} <small>${t('net sales in the last {days} days', { days })}</small></h2>

@@ -51,6 +51,14 @@ test('the API, the CSV file, the page and the dashboard have the same figures, o
   expect((await clerk.get('/admin')).text).toMatch(/\$399\.77[^]*Best sellers[^]*\$327\.71/)
 })
 
+test('the best sellers have today’s titles and SKUs, as the report does', async () => {
+  const { app, clerk } = await setUp()
+  const [{ id }] = (await get(app, '?by=variant')).json['items'] as unknown as [{ id: string }]
+  const json = { title: 'Lantern', variants: [{ id, sku: 'LANTERN' }] }
+  await fetchFrom(app, '/api/admin/products/lamp', { method: 'PATCH', headers: asAdmin, json })
+  expect((await clerk.get('/admin')).text).toMatch(/Best sellers[^]*>Lantern<\/a><small>LANTERN</)
+})
+
 test('the total margin is the same share as that of the only product sold, whatever shipping costs', async () => {
   const { text } = await (await setUp()).clerk.get('/admin/reports')
   expect(text).toMatch(/<tbody>[^]*54%[^]*<tfoot>[^]*54%/)

@@ -51,9 +51,12 @@ export function requireChange(staff: Staff, to: OrderChange['to']): void {
   requirePermission(staff, permissions[to])
 }
 
-/** Returns an order without its discount code. The amount of the discount is still included. */
+/**
+ * Returns an order without its discount code, and without the code that an exchange inherits. The amount of the
+ * discount is still included.
+ */
 function omitDiscountCode(order: OrderRecord): OrderRecord {
-  return order.quote?.discountCode ? { ...order, quote: { ...order.quote, discountCode: null } } : order
+  return { ...order, quote: order.quote && { ...order.quote, discountCode: null, inheritedCode: undefined } }
 }
 
 /**

@@ -89,6 +89,18 @@ test('a packer never sees an order’s discount code', async () => {
     expect({ name, status, code: /\bTEN\b/.exec(text)?.[0] }).toEqual({ name, status: 200, code: undefined })
 })
 
+test('a packer does not see the discount code that an exchange inherits', async () => {
+  const { app, id, send } = await startPricedShop()
+  await app.node.orders.change(id, { to: 'shipped' })
+  const exchange = { returns: [{ line: 0, quantity: 1 }], lines: [{ sku: 'LAMP', quantity: 1 }] }
+  const { json } = await send('/exchanges', exchange, 'POST', { 'idempotency-key': 'exchange' })
+  const readPage = async (name: string, role: 'manager' | 'packer') =>
+    (await hire(app, name, role)).client.get(`/admin/orders/${String(json['id'])}`)
+  expect((await readPage('Max', 'manager')).text).toMatch(/\bTEN\b/)
+  const { status, text } = await readPage('Pat', 'packer')
+  expect({ status, code: /\bTEN\b/.exec(text)?.[0] }).toEqual({ status: 200, code: undefined })
+})
+
 test('a packer sees an order’s payment and its reference, as the guide says, but can’t record a refund', async () => {
   const { app } = await stockedShop()
   await configure(app)

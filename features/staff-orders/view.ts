@@ -145,9 +145,9 @@ function linesHtml(page: DraftPage): Html {
   const { shop, form, rows, preview } = page
   const inputs = createDraftInputs(shop)
   const items = rows.map((row, index) => {
-    const { variant, title, sku, unitPrice } = preview.lines[index]!
+    const { variant, title, sku, unitPrice, isGift } = preview.lines[index]!
     const price = inputs.price(formatPriceField(shop, unitPrice))
-    return html`${photo(shop, variant)}<span>${title}<small>${sku}</small></span>
+    return html`${photo(shop, variant)}<span>${title}<small>${sku} ${isGift && t('Gift')}</small></span>
       ${hidden({ [`line-${row}`]: form.typed[`line-${row}`] })} ${variantField(page, variant, row)}
       ${inputs.quantity.definition.render(form, `quantity-${row}`)}
       ${price.definition.render(form, `price-${row}`)}

@@ -9,8 +9,9 @@
  */
 
 import { parseArgs } from 'node:util'
-import type { OrderRecord, PlaceOrderResult } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
+import type { PlaceOrderResult } from '#node/shop/orders/requests.ts'
 import { storedCart } from '#test/fixtures/stored-cart.ts'
 import type { OrderId, Sku, UserId } from '#util/ids.ts'
 import { noPrimary } from '#util/timing.ts'

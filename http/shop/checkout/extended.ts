@@ -16,7 +16,7 @@ import type { OrderBody } from '#http/shop/orders/schemas.ts'
 import { askHooks, quoteHooks } from '#http/shop/quotes/hooks.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { hashContents } from '#node/shop/carts/pricing.ts'
-import type { OrderRequest } from '#node/shop/orders/order.ts'
+import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import { SoukError } from '#util/errors.ts'
 
 const slots = [quoteHooks, declaredFields.line, declaredFields.checkout]

@@ -9,7 +9,7 @@ import type { Client, RateLimiter } from '#http/core/server/rate-limits/rate-lim
 import { isFailedGuess } from '#http/shop/quotes/codes.ts'
 import type { NodeApi } from '#node/api.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
-import type { PlaceOrderResult, OrderRequest } from '#node/shop/orders/order.ts'
+import type { PlaceOrderResult, OrderRequest } from '#node/shop/orders/requests.ts'
 import { hasErrorCode, ignoreNotFound } from '#util/errors.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'

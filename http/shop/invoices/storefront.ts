@@ -21,7 +21,7 @@ import {
 } from '#http/shop/orders/storefront/access.ts'
 import { lineList } from '#http/shop/orders/storefront/components.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
-import type { OrderReadResult } from '#node/shop/orders/order.ts'
+import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { hasErrorCode, ignoreExpected, SoukError } from '#util/errors.ts'
 import { requireOwnInvoice } from './actions.ts'
 import { invoiceHtml, formatInvoiceTotal, printView } from './document.ts'

@@ -1,5 +1,6 @@
 import type { AppContext } from '#http/core/context.ts'
-import type { OrderRecord, OrderReadResult } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { SoukError } from '#util/errors.ts'
 import type { UserId } from '#util/ids.ts'
 

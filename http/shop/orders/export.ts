@@ -12,7 +12,8 @@ import { getCashLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { listTransfers } from '#node/shop/orders/ledger/references.ts'
 import { countReturned } from '#node/shop/orders/ledger/units.ts'
 import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
-import type { OrderPage, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderPage } from '#node/shop/orders/requests.ts'
 import {
   countShipped,
   findShippedAt,

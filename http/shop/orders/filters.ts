@@ -7,12 +7,8 @@ import { queryTextLengthMax } from '#http/core/limits.ts'
 import { pageQuery, flagSchema } from '#http/core/routes/request-schemas.ts'
 import { resolvePeriod } from '#http/core/ui/i18n/days.ts'
 import { choiceFields } from '#http/shop/quotes/schemas.ts'
-import {
-  openOrdersSchema,
-  orderPaymentSchema,
-  orderStatusSchema,
-  type OrderPageQuery,
-} from '#node/shop/orders/order.ts'
+import { orderPaymentSchema, orderStatusSchema } from '#node/shop/orders/order.ts'
+import { openOrdersSchema, type OrderPageQuery } from '#node/shop/orders/requests.ts'
 import { toStoredEmail } from '#util/email.ts'
 import { idSchema, omitUndefined } from '#util/id-schemas.ts'
 import { parseUserId } from '#util/ids.ts'

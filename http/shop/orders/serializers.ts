@@ -16,13 +16,8 @@ import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import { countReturned } from '#node/shop/orders/ledger/units.ts'
 import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
-import type {
-  OrderItems,
-  OrderRecord,
-  OrderReadResult,
-  OrderPage,
-  Tracking,
-} from '#node/shop/orders/order.ts'
+import type { OrderItems, OrderRecord, Tracking } from '#node/shop/orders/order.ts'
+import type { OrderReadResult, OrderPage } from '#node/shop/orders/requests.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { countUnshipped, isBackordered } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'

@@ -21,9 +21,7 @@ import { formatOrderNumber } from './order-number.ts'
 import {
   pickPersonalData,
   omitPersonalData,
-  type CommittedPage,
   type HistoryEntry,
-  type OrderPageQuery,
   type OrderPayment,
   type OrderRecord,
   type OrderUpdate,
@@ -33,6 +31,7 @@ import type { UnpaidTable } from './placing/unpaid-table.ts'
 import { contactEmail } from './reads/contact-email.ts'
 import { addToHour } from './reads/order-hours.ts'
 import { hasNoAccount, readFirstSlice, toOrder, type OrderRow } from './reads/order-pages.ts'
+import type { CommittedPage, OrderPageQuery } from './requests.ts'
 import { ReviewTable } from './review/review-table.ts'
 import { OrderIndex } from './search/order-index.ts'
 

@@ -35,17 +35,7 @@ import { isInReview } from './ledger/holds.ts'
 import { isOpenStatus } from './ledger/ledger.ts'
 import { getOrderAtRevision } from './ledger/state-machine.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
-import {
-  orderEvent,
-  pickPersonalData,
-  type CommittedPage,
-  type OrderRecord,
-  type PlaceOrderResult,
-  type OrderReadResult,
-  type OrderPage,
-  type OrderRequest,
-  type OrderPageQuery,
-} from './order.ts'
+import { orderEvent, pickPersonalData, type OrderRecord } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 import { orderChanged } from './placing/apply.ts'
 import { validateIntent, isSameRequest, keyReused, computeOrderId, withContact } from './placing/checkout.ts'
@@ -57,6 +47,14 @@ import { watchLastUnits } from './placing/troubles.ts'
 import { OrderReads } from './reads/reads.ts'
 import { OrderSubscriptions } from './reads/subscriptions.ts'
 import type { OrderSummary, SummaryQuery } from './reads/summary-schemas.ts'
+import type {
+  CommittedPage,
+  PlaceOrderResult,
+  OrderReadResult,
+  OrderPage,
+  OrderRequest,
+  OrderPageQuery,
+} from './requests.ts'
 import { startIndexing } from './search/indexing.ts'
 import { needsConsentToCancel } from './shipments/fulfillment.ts'
 

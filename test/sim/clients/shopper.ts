@@ -1,7 +1,7 @@
 import type { LineKey } from '#crdt/lines.ts'
 import type { CartEdit } from '#crdt/types.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
-import type { OrderRequest } from '#node/shop/orders/order.ts'
+import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
 import { isSoukError } from '#util/errors.ts'

@@ -41,8 +41,9 @@ import { orderSheets } from '#http/shop/orders/slots.ts'
 import { normalizeCode } from '#node/shop/discounts/discount.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
-import type { OrderPage, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
+import type { OrderPage } from '#node/shop/orders/requests.ts'
 import { carrierPath } from './carrier-files.ts'
 import {
   actionMenu,

@@ -15,7 +15,7 @@ import {
 } from '#http/shop/orders/order-links.ts'
 import { toPublicOrder } from '#http/shop/orders/public-order.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
-import type { OrderReadResult } from '#node/shop/orders/order.ts'
+import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { ignoreNotFound } from '#util/errors.ts'
 
 /** The signed link by which a visitor has opened an order. */

@@ -6,18 +6,17 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { QueryOptions } from '#node/core/log/reads.ts'
 import { query } from '#node/core/module.ts'
 import { pendingOrdersMax, pendingOrdersRpc } from '#node/shop/orders/messages.ts'
-import {
-  orderPageQuerySchema,
-  orderRecordSchema,
-  type CommittedPage,
-  type OrderRecord,
-  type OrderReadResult,
-  type OrderPage,
-  type OrderPageQuery,
-} from '#node/shop/orders/order.ts'
+import { orderRecordSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import { findAccess } from '#node/shop/orders/owner.ts'
 import { pendingOrder } from '#node/shop/orders/placing/checkout.ts'
+import {
+  orderPageQuerySchema,
+  type CommittedPage,
+  type OrderReadResult,
+  type OrderPage,
+  type OrderPageQuery,
+} from '#node/shop/orders/requests.ts'
 import { hasErrorCode, ignoreExpected, isSoukError, type SoukError } from '#util/errors.ts'
 import { createSearchPageSchema, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '#util/ids.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
-import { orderPageQuerySchema } from '#node/shop/orders/order.ts'
+import { orderPageQuerySchema } from '#node/shop/orders/requests.ts'
 import { text } from '#util/id-schemas.ts'
 
 /** A query for the sales since the hour `from`, such as `2026-12-24T08`. */

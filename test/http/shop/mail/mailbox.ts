@@ -2,8 +2,9 @@
 
 import { randomUUID } from 'node:crypto'
 import { mailSetting, type Audience, type Mail } from '#node/shop/mail/mail.ts'
-import type { OrderRecord, OrderRequest } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
+import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import { featureParts } from '#server/features.ts'
 import { configure } from '#test/fixtures/checkout.ts'
 import { fetchFrom, guest, stockedShop, type ShopOptions, type TestNode } from '#test/fixtures/shop.ts'

@@ -1,10 +1,6 @@
 import type { CartChange } from '#node/shop/carts/cart.ts'
-import {
-  orderEvent,
-  type PlaceOrderResult,
-  type OrderRecord,
-  type OrderRequest,
-} from '#node/shop/orders/order.ts'
+import { orderEvent, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { PlaceOrderResult, OrderRequest } from '#node/shop/orders/requests.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { merge, variant } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'

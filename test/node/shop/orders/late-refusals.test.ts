@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import type { ShopEvent } from '#node/api.ts'
-import type { OrderRequest } from '#node/shop/orders/order.ts'
+import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { newCustomer, type Customer } from './customer.ts'
 

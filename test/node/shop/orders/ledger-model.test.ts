@@ -15,7 +15,8 @@ import {
   isOpenStatus,
   isSale,
 } from '#node/shop/orders/ledger/ledger.ts'
-import type { OrderPageQuery, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderPageQuery } from '#node/shop/orders/requests.ts'
 import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { runReport } from '#test/fixtures/reports.ts'

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest'
 import { encodeCartToken } from '#node/shop/carts/pricing.ts'
-import type { OrderRequest } from '#node/shop/orders/order.ts'
 import { evidenceLinesMax } from '#node/shop/orders/placing/refusals.ts'
+import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import { merge, replace, variant } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { newCustomer, type Customer } from './customer.ts'

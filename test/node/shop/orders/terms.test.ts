@@ -1,7 +1,7 @@
 /** Orders with terms: a shipping method, a code and the total that the shopper saw. */
 
 import { expect, test } from 'vitest'
-import type { OrderRequest } from '#node/shop/orders/order.ts'
+import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import { configure, putCode, setStock, shippingRate } from '#test/fixtures/checkout.ts'
 import type { Host } from '#test/sim/machines/host.ts'
 import { Customer, newCustomer } from './customer.ts'

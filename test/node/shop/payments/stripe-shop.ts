@@ -1,5 +1,6 @@
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
-import type { OrderRecord, OrderRequest } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import type { GatewayPort } from '#node/shop/payments/port.ts'
 import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'

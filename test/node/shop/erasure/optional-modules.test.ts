@@ -35,6 +35,7 @@ const writers: Record<string, ((api: Host['api'], text: string) => Promise<unkno
       periodDays: 14,
     }),
   subscribers: (api, wording) => api.subscribers.request(email, { source: 'footer', wording, client: 'c' }),
+  reports: null,
 }
 
 /** Returns the modules whose text is in a file of the node, once the node has purged what was erased. */

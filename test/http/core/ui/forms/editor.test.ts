@@ -33,7 +33,7 @@ test('saving and deleting redirect to a confirmation, and deleting twice succeed
 test('a form with an outdated revision overwrites the record only after it has shown the conflict, even if its input was invalid at first', async () => {
   const { clerk, form, readLimit } = await openForm()
   await clerk.post(path, { ...form, usesMax: '1' })
-  expect((await clerk.post(`${path}/delete`, form)).text).toContain('Someone else changed this code')
+  expect((await clerk.post(`${path}/delete`, form)).text).toContain('Someone else changed this discount')
   const invalid = await clerk.post(path, { ...form, usesMax: 'two' })
   expect(invalid.status).toBe(400)
   expect(readFields(invalid)).toEqual({ ...form, usesMax: 'two' })

@@ -31,7 +31,8 @@ const { name = '', data = '', http = '' } = values
 const cluster = dirname(data)
 const database = join(data, 'log.db')
 /** What the launcher calls to add the sample's content. */
-const samplePaths = /^\/api\/admin\/(?:sample|home|collections\/.*|checkout-settings|payment-methods)$/
+const samplePaths =
+  /^\/api\/admin\/(?:sample|home|(?:collections|discounts)\/.*|checkout-settings|payment-methods)$/
 
 type Member = { node: string; eligible: boolean; index: number }
 

@@ -100,10 +100,13 @@ const nonsense = fc.oneof(
     ),
 )
 
-/** The only expected log lines, caused by the bearer token "x". */
-const guessed = [
+/** The only expected log lines. */
+const expectedLines = [
+  // The bearer token "x" causes these two lines.
   'received invalid API keys or admin tokens',
   'left a repeated login or refusal out of the audit log',
+  // A sensitive request with the admin token can succeed, such as deleting a staff member who does not exist.
+  'skipped notifying the owners: email is not configured on this node',
 ]
 
 test('no input causes a 500', async () => {
@@ -139,7 +142,7 @@ test('no input causes a 500', async () => {
             ...(sent === null ? {} : { body: sent }),
           },
         )
-        expect(logged.filter(({ message }) => !guessed.includes(message))).toEqual([])
+        expect(logged.filter(({ message }) => !expectedLines.includes(message))).toEqual([])
         expect(status).toBeLessThan(504)
         expect(status).not.toBe(500)
         expect(given.get('souk-node')).toBe('n1')

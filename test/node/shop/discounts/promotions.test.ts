@@ -59,14 +59,24 @@ describe('a cart without a code', () => {
     expect(summarize(new SockShop(['SHIP']).checkOut({ jacket: 1 }))).toEqual({ total: 15_000 })
   })
 
-  test('saves from the prices that an export is charged', () => {
+  describe('that is exported without the shop’s tax', () => {
     const taxRates = exportingSettings.taxRates.map((one) => ({
       ...one,
       deductsHomeTax: one.country === 'CH',
     }))
-    const shop = new SockShop(['SOCKS'], { taxRates })
-    const order = shop.checkOut({ sock: 3 }, {}, { ...buyerContact, country: 'CH' })
-    expect(summarize(order)).toEqual({ total: 2 * 840 + 690, SOCKS: 840 })
+    const swiss = { ...buyerContact, country: 'CH' }
+
+    test('saves from the prices that it is charged', () => {
+      const order = new SockShop(['SOCKS'], { taxRates }).checkOut({ sock: 3 }, {}, swiss)
+      expect(summarize(order)).toEqual({ total: 2 * 840 + 690, SOCKS: 840 })
+    })
+
+    test('gets the promotion that saves most at the prices that it is charged', () => {
+      const shop = new SockShop(['SOCKS'], { taxRates })
+      shop.promote('NINE', { value: off(900) })
+      expect(summarize(shop.checkOut({ sock: 3 }))).toEqual({ total: 2_690, SOCKS: 1_000 })
+      expect(summarize(shop.checkOut({ sock: 3 }, {}, swiss))).toEqual({ total: 2_310, NINE: 900 })
+    })
   })
 
   test('keeps its promotions in a shop without tax and shipping rates', () => {
@@ -99,6 +109,18 @@ describe('a cart with a code', () => {
     shop.putDiscount('HALF', { value: percent('50'), collections: ['socks'] })
     const order = shop.checkOut({ sock: 3, mug: 2 }, { discountCode: 'HALF' })
     expect(summarize(order)).toEqual({ total: 1_500 + 2_160 + 690, FIVE: 240, code: 'HALF' })
+  })
+
+  test('gets a better promotion if the code takes a line that had lowered that promotion’s share', () => {
+    const shop = new SockShop([])
+    shop.collect('jackets', { products: ['jacket'] })
+    shop.promote('ALL', { value: promotions.SOCKS.value })
+    shop.promote('FIFTH', { value: percent('20'), quantityMin: 2, collections: ['socks'] })
+    shop.putDiscount('JACKET', { value: percent('10'), collections: ['jackets'] })
+    const items = { sock: 3, jacket: 1 }
+    expect(summarize(shop.checkOut(items))).toEqual({ total: 17_400, FIFTH: 600 })
+    const order = shop.checkOut(items, { discountCode: 'JACKET' })
+    expect(summarize(order)).toEqual({ total: 15_500, ALL: 1_000, code: 'JACKET' })
   })
 
   test('is refused if the code names a promotion, whose conditions the code would bypass', () => {

@@ -204,7 +204,7 @@ function findDiscount(
   const agreed = earlier?.findLast((one) => one?.id === stored.id)
   const discount = agreed
     ? { ...stored, ...agreed, isEnabled: true, endsAt: null, subtotalMin: null }
-    : discounts.findCode(code)
+    : discounts.findCode(code, at)
   if ('reason' in discount) return discount
   const refusal = checkConditions(discount, sumPrices(priceDraft(tables, subject, undefined)), at)
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount

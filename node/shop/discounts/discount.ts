@@ -199,8 +199,8 @@ export const appliedPromotionSchema = z.object({
 export type AppliedPromotion = z.infer<typeof appliedPromotionSchema>
 
 /**
- * The reason why a code does not apply, with the condition that is not met. With `automatic`, the code names a
- * promotion, which nobody needs to enter.
+ * The reason why a code does not apply, with the condition that is not met. With `automatic`, the code names an
+ * active promotion, which nobody needs to enter.
  */
 export const discountRefusalSchema = z.object({
   reason: z.enum([

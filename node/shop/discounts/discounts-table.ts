@@ -10,6 +10,7 @@ import { ascending } from '#util/lists.ts'
 import {
   automaticDiscountsMax,
   checkConditions,
+  getDiscountStatus,
   isCode,
   pickApplied,
   type AppliedDiscount,
@@ -109,14 +110,17 @@ export class DiscountTable {
   }
 
   /**
-   * Returns the discount that a shopper or staff mean by entering a code, or why there is none. Below feature
-   * level 3, the code of an automatic discount can be entered too.
+   * Returns the discount that a shopper or staff mean by entering a code at the instant `at`, or why there is
+   * none. Below feature level 3, the code of an automatic discount can be entered too.
    */
-  findCode(code: string): (Discount & AppliedDiscount) | DiscountRefusal {
+  findCode(code: string, at: string): (Discount & AppliedDiscount) | DiscountRefusal {
     const discount = this.get(code)
     if (discount === null) return { reason: 'unknown' }
     const isPromotion = discount.isAutomatic && this.#rows.supports({ level: 3 })
-    return isPromotion || !isCode(discount) ? { reason: 'automatic' } : discount
+    if (!isPromotion && isCode(discount)) return discount
+    // Treat a promotion that has not started as unknown, so that nobody can find a campaign by guessing codes.
+    const status = getDiscountStatus(discount, at)
+    return { reason: status === 'active' ? 'automatic' : status === 'scheduled' ? 'unknown' : 'expired' }
   }
 
   /** Returns the discounts whose codes sort after `after`. */
@@ -162,7 +166,7 @@ export class DiscountTable {
    * Returns the discount if `user` can use it for a subtotal at the instant `at`, and otherwise the reason.
    */
   check(code: string, subtotal: number, at: string, user: UserId): AppliedDiscount | DiscountRefusal {
-    const discount = this.findCode(code)
+    const discount = this.findCode(code, at)
     if ('reason' in discount) return discount
     const refusal = checkConditions(discount, subtotal, at)
     if (refusal !== null) return refusal

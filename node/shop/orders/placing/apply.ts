@@ -165,7 +165,7 @@ function findDiscount(
   code: string,
   at: string,
 ): (Discount & AppliedDiscount) | DiscountRefusal {
-  const discount = tables.discounts.findCode(code)
+  const discount = tables.discounts.findCode(code, at)
   if ('reason' in discount) return discount
   const refusal = checkConditions(discount, computeSubtotal(intent), at)
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount

@@ -127,6 +127,16 @@ describe('a cart with a code', () => {
     const order = new SockShop(['FIVE']).checkOut({ mug: 1 }, { discountCode: 'FIVE' })
     expect(order.discountRefusal).toEqual({ reason: 'automatic' })
   })
+
+  test.for([
+    ['has ended', { endsAt: '2000-01-01T00:00:00.000Z' }, 'expired'],
+    ['is disabled', { isEnabled: false }, 'expired'],
+    ['has not started', { startsAt: '2999-01-01T00:00:00.000Z' }, 'unknown'],
+  ] as const)('is not told that a promotion which %s applies by itself', ([, fields, reason]) => {
+    const shop = new SockShop([])
+    shop.promote('SOCKS', { ...promotions.SOCKS, ...fields })
+    expect(shop.checkOut({ sock: 3 }, { discountCode: 'SOCKS' }).discountRefusal).toEqual({ reason })
+  })
 })
 
 describe('the total that the shopper saw', () => {

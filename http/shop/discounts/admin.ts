@@ -31,6 +31,7 @@ import {
   getDiscountStatus,
   normalizeCode,
   type Discount,
+  type DiscountFields,
   type DiscountStatus,
 } from '#node/shop/discounts/discount.ts'
 import { pathCode } from './actions.ts'
@@ -135,6 +136,14 @@ async function suggestGifts(shop: AppContext, q: string): Promise<Choice[]> {
 }
 
 /**
+ * Renders what a discount does, or an empty element for an incomplete form. htmx would keep the previous
+ * sentence if a response had only the list of gifts, which is swapped out of band.
+ */
+function summaryHtml(shop: AppContext, discount: Omit<DiscountFields, 'code'> | undefined): Html {
+  return html`<span>${discount && summarize(shop, discount)}</span>`
+}
+
+/**
  * Responds to a change in the form with the sentence that says what the discount will do, and with the
  * variants that match the text in the field for a gift. It changes nothing.
  */
@@ -144,7 +153,7 @@ async function respondWithSummary({ shop, context }: AdminVisit): Promise<Respon
   const values = parseInputs(inputs, typed)
   const q = typed['type'] === 'gift' ? (typed['variant'] ?? '').trim().slice(0, giftLengthMax) : ''
   const gifts = q === '' ? [] : await suggestGifts(shop, q)
-  const body = await html`${values instanceof Invalid ? '' : summarize(shop, values)}
+  const body = await html`${summaryHtml(shop, values instanceof Invalid ? undefined : values)}
     <datalist id="variant-list" hx-swap-oob="true">${selectOptions(gifts, '')}</datalist>`
   return shop.responses.html(body.toString())
 }
@@ -202,7 +211,7 @@ const formPages = editPages({
         hx-trigger="load, input from:form.settings-form delay:200ms"
         hx-sync="this:replace"
       >
-        ${stored && summarize(visit.shop, stored.value)}
+        ${summaryHtml(visit.shop, stored?.value)}
       </p>`,
     ],
   }),

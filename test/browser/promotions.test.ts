@@ -1,0 +1,48 @@
+/** The form of a promotion, and its row in the cart, on a phone. */
+
+import { describe, expect, test } from 'vitest'
+import { configure, putCode } from '#test/fixtures/checkout.ts'
+import { stock } from '#test/fixtures/shop.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { chromium } from './browser.ts'
+import { enter } from './merchant.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
+
+const phone = { viewport: { width: 390, height: 844 } }
+
+describe('a promotion', needs(chromium), () => {
+  const shop = visitedShop(async (app) => {
+    await stock(app)
+    await configure(app.node)
+    const title = 'Free shipping on all orders, from Black Friday through Cyber Monday'
+    await putCode(app.node, 'SHIP', { isAutomatic: true, title, value: { type: 'free-shipping' } })
+  })
+
+  test('has a summary in its form only while the form says enough for a summary', async () => {
+    const { page } = await shop.visit(phone)
+    await logInToAdmin(page)
+    await page.goto('/admin/discounts/new?automatic=on')
+    const summary = page.locator('.discount-summary')
+    expect(await summary.isVisible()).toBe(false)
+    await enter(page, { 'Free shipping': true })
+    await summary.getByText('Shoppers automatically get free shipping.').waitFor()
+    await enter(page, { 'Multi-buy': true })
+    await summary.waitFor({ state: 'hidden' })
+  })
+
+  test('with a long title keeps its value aligned with the amounts of the cart', async () => {
+    const { page } = await shop.visit(phone)
+    await page.goto('/products/shirt')
+    await page.click('#add')
+    await page.click('.added a[href="/cart"]')
+    await page.waitForSelector('.totals dt:has-text("Cyber Monday")')
+    const ends = await page.locator('.totals dd').evaluateAll((values) =>
+      values.flatMap((value) => {
+        const range = value.ownerDocument.createRange()
+        range.selectNodeContents(value)
+        return [...range.getClientRects()].map(({ right }) => Math.round(right))
+      }),
+    )
+    expect(new Set(ends).size).toBe(1)
+  })
+})

@@ -86,6 +86,10 @@ function periodsHtml(
 /** Renders the totals, each with its change since the period before. */
 function figuresHtml(shop: AppContext, { totals, previous }: SalesPage): Html {
   const percent = { style: 'percent', signDisplay: 'exceptZero' } as const
+  const share = describeMargin(totals)
+  // Name the share, because it stands below another percentage: the change since the period before.
+  const marginNote =
+    share && !totals.variantsWithoutCost ? t('{share} of the items’ sales', { share }) : share
   const figures = (['netSales', 'margin', 'orders', 'units'] as const).map((column) => {
     const now = totals[column]
     const before = previous![column]
@@ -101,7 +105,7 @@ function figuresHtml(shop: AppContext, { totals, previous }: SalesPage): Html {
       t(columnLabels[column]),
       formatValue(shop, column, now),
       html`${note} <br />
-        ${column === 'margin' ? describeMargin(totals) : ''}`,
+        ${column === 'margin' ? marginNote : ''}`,
     )
   })
   return html`<dl class="figures">${figures}</dl>`

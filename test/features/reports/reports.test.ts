@@ -64,6 +64,11 @@ test('the total margin is the same share as that of the only product sold, whate
   expect(text).toMatch(/<tbody>[^]*54%[^]*<tfoot>[^]*54%/)
 })
 
+test('the margin above the chart says what its percentage is a share of', async () => {
+  const { text } = await (await setUp()).clerk.get('/admin/reports')
+  expect(text).toMatch(/<dl class="figures">[^]*54% of the items’ sales[^]*<\/dl>/)
+})
+
 test('a row by discount leads to its discount, unless the discount was deleted', async () => {
   const { app, clerk } = await setUp()
   await putCode(app.node, 'TEN')

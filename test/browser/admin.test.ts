@@ -103,6 +103,19 @@ describe('in a browser', needs(chromium), () => {
     expect(wrong).toEqual([])
   })
 
+  test('a metafield’s long id stays within its column of the preview', async () => {
+    const { page } = await enter()
+    await page.goto('/admin/import')
+    const id = 'shopify--discovery--product_recommendation.complementary_products'
+    const buffer = Buffer.from(`Handle,Title,Price,Goes with (product.metafields.${id})\nkite,Kite,9,\n`)
+    await page.setInputFiles('input[type=file]', { name: 'products.csv', mimeType: 'text/csv', buffer })
+    await page.getByRole('button', { name: 'Preview import' }).click()
+    await done(page)
+    const label = "document.querySelector('.metafields label')"
+    const columnWidth = `parseFloat(getComputedStyle(${label}.parentElement).gridTemplateColumns)`
+    expect(await page.evaluate(`${label}.scrollWidth - ${columnWidth}`)).toBeLessThan(1)
+  })
+
   test.each([true, false])(
     'an import’s preview lists changes and errors, and can be confirmed without choosing the file again (JavaScript: %s)',
     async (javaScriptEnabled) => {

@@ -132,6 +132,14 @@ describe('the product form in a browser', needs(chromium), () => {
     expect(errors).toEqual([])
   })
 
+  test('a line separates the attributes on a phone, where each takes two rows', async () => {
+    const { page } = await shop.visit({ viewport: { width: 390, height: 900 } })
+    await logInToAdmin(page)
+    await page.goto('/admin/new')
+    const style = "getComputedStyle(document.querySelector('.attribute-edit'))"
+    expect(await page.evaluate(`${style}.borderTopWidth`)).toBe('1px')
+  })
+
   test('one click on Save stores a value that was just typed for a vendor’s attribute', async () => {
     const json = { attributes: [{ name: 'Manufacturer', values: ['Acme Ltd'] }] }
     await fetchFrom(shop.app, '/api/admin/vendors/Acme', { method: 'PUT', headers: asAdmin, json })

@@ -91,8 +91,9 @@ export function listAttributeProperties(
   { attributes, options }: Product,
   properties: ReadonlyMap<string, string>,
 ): (readonly [property: string, value: string])[] {
-  // Google takes up to three colors or materials, separated by slashes.
+  // Google takes up to three colors or materials, separated by slashes. An item has one size and one pattern.
+  const takesSeveral = (name: string): boolean => ['color', 'material'].includes(properties.get(name)!)
   return omitNamed(attributes, options)
-    .filter(({ name }) => properties.has(name))
+    .filter(({ name, values }) => properties.has(name) && (values.length === 1 || takesSeveral(name)))
     .map((one) => [properties.get(one.name)!, translateAttribute(i18n, one).values.slice(0, 3).join('/')])
 }

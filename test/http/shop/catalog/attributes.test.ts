@@ -336,6 +336,14 @@ describe('search engines', () => {
     expect(await listProperties()).toEqual(['color>Röd', 'size>M', 'size>42'])
   })
 
+  test('get no size or pattern from an attribute that has several values', async () => {
+    const { app } = await startShop()
+    await put(app, 'ring', { 'Ring size': ['5', '6', '7', '8'], Pattern: ['Dots', 'Waves'] })
+    const feed = await page(app, '/feeds/google.xml')
+    expect(feed).not.toMatch(/<g:(size|pattern)>/)
+    expect(feed).toContain('<g:attribute_value>5, 6, 7, 8<')
+  })
+
   test('get the right color if several names mention a color or a material', async () => {
     const { app } = await startShop()
     await put(app, 'a', {}, { variants: [{ options: { Fabric: 'Linen', 'Fabric color': 'Red' }, price }] })

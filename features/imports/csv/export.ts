@@ -48,9 +48,14 @@ export function formatCsvHeader(
 ): string {
   const options = Array.from({ length: optionColumns }, (_, index) => getOptionTitles(index))
   const titles = listFields(audience).map((field): string => shopifyTitles[field][0])
-  const attributes = attributeNames.map((name) =>
-    escapeText(`${name} (product.metafields.souk.${slugify(name, 'en') || 'attribute'})`),
-  )
+  // Number a repeated key, because an import chooses columns by key. A slug never has an underscore.
+  const keys = new Set<string>()
+  const attributes = attributeNames.map((name, at) => {
+    const slug = slugify(name, 'en') || 'attribute'
+    const key = keys.has(slug) ? `${slug}_${at + 1}` : slug
+    keys.add(key)
+    return escapeText(`${name} (product.metafields.souk.${key})`)
+  })
   return stringify([[...titles.toSpliced(optionsAt, 0, ...options.flat()), ...attributes]], {
     bom: true,
     quoted_match: needsQuotes,

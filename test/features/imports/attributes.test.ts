@@ -97,6 +97,14 @@ describe('Shopify’s metafields', () => {
   })
 })
 
+test('Souk’s export gives each attribute an id of its own, so that the preview can uncheck it', async () => {
+  const [source, target] = await Promise.all([startImportingShop(), startImportingShop()])
+  const columns = ['Fat', 'Fat (%)'].map((name, at) => `${name} (product.metafields.souk.${at})`)
+  await source.load(`Handle,Title,Price,${columns.join()}\nbrie,Brie,9,Milk,45\n`)
+  await target.load(await source.exported(), '?metafields=souk.fat')
+  expect(target.product('brie').attributes).toEqual([{ name: 'Fat', values: ['Milk'] }])
+})
+
 test('WooCommerce’s visible attributes become attributes, and not a table in the description', async () => {
   const { load, product } = await startImportingShop()
   const columns = [1, 2].map((at) => `Attribute ${at} name,Attribute ${at} value(s),Attribute ${at} visible`)

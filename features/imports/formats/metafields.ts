@@ -47,7 +47,7 @@ export function listMetafields({ names }: Header, choice: string | undefined): M
 /**
  * Turns one of Shopify's internal names into words: `faux-fur` is "Faux fur", and `2-3-years` is "2-3 years".
  */
-function toWords(internalName: string): string {
+export function toWords(internalName: string): string {
   return capitalize(internalName.replaceAll(/(?<!\d)-|-(?!\d)/g, ' ').trim())
 }
 

@@ -88,12 +88,18 @@ function createMatcher(
     JSON.stringify(values.filter((value) => value && value !== singleVariantTitle))
   const byOptions = Map.groupBy(variants, ({ options }) => toKey(Object.values(options)))
   const bySku = Map.groupBy<string | null, Variant>(variants, ({ sku }) => sku)
+  const byHandle = options.map(({ values }) => {
+    const groups = [...Map.groupBy(values, (value) => deriveHandle(value))]
+    return new Map(groups.map(([handle, equal]) => [handle, equal.length === 1 ? equal[0] : handle]))
+  })
   return (row) => {
     const values = columns.optionValues.map((column) => row.text(column))
-    // Also try each option value in handle form. If an option is linked to a Shopify metafield, the product
-    // export (and so the catalog) has `sky-blue` where the inventory export has "Sky Blue".
+    // Also compare the option values in handle form. If an option is linked to a Shopify metafield, the catalog
+    // has "Sky blue" or `sky-blue` where the inventory export has "Sky Blue".
     const toLinked = (value: string | undefined, at: number) =>
-      !value || options[at]?.values.includes(value) ? value : deriveHandle(value)
+      !value || options[at]?.values.includes(value)
+        ? value
+        : (byHandle[at]?.get(deriveHandle(value)) ?? value)
     const candidates = [
       byOptions.get(toKey(values)),
       bySku.get(parseCode(row.cell(columns.sku) ?? '') ?? ''),

@@ -18,7 +18,7 @@ import type { Handle } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 import type { CsvFormat, FileProduct, Rows } from './format.ts'
-import { readMetafields } from './metafields.ts'
+import { readMetafields, toWords } from './metafields.ts'
 import { UniqueHandles, checkOptionNames, deriveHandle, identifyBySku, readCategoryPath } from './names.ts'
 import { findShopifyColumns, shopifyTitles, type ShopifyColumns } from './shopify-columns.ts'
 
@@ -213,6 +213,23 @@ function readOptions(columns: ShopifyColumns, names: readonly string[], row: Row
   return options
 }
 
+/**
+ * Turns the internal names of the `linked` options into words, so that a filter has one choice for them and for
+ * the attributes of other products. A name that the product already has stays, so that its variants still match.
+ */
+function spellLinked(
+  options: VariantPatch['options'],
+  linked: readonly string[],
+  before: ProductFields | null,
+) {
+  for (const name of linked) {
+    const value = options?.[name]
+    if (value && !before?.options.some(({ values }) => values.includes(value)))
+      options[name] = toWords(value) || value
+  }
+  return options
+}
+
 /** Returns whether the rows have only Shopify's placeholder for a product without options. */
 function isPlain({ options }: ShopifyColumns, rows: readonly Row[]): boolean {
   return rows.every((row) =>
@@ -318,7 +335,10 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
     return before?.options[index]?.name ?? ''
   })
   checkOptionNames(rows[0], optionNames)
-  if (columns.options.some(({ linkedTo }) => rows.some((row) => row.isFilled(linkedTo)))) {
+  const linked = optionNames.filter((_, at) =>
+    rows.some((row) => row.isFilled(columns.options[at]!.linkedTo)),
+  )
+  if (linked.length > 0) {
     const problem =
       'Options are linked to Shopify metafields, so the file has only internal names such as "sky-blue"'
     values.warn(
@@ -331,7 +351,7 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
   const hasNoOptions = isPlain(columns, variantRows)
   const variants = variantRows.map((row) => {
     const patch = readVariant(reading, row)
-    if (!hasNoOptions) patch.options = readOptions(columns, optionNames, row)
+    if (!hasNoOptions) patch.options = spellLinked(readOptions(columns, optionNames, row), linked, before)
     else if (row.isFilled(columns.options[0]?.value)) patch.options = {}
     return { line: row.line, patch, stock: readStock(reading, row) }
   })

@@ -97,6 +97,32 @@ describe('Shopify’s metafields', () => {
   })
 })
 
+describe('an option that is linked to a metafield', () => {
+  const header = `Handle,Title,Price,Option1 Name,Option1 Value,Option1 Linked To,${fabric}\n`
+  const coat = `${header}coat,Coat,9,Fabric,faux-fur,product.metafields.shopify.fabric,faux-fur; wool\ncoat,,9,,wool,,\n`
+
+  test('shares its values in a filter with the attributes of other products', async () => {
+    const { app, load } = await startImportingShop()
+    await load(`${coat}hat,Hat,5,,,,faux-fur\n`)
+    expect((await fetchFrom(app, '/api/products?option=Fabric:Faux+fur')).json['total']).toBe(2)
+    expect(await load(coat)).toMatchObject({ unchanged: 1 })
+  })
+
+  test('keeps the internal names that a product already has', async () => {
+    const { load, product } = await startImportingShop()
+    await load(coat.replace('product.metafields.shopify.fabric,faux', ',faux'))
+    expect(await load(coat)).toMatchObject({ unchanged: 1 })
+    expect(product('coat').options).toEqual([{ name: 'Fabric', values: ['faux-fur', 'wool'] }])
+  })
+
+  test('is matched by the inventory export, which has the names that shoppers saw', async () => {
+    const { load } = await startImportingShop()
+    await load(coat)
+    const file = 'Handle,Option1 Name,Option1 Value,SKU,Location,Available\ncoat,Fabric,Faux-Fur,,Shop,4\n'
+    expect(await load(file)).toMatchObject({ stockUpdated: 1, rejected: [] })
+  })
+})
+
 test('Souk’s export gives each attribute an id of its own, so that the preview can uncheck it', async () => {
   const [source, target] = await Promise.all([startImportingShop(), startImportingShop()])
   const columns = ['Fat', 'Fat (%)'].map((name, at) => `${name} (product.metafields.souk.${at})`)

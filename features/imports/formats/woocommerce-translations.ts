@@ -67,8 +67,10 @@ export function pairTexts(
     add('category', `categories/${main.fields.category}`, main.fields.category, copy.fields.category)
     addNames('tag', 'tags', main.fields.tags, copy.fields.tags)
   }
-  const { attributes = [] } = main.product.fields
-  const { attributes: otherAttributes = [] } = copy.product.fields
+  // Skip attributes without values, because the import removes those.
+  const listKept = ({ product }: typeof main) =>
+    product.fields.attributes?.filter(({ values }) => values.length > 0) ?? []
+  const [attributes, otherAttributes] = [listKept(main), listKept(copy)]
   if (attributes.length !== otherAttributes.length) warnOfDoubt()
   else
     for (const [at, { name, values }] of attributes.entries()) {

@@ -268,9 +268,11 @@ function readProduct(reading: WooReading, rows: Rows, before: ProductFields | nu
   const others = attributes.filter(({ name }) => !options.includes(name))
   if (others.some(({ isVisible, values }) => !isVisible && values.length > 0))
     reading.values.warn('unsupported', 'Attributes that are neither options nor visible were not kept.')
-  const shown = others.flatMap(({ name, values, isVisible }) =>
-    isVisible ? { name, values: values.flatMap(splitLines) } : [],
-  )
+  // Give an invisible attribute no values, which removes the attribute if an earlier import has published it.
+  const shown = others.map(({ name, values, isVisible }) => ({
+    name,
+    values: isVisible ? values.flatMap(splitLines) : [],
+  }))
   const description = readDescription(reading, row, before)
   const fields = {
     ...readFields(reading, row, before),

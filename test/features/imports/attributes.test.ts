@@ -146,6 +146,15 @@ test('WooCommerce’s visible attributes become attributes, and not a table in t
   expect(product('jug').attributes).toEqual([])
 })
 
+test('an attribute that was hidden in WooCommerce since the last import is removed', async () => {
+  const { load, product } = await startImportingShop()
+  const header = 'ID,Type,Name,Regular price,Attribute 1 name,Attribute 1 value(s),Attribute 1 visible\n'
+  await load(`${header}1,simple,Jug,9,Supplier,Acme,1\n`)
+  expect(product('jug').attributes).toEqual([{ name: 'Supplier', values: ['Acme'] }])
+  await load(`${header}1,simple,Jug,9,Supplier,Acme,0\n`)
+  expect(product('jug').attributes).toEqual([])
+})
+
 test('Souk’s export imports again unchanged, into the same shop and into an empty one', async () => {
   const [source, target] = await Promise.all([startImportingShop(), startImportingShop()])
   const odd = ['=1+1', '0,5 l; "big"', '["json"]', 'gid://x', "'007", 'faux-fur']

@@ -76,6 +76,13 @@ function omit(values: Values, omitted: readonly string[]): Values {
   return Object.fromEntries(Object.entries(values).filter(([path]) => !omitted.includes(path)))
 }
 
+/** Returns a change that gives one field its example. A variant's field is set on the variant `tin`. */
+function toPatch(path: string): object {
+  const name = path.replace('variant.', '')
+  const field = { [name]: examples[path] }
+  return name === path ? field : { variants: [{ id: 'tin', ...field }] }
+}
+
 async function read(app: TestNode, path = '/api/admin/products/tea'): Promise<Values> {
   return readValues((await fetchFrom(app, path, { headers: asAdmin })).json)
 }
@@ -117,13 +124,8 @@ describe('a change', () => {
   test('sets any single field, and lists that field in the change history', async () => {
     const app = await startEmptyShop()
     await write(app, 'PUT', { title: 'Tea', variants: [{ id: 'tin', price: usd(1_500) }] })
-    for (const [path, value] of Object.entries(examples)) {
-      const name = path.replace('variant.', '')
-      await write(
-        app,
-        'PATCH',
-        name === path ? { [name]: value } : { variants: [{ id: 'tin', [name]: value }] },
-      )
+    for (const path of paths) {
+      await write(app, 'PATCH', toPatch(path))
       const { json } = await fetchFrom(app, '/api/admin/products/tea/history', { headers: asAdmin })
       // Turn a name such as `variants.TEA-L.metadata[shelf]` into `variant.metadata`.
       const listed = json['items']![0]!['fields']!.map(({ field }) =>
@@ -144,6 +146,28 @@ describe('a change', () => {
       }
     },
   )
+})
+
+/** The fields that release 1.0.0-rc.4 can store. Don't add a later field here. */
+const levelTwoFields = {
+  product: 'title description vendor category tags images status options seoTitle seoDescription metadata',
+  variant:
+    'sku options title price compareAtPrice saleEndsAt image barcode weightGrams taxable requiresShipping ' +
+    'taxClass unitPriceMeasurement scheduledSale metadata',
+}
+const newerPaths = paths.filter((path) => {
+  const fields = path.startsWith('variant.') ? levelTwoFields.variant : levelTwoFields.product
+  return !fields.split(' ').includes(path.replace('variant.', ''))
+})
+
+test.for(newerPaths)('%s is refused while the cluster may have nodes that can’t store it', async (path) => {
+  const app = await startEmptyShop()
+  await write(app, 'PUT', { title: 'Tea', variants: [{ id: 'tin', price: usd(1_500) }] })
+  const { shop } = app.host.stores
+  shop.setClusterLevel({ ...shop.clusterLevel()!, level: 2 })
+  const { status, text } = await send(app, 'PATCH', toPatch(path))
+  expect(status).toBe(409)
+  expect(text).toContain('the upgrade is finalized')
 })
 
 /** Returns the product of an empty shop that has imported the export of a product with every example. */

@@ -9,11 +9,10 @@ import { findMissingField } from '#util/json.ts'
 import { indexBy } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { describeUnknownField } from '#util/stored.ts'
-import { attributesLevel } from './attributes.ts'
 import { decodeProduct, encodeProduct, haveSameContent, readPriceHistories } from './canonical.ts'
 import { diffProducts, compareProducts } from './diff.ts'
 import { applyImageCopies, hasRemoteImages } from './image-urls.ts'
-import { keepsOtherVariants, mergeFields } from './merge.ts'
+import { findUnsupported, keepsOtherVariants, mergeFields } from './merge.ts'
 import type {
   CatalogChangeResult,
   CatalogHistoryEntry,
@@ -204,16 +203,8 @@ function put(
   const created = new Set<VariantId>()
   const merged = mergeFields(change, before?.product ?? null, () => createVariantId(batch, created))
   if ('reason' in merged) return rejected(handle, merged)
-  if (merged.named.some(({ cost }) => cost) && !batch.tables.supports({ level: 3 }))
-    return rejected(handle, {
-      code: 'conflict',
-      reason: 'costs are not available until the upgrade is finalized',
-    })
-  if (merged.fields.attributes.length > 0 && !batch.tables.supports({ level: attributesLevel }))
-    return rejected(handle, {
-      code: 'conflict',
-      reason: 'attributes can be saved only after the upgrade is finalized',
-    })
+  const unsupported = findUnsupported(batch.tables, { ...merged.fields, variants: merged.named })
+  if (unsupported !== null) return rejected(handle, unsupported)
   const { othersCount } = merged
   const added = batch.body.imageCopies?.get(handle)
   const { fields, copies } = applyImageCopies(merged.fields, before?.stored.imageCopies, added)

@@ -1,6 +1,6 @@
 /** A variant's cost: who sees it, and what keeps it. `fields.test.ts` has what holds for every field. */
 
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { rolesByPermission } from '#http/core/auth/roles.ts'
 import { toSupportedChange } from '#node/shop/catalog/merge.ts'
 import type { ProductChange } from '#node/shop/catalog/product.ts'
@@ -207,6 +207,20 @@ describe('below feature level 3', () => {
     expect(json['rejected']).toMatchObject([{ reason: expect.stringContaining('upgrade') as string }])
     expect(readCost(app)).toBeUndefined()
     expect((await setCost(app, null)).status).toBe(200)
+  })
+
+  test('no command names a cost or attributes, because an older primary would refuse its whole batch', async () => {
+    const { app } = await stockedShop()
+    vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 3)
+    const propose = vi.spyOn(app.host.parts.log, 'propose')
+    expect((await setCost(app, 100)).text).toContain('until the upgrade is finalized')
+    const { json } = await importCsv(
+      app,
+      'Handle,Title,Variant Price,Cost per item,Fabric (product.metafields.shopify.fabric)\n' +
+        'cap,Cap,9.00,4.00,\nhat,Hat,9.00,,\nscarf,Scarf,9.00,,wool\n',
+    )
+    expect(json).toMatchObject({ created: 1, rejected: [{ line: 2 }, { line: 4 }] })
+    expect(JSON.stringify(propose.mock.calls.map(([, , body]) => body))).not.toMatch(/"cost"|"attributes"/)
   })
 
   test('a change does not name an empty cost, which an older primary would refuse', () => {

@@ -272,4 +272,16 @@ describe('staff', () => {
     supports.mockRestore()
     expect((await clerk.get('/admin')).text).not.toContain('become promotions')
   })
+
+  test('get no link to the orders of a discount until the upgrade is finalized', async () => {
+    const { app } = await stockedShop()
+    const clerk = await AdminClient.at(app)
+    await promote(app, 'OLD', { subtotalMin: 1 })
+    const supports = vi.spyOn(app.host.parts.log, 'supports')
+    for (const clusterLevel of [2, 3]) {
+      supports.mockImplementation(({ level }) => level <= clusterLevel)
+      for (const path of ['/admin/discounts/OLD', '/admin/orders?q=old'])
+        expect((await clerk.get(path)).text.includes('discount=OLD'), path).toBe(clusterLevel === 3)
+    }
+  })
 })

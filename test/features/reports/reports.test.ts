@@ -154,7 +154,7 @@ test('below feature level 3, the report says why it is missing, and the dashboar
   const pages = [await get(app), await get(app, '/export'), await clerk.get('/admin/reports')]
   for (const { status, text } of pages) {
     expect(status).toBe(409)
-    expect(text).toContain('upgrade')
+    expect(text).toMatch(/sales reports are not available until the upgrade is finalized/i)
   }
   expect((await clerk.get('/admin')).text).toContain('$399.77')
 })

@@ -39,7 +39,9 @@ async function openShop(simulation: ScriptedSimulation, units: number): Promise<
   const { manager } = simulation
   assert(await simulation.finish(manager.configure()))
   assert(await simulation.finish(manager.track(variant, units)))
-  assert(await simulation.finish(manager.createCode(1)))
+  // Give the code a value that lowers every total. A code that saves nothing, such as free shipping for a
+  // cart that has no shipping charge, is not used up.
+  assert(await simulation.finish(manager.createCode(1, { value: { type: 'amount', amount: 5_000 } })))
   await simulation.createCart(simulation.primary)
 }
 

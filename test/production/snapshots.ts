@@ -84,9 +84,10 @@ async function expectSale(host: Host): Promise<void> {
   await until(`${host.name} sells`, async () => (await placeOrderAt(host)).status === 'placed')
 }
 
-/** Follows the page on the hold, with the confirmation that the command prints last. */
+/** Follows the page on the hold, and chooses the full recovery, as an operator must for a snapshot. */
 async function recover(host: Host): Promise<void> {
-  const confirmation = /--confirm (\w+)$/.exec(await follow(host, 'This host should be the shop'))?.[1]
+  const offer = await follow(host, 'This host should be the shop')
+  const confirmation = /For a full recovery, repeat with --confirm (\w+)\r?$/m.exec(offer)?.[1]
   assert(confirmation !== undefined, 'the bucket has nothing that can’t be added')
   await follow(host, 'Finish the recovery', { CONFIRMATION: confirmation })
   internet.listFirst(host)

@@ -24,13 +24,14 @@ async function translateShop(cluster: Cluster, language: Language): Promise<void
   const texts: TextPage['items'] = []
   for (let cursor: string | null = '0'; cursor !== null;) {
     const page: TextPage = await callAdmin(cluster, 'GET', `${path}?state=open&limit=200&cursor=${cursor}`)
-    texts.push(...page.items.filter(({ context }) => !context))
+    // Skip Souk's own messages, whose context is a key with a dot. They have placeholders.
+    texts.push(...page.items.filter(({ context }) => !context?.includes('.')))
     cursor = page.next
   }
   while (texts.length > 0) {
     const items = texts
       .splice(0, 500)
-      .map(({ source }) => ({ source, translation: translate(source, language) }))
+      .map(({ source, context }) => ({ source, context, translation: translate(source, language) }))
     await callAdmin(cluster, 'PATCH', path, { items })
   }
 }

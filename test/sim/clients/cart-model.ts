@@ -14,7 +14,7 @@ export function nameLine({ variant, metadata }: LineKey): VariantId {
 /**
  * Returns whether an entry adds to any line of a variant. An erased order no longer tells its lines apart.
  */
-export function isOfVariant(entry: Entry, variant: VariantId): boolean {
+export function isOfVariant(entry: Pick<Entry, 'variant'>, variant: VariantId): boolean {
   return entry.variant === variant || entry.variant.startsWith(`${variant} {`)
 }
 

@@ -178,7 +178,9 @@ function listCredited(history: OrderRecord['history']): Items['credits'] {
 function toEdited(order: OrderRecord, revision: number | undefined): Items {
   if (order.history.length !== revision) return { ...order, credits: listCredited(order.history) }
   const credits = order.history.flatMap(({ credit }) => credit?.lines ?? [])
-  return { ...order, credits: credits.length > 0 ? credits : listCredited(order.history) }
+  // An order with a credit or a shipment keeps its lines in their sequence, even if the shipment was canceled.
+  const keepsLines = credits.length > 0 || order.history.some(({ status }) => status.endsWith('shipped'))
+  return { ...order, credits: keepsLines ? credits : listCredited(order.history) }
 }
 
 /** Returns the lines that an order got from its creation by staff, and from each edit. */

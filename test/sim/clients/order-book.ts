@@ -10,7 +10,7 @@ import type { SimIncarnation } from '#test/sim/machines/host.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
 import { isSoukError } from '#util/errors.ts'
 import type { NodeName, OrderId, UserId, VariantId } from '#util/ids.ts'
-import { nameLine, type CartModel } from './cart-model.ts'
+import { isOfVariant, nameLine, type CartModel } from './cart-model.ts'
 import type { Client, ServedBy } from './client.ts'
 import type { Merchant } from './merchant.ts'
 
@@ -127,12 +127,13 @@ export class OrderBook {
 
   /**
    * Returns the units of a line that the cart shows as reserved for the retry of a decided order. A home
-   * server that reaches no primary can't know the decision, and releases them when it learns it.
+   * server that reaches no primary can't know the decision, and releases them when it learns it. The cart
+   * names only the variant of a reserved line, and not its metadata.
    */
   countReservedByRetries({ ordering }: CartView, line: VariantId): number {
     return ordering
       .flatMap(({ order, items }) => (this.#resent.has(order) ? items : []))
-      .reduce((sum, item) => sum + (nameLine(item) === line ? item.quantity : 0), 0)
+      .reduce((sum, item) => sum + (isOfVariant({ variant: line }, item.variant) ? item.quantity : 0), 0)
   }
 
   /** Sends or resends an order. */

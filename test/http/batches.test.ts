@@ -177,7 +177,9 @@ test(
       const sku = `SKU-${index}`
       const variants = [{ ...lamp.variants[0], sku, options: { [text(50)]: text(200) } }]
       const names = { title: text(200), description: text(5_000), vendor: text(100), category: text(100) }
-      const put = { method: 'PUT', headers: asAdmin, json: { ...names, tags: [text(50)], variants } }
+      // The API refuses a tag with a comma.
+      const tags = [text(50).replaceAll(',', ';')]
+      const put = { method: 'PUT', headers: asAdmin, json: { ...names, tags, variants } }
       const product = await fetchFrom(app, `/api/admin/products/item-${index}`, put)
       expect(product).toMatchObject({ status: 200 })
       const { token, user } = await guest(app)

@@ -8,6 +8,7 @@ import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
 import { listExcluded } from '#node/shop/discounts/scope.ts'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent, withCredit } from '#node/shop/orders/ledger/current.ts'
+import { listRelated } from '#node/shop/orders/ledger/exchanges.ts'
 import {
   findCodeOwner,
   listSharing,
@@ -53,6 +54,13 @@ export function findInheritedCode(tables: OrderRows, subject: Subject): AppliedD
   return code?.value.type === 'free-shipping' ? undefined : code
 }
 
+/** Returns the variants of an order's lines that have a promotion, except for gifts. */
+function listPromoted({ lines, quote }: OrderRecord): VariantId[] {
+  return lines.flatMap(({ variant, isGift }, line) =>
+    quote?.lines[line]!.promotion && !isGift ? variant : [],
+  )
+}
+
 /**
  * Returns `code` with `excluded` set to the draft's variants that the code does not cover. If the order
  * already has the code, the decision made at checkout still holds for the order's variants. It also holds for
@@ -86,9 +94,12 @@ export function limitCode(
   for (const id of code.excluded ?? [])
     if (parts.every(({ variant }) => variant !== id)) agreed.getOrInsert(id, false)
   // A variant that has a promotion never gets the code as well, even if staff add the code later.
-  for (const [index, { variant, isGift }] of (base?.lines ?? []).entries())
-    if (base!.quote?.lines[index]!.promotion && !isGift) agreed.set(variant, false)
+  for (const variant of base ? listPromoted(base) : []) agreed.set(variant, false)
   for (const part of parts) if (findPromotion(base, part) && !part.isGift) agreed.set(part.variant, false)
+  // An added variant also gets no code if it has a promotion in the original order or in another exchange.
+  // Otherwise its price would depend on whether staff add it to an exchange at once or by a later edit.
+  const related = base ? listRelated(tables.orders.read, base) : []
+  for (const variant of related.flatMap(listPromoted)) agreed.getOrInsert(variant, false)
   // An export order may have had the shop's home tax deducted from its prices. Don't pass such prices to
   // `listExcluded`. They are below the catalog's prices, so it would mistake the items for sale items.
   const isComparable = base?.quote?.isHomeTaxDeducted !== true

@@ -85,6 +85,26 @@ describe('an exchange', () => {
     expect([shop.balance(exchange), ...listAmounts(shop, exchange)]).toEqual([0, 333])
   })
 
+  test.for(['a first exchange', 'an edit of an exchange', 'a second exchange'])(
+    'does not give the order’s code to a variant that had a promotion, if %s adds that variant',
+    (way) => {
+      const { shop, id } = ship({ jacket: 1, sock: 3 }, { discountCode })
+      let last = shop.exchange(id, way === 'a first exchange' ? { sock: 1 } : { book: 1 })
+      if (way === 'an edit of an exchange') shop.edit(last, { sock: 1 })
+      if (way === 'a second exchange') last = shop.exchange(shop.change(last, 'shipped'), { sock: 1 })
+      expect(getCurrent(shop.get(last)).total).toBe(1_000)
+    },
+  )
+
+  test('keeps the code on a variant that gets a promotion in the original order later', () => {
+    const { shop, id } = buy({ jacket: 1, sock: 3 }, { discountCode })
+    shop.change(id, { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })
+    const exchange = shop.exchange(id, { sockL: 1 })
+    shop.edit(id, { sock: 2, sockL: 1 })
+    shop.edit(exchange, { sockL: 1, mug: 1 })
+    expect(getCurrent(shop.get(exchange)).total).toBe(900 + 1_080)
+  })
+
   test('does not change the promotion’s uses when it is canceled', () => {
     const { shop, id } = ship({ sock: 3 })
     shop.change(shop.exchange(id, { sockXL: 1 }), 'cancelled')

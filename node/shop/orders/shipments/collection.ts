@@ -5,7 +5,7 @@
  * have recorded the $50 by then. All amounts are in minor units.
  */
 
-import { findLatest, listEvents, type HistoryEvent } from '#node/shop/orders/ledger/events.ts'
+import { findLatest, listEvents, type Transfer } from '#node/shop/orders/ledger/events.ts'
 import { getAmountDue, replay } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { sum, sumBy } from '#util/lists.ts'
@@ -32,17 +32,20 @@ function listOutstanding(order: OrderRecord): number[] {
   // A parcel that shipped before the order got its current payment method collects nothing.
   const methodIndex = findLatest(order, 'method-changed')?.index ?? -1
   const outstanding: number[] = []
-  /** The part of each payment that came from each parcel. */
-  const remitted = new Map<HistoryEvent, number[]>()
+  /** The part of each payment that came from each parcel. A voided payment is removed. */
+  const remitted = new Map<Transfer, number[]>()
   for (const { index, ...step } of replay(order)) {
     const balance = step.balance - sumVoidedLater(order, index)
     const event = listEvents(order)[index]!
     if (isShipment(event)) outstanding.push(index > methodIndex ? Math.max(0, balance - sum(outstanding)) : 0)
     if (isShipmentUndo(event) && shipments[event.shipment - 1]!.isCancelled)
       outstanding[event.shipment - 1] = 0
-    if (event.kind === 'payment-voided')
+    if (event.kind === 'payment-voided') {
       for (const [parcel, part] of (remitted.get(event.reverses) ?? []).entries())
         if (!shipments[parcel]!.isCancelled) outstanding[parcel]! += part
+      remitted.delete(event.reverses)
+      for (const [{ amount }, parts] of remitted) assignSurplus(amount, parts, outstanding)
+    }
     if (event.kind !== 'paid' || event.by !== 'admin') continue
     const parts = dividePayment(event.amount, outstanding, balance)
     remitted.set(event, parts)
@@ -66,6 +69,19 @@ function dividePayment(amount: number, outstanding: readonly number[], balance: 
     rest -= part
     return part
   })
+}
+
+/**
+ * Counts the part of a payment that came from no parcel toward the parcels that a void has made unpaid again.
+ * For example, if staff record a parcel's cash twice and void the first payment, the second payment takes its
+ * place. Changes `parts` and `outstanding`.
+ */
+function assignSurplus(amount: number, parts: number[], outstanding: number[]): void {
+  for (const parcel of parts.keys()) {
+    const part = Math.min(outstanding[parcel]!, amount - sum(parts))
+    parts[parcel]! += part
+    outstanding[parcel]! -= part
+  }
 }
 
 /**

@@ -41,6 +41,22 @@ test.for([
   },
 )
 
+test.for([
+  [['first'], 0],
+  [['second'], 0],
+  [['first', 'second'], 5_680],
+  [['second', 'first'], 5_680],
+] as const)(
+  'if a parcel’s cash is recorded twice and staff void %j, the next parcel collects an added item in full',
+  ([voided, outstanding]) => {
+    const { shop, id, collects } = shipMug()
+    for (const reference of ['first', 'second']) shop.change(id, { to: 'paid', amount: 5_680, reference })
+    for (const reference of voided) shop.change(id, { to: 'payment-voided', reference })
+    shop.edit(id, { mug: 1, S: 1, vase: 1 })
+    expect([collects(1), collects()]).toEqual([outstanding, 10_000])
+  },
+)
+
 test('the cash of the second parcel can be recorded before that of the first', () => {
   const { shop, id, collects } = shipMug()
   shop.edit(id, { mug: 1, S: 1, vase: 1 })

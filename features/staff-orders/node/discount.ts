@@ -8,7 +8,6 @@ import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
 import { listExcluded } from '#node/shop/discounts/scope.ts'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent, withCredit } from '#node/shop/orders/ledger/current.ts'
-import { listRelated } from '#node/shop/orders/ledger/exchanges.ts'
 import {
   findCodeOwner,
   listSharing,
@@ -96,10 +95,12 @@ export function limitCode(
   // A variant that has a promotion never gets the code as well, even if staff add the code later.
   for (const variant of base ? listPromoted(base) : []) agreed.set(variant, false)
   for (const part of parts) if (findPromotion(base, part) && !part.isGift) agreed.set(part.variant, false)
-  // An added variant also gets no code if it has a promotion in the original order or in another exchange.
-  // Otherwise its price would depend on whether staff add it to an exchange at once or by a later edit.
-  const related = base ? listRelated(tables.orders.read, base) : []
-  for (const variant of related.flatMap(listPromoted)) agreed.getOrInsert(variant, false)
+  // A variant that staff add to an exchange also gets no code if it has a promotion in a replaced order.
+  // Otherwise its price would depend on whether staff add it at once or by a later edit.
+  for (let order = base; order?.exchangeFor;) {
+    order = tables.orders.read(order.exchangeFor.order)
+    for (const variant of listPromoted(order)) agreed.getOrInsert(variant, false)
+  }
   // An export order may have had the shop's home tax deducted from its prices. Don't pass such prices to
   // `listExcluded`. They are below the catalog's prices, so it would mistake the items for sale items.
   const isComparable = base?.quote?.isHomeTaxDeducted !== true

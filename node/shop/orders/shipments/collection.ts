@@ -31,9 +31,12 @@ function listOutstanding(order: OrderRecord): number[] {
   const shipments = listAllShipments(order)
   // A parcel that shipped before the order got its current payment method collects nothing.
   const methodIndex = findLatest(order, 'method-changed')?.index ?? -1
-  const outstanding: number[] = []
+  let outstanding: number[] = []
   /** The part of each payment that came from each parcel. A voided payment is removed. */
   const remitted = new Map<Transfer, number[]>()
+  /** Returns what the parcels would still collect without a payment that has these `parts`. */
+  const omitPayment = (parts: readonly number[] = []): number[] =>
+    outstanding.map((cash, parcel) => cash + (shipments[parcel]!.isCancelled ? 0 : (parts[parcel] ?? 0)))
   for (const { index, ...step } of replay(order)) {
     const balance = step.balance - sumVoidedLater(order, index)
     const event = listEvents(order)[index]!
@@ -41,10 +44,17 @@ function listOutstanding(order: OrderRecord): number[] {
     if (isShipmentUndo(event) && shipments[event.shipment - 1]!.isCancelled)
       outstanding[event.shipment - 1] = 0
     if (event.kind === 'payment-voided') {
-      for (const [parcel, part] of (remitted.get(event.reverses) ?? []).entries())
-        if (!shipments[parcel]!.isCancelled) outstanding[parcel]! += part
+      outstanding = omitPayment(remitted.get(event.reverses))
       remitted.delete(event.reverses)
-      for (const [{ amount }, parts] of remitted) assignSurplus(amount, parts, outstanding)
+      // Another payment may now equal a parcel's amount, and then came from that parcel. For example, staff
+      // record a wrong amount, then the right amount, and only then void the wrong amount.
+      for (const [payment, parts] of remitted) {
+        const unpaid = omitPayment(parts)
+        const match = unpaid.slice(0, parts.length).indexOf(payment.amount)
+        if (match < 0) continue
+        outstanding = unpaid.with(match, 0)
+        remitted.set(payment, parts.map(() => 0).with(match, payment.amount))
+      }
     }
     if (event.kind !== 'paid' || event.by !== 'admin') continue
     const parts = dividePayment(event.amount, outstanding, balance)
@@ -69,19 +79,6 @@ function dividePayment(amount: number, outstanding: readonly number[], balance: 
     rest -= part
     return part
   })
-}
-
-/**
- * Counts the part of a payment that came from no parcel toward the parcels that a void has made unpaid again.
- * For example, if staff record a parcel's cash twice and void the first payment, the second payment takes its
- * place. Changes `parts` and `outstanding`.
- */
-function assignSurplus(amount: number, parts: number[], outstanding: number[]): void {
-  for (const parcel of parts.keys()) {
-    const part = Math.min(outstanding[parcel]!, amount - sum(parts))
-    parts[parcel]! += part
-    outstanding[parcel]! -= part
-  }
 }
 
 /**

@@ -96,6 +96,12 @@ describe('an exchange', () => {
     },
   )
 
+  test('gives the order’s code to a variant that had a promotion only in a canceled exchange', () => {
+    const { shop, id } = ship({ jacket: 1, sock: 3 }, { discountCode })
+    shop.change(shop.exchange(id, { sockL: 1 }, 1), { to: 'cancelled', voidsReturn: true })
+    expect(shop.get(shop.exchange(id, { sockL: 1 })).total).toBe(900)
+  })
+
   test('keeps the code on a variant that gets a promotion in the original order later', () => {
     const { shop, id } = buy({ jacket: 1, sock: 3 }, { discountCode })
     shop.change(id, { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })

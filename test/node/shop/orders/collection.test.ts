@@ -57,6 +57,19 @@ test.for([
   },
 )
 
+test.for([
+  ['the cash follows a voided payment that was too low', 5_000, 5_680, [0, 10_000]],
+  ['the cash follows a voided payment that was too high', 6_580, 5_680, [0, 10_000]],
+  ['the cash follows a voided payment of the same amount', 5_680, 5_680, [0, 10_000]],
+  ['another amount follows a voided payment', 5_680, 4_000, [5_680, 6_000]],
+] as const)('two parcels collect what is left if %s', ([, mistake, amount, expected]) => {
+  const { shop, id, collects } = shipMug()
+  shop.edit(id, { mug: 1, S: 1, vase: 1 })
+  shop.change(id, 'shipped', { to: 'paid', amount: mistake, reference: 'mistake' }, { to: 'paid', amount })
+  shop.change(id, { to: 'payment-voided', reference: 'mistake' })
+  expect([collects(1), collects(2)]).toEqual(expected)
+})
+
 test('the cash of the second parcel can be recorded before that of the first', () => {
   const { shop, id, collects } = shipMug()
   shop.edit(id, { mug: 1, S: 1, vase: 1 })

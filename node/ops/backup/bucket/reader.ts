@@ -172,10 +172,15 @@ export function chooseHistory(
   // Look for the `--cluster` name among the histories that the operator has not deleted. If none matches,
   // also consider the deleted ones, which a bucket with versioning still has.
   const named = selectNamed(selectNamed(kept, cluster).length > 0 ? kept : all, cluster)
-  const head = named.at(-1)
+  // A cluster that was recovered from a snapshot can date its first backup too early, because its clock lags.
+  // The cluster that it has replaced then seems to be the newer one, and must not be chosen.
+  const candidates = named.filter(
+    (one) => !named.some((other) => other.startMs < one.startMs && hasReplaced(other, one, records)),
+  )
+  const head = candidates.at(-1)
   if (head === undefined)
     throw new SoukError('not-found', `${url} holds no cluster ${cluster}; it has these:${choices}`)
-  const target = named.findLast(({ startMs }) => startMs <= toMs) ?? named[0]!
+  const target = candidates.findLast(({ startMs }) => startMs <= toMs) ?? candidates[0]!
   const hasStopped = (other: DatedHistory): boolean =>
     other.endMs <= target.startMs || hasReplaced(target, other, records)
   const isRival = (other: DatedHistory): boolean =>

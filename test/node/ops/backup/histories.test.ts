@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { createKey, formatStem } from '#node/ops/backup/bucket/keys.ts'
 import { listBucket } from '#node/ops/backup/bucket/listing.ts'
 import { encodeBlock, encodeObject } from '#node/ops/backup/bucket/objects.ts'
+import { chooseHistory } from '#node/ops/backup/bucket/reader.ts'
 import { splitHistories } from '#node/ops/backup/history/histories.ts'
 import { fenceShop } from '#node/ops/backup/history/takeover.ts'
 import { SimKeyring } from '#test/sim/machines/network.ts'
@@ -67,6 +68,26 @@ async function forkShop() {
 test('a restore requires --cluster if the bucket has two diverging logs of the same cluster', async () => {
   const { bucket } = await forkShop()
   await expect(restore(bucket)).rejects.toThrow(/choose one with --cluster ID:\n  history .+\n  history /)
+})
+
+/** Chooses between the clusters `old` and `new`, given the times of their backups. `new` has replaced `old`. */
+function chooseCluster(timesMs: { old: number[]; new: number[] }) {
+  const histories = Object.entries(timesMs).map(([cluster, times]) => {
+    const full = times.map((atMs) => ({ atMs, changedAtMs: atMs }))
+    return { origin: 'old', cluster, name: cluster, full, part: [], log: [], carts: [], history: [] }
+  })
+  const records = [{ cluster: 'new', replaces: ['old'] }]
+  const wanted = { url: 's3://shop', cluster: null, toMs: Infinity }
+  return chooseHistory(histories as never, records as never, wanted)
+}
+
+test('a restore chooses a recovered cluster whose first backup is dated before those of the replaced cluster', () => {
+  const { target, head } = chooseCluster({ old: [20, 30], new: [10, 60] })
+  expect([target.cluster, head.cluster]).toEqual(['new', 'new'])
+})
+
+test('a restore requires --cluster if the replaced cluster has written both the later first and the later last backup', () => {
+  expect(() => chooseCluster({ old: [20, 90], new: [10, 60] })).toThrow('choose one with --cluster')
 })
 
 test('a restore leaves out the orders of a forked log that the shop had detected, even if the record that identifies that log was deleted from the bucket', async () => {

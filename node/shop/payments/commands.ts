@@ -7,13 +7,8 @@ import { resultByReference } from '#node/shop/orders/commands.ts'
 import { referenceLengthMax } from '#node/shop/orders/order.ts'
 import { named } from '#util/audit.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
-import {
-  applyRefundRequest,
-  applyRefunds,
-  applyRefundSending,
-  applyRefundWithdrawal,
-  applySession,
-} from './apply.ts'
+import { applyRefunds } from './apply-refunds.ts'
+import { applySession } from './apply-session.ts'
 import { chooseMethod } from './choose-method.ts'
 import { applyDisputes } from './disputes.ts'
 import {
@@ -27,6 +22,7 @@ import {
   unmatchedPaymentSchema,
 } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
+import { applyRefundRequest, applyRefundSending, applyRefundWithdrawal } from './refund-requests.ts'
 import { applyAbandonment, applyCapture, applyGivingUp } from './sessions.ts'
 
 /** Records the state of a session. */

@@ -8,7 +8,7 @@ import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
-import { appendReport, applyRefunds, byProvider, store } from './apply.ts'
+import { applyRefunds } from './apply-refunds.ts'
 import {
   disputeSchema,
   findSession,
@@ -22,6 +22,7 @@ import {
   type RefundReport,
 } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
+import { appendReport, byProvider, store } from './reports.ts'
 
 /** The body of `payment.disputes`: all that the provider now shows of a payment's disputes. */
 export type DisputesBody = {

@@ -6,7 +6,8 @@ import { dayMs, minuteMs } from '#util/durations.ts'
 import { omitUndefined, orderIdSchema } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { overloaded } from '#util/timing.ts'
-import { isWanted, mergeRefunds, mergeSession } from './apply.ts'
+import { mergeRefunds } from './apply-refunds.ts'
+import { isWanted, mergeSession } from './apply-session.ts'
 import type { GatewayClient } from './client.ts'
 import {
   abandonSession,

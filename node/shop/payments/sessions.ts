@@ -5,9 +5,10 @@ import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { succeeded } from '#node/core/module.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import type { OrderId } from '#util/ids.ts'
-import { applySession, isWanted, store } from './apply.ts'
+import { applySession, isWanted } from './apply-session.ts'
 import { isActive, sessionReportSchema, type PaymentRecord, type Session } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
+import { store } from './reports.ts'
 
 /** Identifies a session in a command. */
 export type SessionKey = { order: OrderId; gateway: string; session: string }

@@ -1,0 +1,203 @@
+/** Decides in the log whether a refund that staff ask for is requested, sent or withdrawn. */
+
+import { hash } from 'node:crypto'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import type { ApplyOutcome } from '#node/core/log/outcome.ts'
+import { failed, succeeded } from '#node/core/module.ts'
+import { applyTransition } from '#node/shop/orders/changes/apply-change.ts'
+import { createEntry } from '#node/shop/orders/changes/entries.ts'
+import type { TransitionBody } from '#node/shop/orders/changes/order-change.ts'
+import { reject, checkRevision } from '#node/shop/orders/changes/outcome.ts'
+import { appendEntry } from '#node/shop/orders/changes/related-orders.ts'
+import { listEventsOf, type EventOf } from '#node/shop/orders/ledger/events.ts'
+import { getRevision } from '#node/shop/orders/ledger/history.ts'
+import { isInReview } from '#node/shop/orders/ledger/holds.ts'
+import { getOrderAtRevision, planRefund, planTransition } from '#node/shop/orders/ledger/state-machine.ts'
+import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import type { OrderId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
+import { toOutcomeFields } from './apply-refunds.ts'
+import {
+  canWithdraw,
+  findSession,
+  isRefundBarred,
+  listRefundable,
+  withdrawnFailure,
+  type Refund,
+  type PaymentRecord,
+} from './payment.ts'
+import type { PaymentRows } from './payments-table.ts'
+import { store } from './reports.ts'
+
+/** The body of `payment.refund`. */
+export type RefundRequest = Omit<
+  TransitionBody,
+  'to' | 'user' | 'shipment' | 'shipmentNumber' | 'ignoreHolds' | 'hasLeft' | 'ignoreLimits'
+> & {
+  reference: string
+}
+
+const disputedProblem =
+  'the payment is disputed, and the bank may return it; send no money until the dispute is decided'
+
+/**
+ * Records that the primary is about to send a refund to the provider. Returns false, and the refund must not
+ * be sent, if staff have withdrawn it or its order is in review.
+ */
+export function applyRefundSending(
+  { payments, orders }: PaymentRows,
+  { order, payment, token }: { order: OrderId; payment: string; token: string },
+): ApplyOutcome<boolean> {
+  if (isInReview(orders.get(order) ?? {})) return succeeded(false)
+  const record = payments.get(order)
+  const index = record.refunds.findIndex(
+    (one) => one.payment === payment && one.token === token && one.status === 'requested',
+  )
+  if (index >= 0)
+    payments.put({
+      ...record,
+      refunds: record.refunds.with(index, { ...record.refunds[index]!, isSent: true }),
+    })
+  return succeeded(index >= 0)
+}
+
+/**
+ * Withdraws an order's refunds that have not been sent to the provider (see `canWithdraw`). Their credits
+ * stay, so the shop owes the money again.
+ */
+export function applyRefundWithdrawal(
+  tables: PaymentRows,
+  { order: id, by, removed = [] }: { order: OrderId; by: string; removed?: string[] | undefined },
+  position: EntryPosition,
+): ApplyOutcome<boolean> {
+  const before = tables.orders.get(id)
+  if (before === null) return failed('not-found', 'no such order')
+  const record = tables.payments.get(id)
+  const isWithdrawn = (refund: Refund): boolean =>
+    canWithdraw(refund, before, removed.includes(findSession(record, refund.payment)!.gateway))
+  if (!record.refunds.some(isWithdrawn)) {
+    const problem =
+      'there is no refund to withdraw: the order has none pending, or it may already have reached the provider'
+    return failed('conflict', problem, { status: before.status })
+  }
+  const entry = createEntry('refund-failed', { by }, position.atMs)
+  const refunds = record.refunds.map((refund): Refund => {
+    if (!isWithdrawn(refund)) return refund
+    appendEntry(
+      tables,
+      tables.orders.get(id)!,
+      { ...entry, amount: refund.amount, ...toOutcomeFields(refund) },
+      position,
+    )
+    return { ...refund, status: 'failed', recorded: 'failed', failure: withdrawnFailure }
+  })
+  return store(tables, { ...record, refunds }, before)
+}
+
+/**
+ * Derives the prefix of a refund's token from the refund's reference. The token identifies the request at the
+ * provider. The index of the history entry would not work as a prefix, because after a restore, the same
+ * index can be used for another refund.
+ */
+function toTokenPrefix(reference: string): string {
+  return `${hash('sha256', reference).slice(0, 16)}-`
+}
+
+/**
+ * Splits a refund request into one refund per payment, newest payment first. Any amount beyond what those
+ * payments can still refund is left out.
+ */
+function divideRefund(
+  record: PaymentRecord,
+  reference: string,
+  request: NonNullable<Refund['request']>,
+): Refund[] {
+  const refunds: Refund[] = []
+  let left = request.total
+  for (const { payment, amount: refundable } of listRefundable(record)) {
+    if (left === 0) break
+    const amount = Math.min(left, refundable)
+    const token = `${toTokenPrefix(reference)}${amount}`
+    refunds.push({
+      id: null,
+      token,
+      payment,
+      amount,
+      status: 'requested',
+      failure: null,
+      recorded: 'pending',
+      request,
+    })
+    left -= amount
+  }
+  return refunds
+}
+
+/**
+ * Handles a refund request whose reference was already used by an earlier request. It succeeds
+ * without a change if it asks for the same refund, and fails otherwise.
+ */
+function repeatRequest(
+  { refunds }: PaymentRecord,
+  order: OrderRecord,
+  body: RefundRequest,
+  { index, credit }: EventOf<'refund-requested'>,
+): ApplyOutcome<OrderRecord> {
+  const plan = planRefund({ ...body, to: 'refunded' }, getOrderAtRevision(order, index))
+  const total = refunds.find(({ request }) => request?.entry === index)?.request?.total
+  const isSame =
+    !('problem' in plan) && JSON.stringify([plan.amount, plan.credit]) === JSON.stringify([total, credit])
+  if (isSame) return succeeded(omitPersonalData(order))
+  const problem = 'this reference is already used for another amount or other items'
+  return reject({ problem, path: 'reference' }, order)
+}
+
+/**
+ * Credits the order, and requests as much of the refund as the order's payments at gateways allow. Any rest
+ * was paid in another way, such as by bank transfer, and stays due to the customer. Idempotent per reference.
+ */
+export function applyRefundRequest(
+  tables: PaymentRows,
+  body: RefundRequest,
+  position: EntryPosition,
+): ApplyOutcome<OrderRecord> {
+  const { order: id, reference, revision, restock } = body
+  const order = tables.orders.get(id)
+  if (order === null) return failed('not-found', 'no such order')
+  const { status } = order
+  const record = tables.payments.get(id)
+  const known = listEventsOf(order, 'refund-requested').find((event) => event.reference === reference)
+  if (known !== undefined) return repeatRequest(record, order, body, known)
+  if (record.refunds.some(({ token }) => token?.startsWith(toTokenPrefix(reference)) === true)) {
+    const problem = 'this refund was made before a restore, and is recorded under its id at the provider'
+    return reject({ problem, path: 'reference' }, order)
+  }
+  // If this reference is already recorded as a manual refund, treat the request as a retry of that refund.
+  // The first attempt may have run before the shop knew of the order's payment at the provider.
+  if (listEventsOf(order, 'refunded', 'charged-back').some((event) => event.reference === reference))
+    return applyTransition(tables, { ...body, to: 'refunded' }, position)
+  const outdated = checkRevision(order, revision)
+  if (outdated !== null) return outdated
+  const plan = planTransition({ ...body, to: 'refunded' }, order)
+  if ('problem' in plan) return reject(plan, order)
+  if (isRefundBarred(record, order)) return failed('conflict', disputedProblem, { status })
+  const added = divideRefund(record, reference, { entry: getRevision(order), total: plan.amount! })
+  if (added.length === 0) {
+    const problem =
+      'nothing is left to refund at the provider; send the money another way, and record a manual refund'
+    return reject({ problem, path: 'manual' }, order)
+  }
+  const entry = { ...createEntry('refund-requested', body, position.atMs), reference }
+  const money = {
+    ...plan,
+    amount: sumBy(added, ({ amount }) => amount),
+    ...omitUndefined({ restock }),
+  }
+  tables.payments.put({
+    ...record,
+    refunds: [...record.refunds, ...added],
+    changedMs: tables.clusterTimeMs(),
+  })
+  return appendEntry(tables, order, { ...entry, ...money }, position)
+}

@@ -3,13 +3,14 @@ import { administrator } from '#http/core/routes/endpoint.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { reissueInvoice, requireInvoice } from './actions.ts'
+import { downloadPdf } from './attachments.ts'
 import { exportInvoices } from './export.ts'
-import { downloadPdf } from './pdf/file.ts'
 import {
   invoiceExportQuery,
   invoiceListResponse,
   invoiceResponse,
   invoicesQuery,
+  pdfQuery,
   pdfResponse,
   serializeInvoiceForStaff,
   toInvoiceQuery,
@@ -45,13 +46,15 @@ export const adminInvoiceRoutes = [
   administrator('finances:read').get('/api/admin/invoices/{number}/pdf', {
     summary:
       'Download an invoice or credit note as PDF. It is a Factur-X e-invoice if the buyer has a VAT ID',
+    query: pdfQuery,
     responses: { 200: pdfResponse },
-    problems: ['not-found', 'no-primary', 'overloaded'],
+    problems: ['not-found', 'conflict', 'no-primary', 'overloaded'],
     handler: async (request) =>
       await downloadPdf(
         request,
         await requireInvoice(request.shop, request.context.req.param('number')),
         'staff',
+        request.query.fallback,
       ),
   }),
   administrator('payments:write').post('/api/admin/invoices/{number}/reissue', {

@@ -140,8 +140,19 @@ export const invoiceResponse = responseObject('Invoice', {
   tax: moneyResponse,
   total: moneyResponse,
 })
-/** The response content of a document as a PDF. */
-export const pdfResponse = { 'application/pdf': z.string().openapi({ format: 'binary' }) }
+/** The query of a document's PDF. */
+export const pdfQuery = z.object({
+  fallback: z
+    .stringbool()
+    .default(false)
+    .describe(
+      'If the font of PDFs lacks letters of the document, respond with its printable page instead of a 409. ' +
+        'For an e-invoice, respond with a ZIP archive of the page and the XML',
+    ),
+})
+const binary = z.string().openapi({ format: 'binary' })
+/** The response content of a document as a PDF, or as the files that stand for the PDF. */
+export const pdfResponse = { 'application/pdf': binary, 'text/html': binary, 'application/zip': binary }
 /** The response schema of a page of documents. */
 export const invoiceListResponse = createListSchema(invoiceResponse)
 

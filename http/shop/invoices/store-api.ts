@@ -5,11 +5,12 @@ import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { omitRetainedBuyer } from '#node/shop/invoices/invoice.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { requireOwnInvoice } from './actions.ts'
-import { downloadPdf } from './pdf/file.ts'
+import { downloadPdf } from './attachments.ts'
 import {
   invoiceListResponse,
   invoicePageQuery,
   invoiceResponse,
+  pdfQuery,
   pdfResponse,
   serializeInvoice,
 } from './schemas.ts'
@@ -47,12 +48,13 @@ export const invoiceRoutes = [
   shopper.get('/api/orders/{id}/invoices/{number}/pdf', {
     summary: 'Download an invoice or credit note of an order of the user as PDF',
     cost: costs.remote,
+    query: pdfQuery,
     responses: { 200: pdfResponse },
-    problems: ['not-found', 'no-primary', 'no-home', 'overloaded'],
-    handler: async ({ shop, context, user }) => {
+    problems: ['not-found', 'conflict', 'no-primary', 'no-home', 'overloaded'],
+    handler: async ({ shop, context, user, query }) => {
       const { order } = await requireOrder(shop, user, pathOrder(context))
       const invoice = await requireOwnInvoice(shop, order.id, context.req.param('number'))
-      return await downloadPdf({ shop, context }, invoice, 'shopper')
+      return await downloadPdf({ shop, context }, invoice, 'shopper', query.fallback)
     },
   }),
 ]

@@ -24,8 +24,8 @@ import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
 import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { hasErrorCode, ignoreExpected, SoukError } from '#util/errors.ts'
 import { requireOwnInvoice } from './actions.ts'
+import { downloadPdf } from './attachments.ts'
 import { invoiceHtml, formatInvoiceTotal, printView } from './document.ts'
-import { downloadPdf } from './pdf/file.ts'
 import { formatInvoiceTitle } from './sheet.ts'
 
 /**

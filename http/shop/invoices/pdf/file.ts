@@ -3,9 +3,9 @@
  * renders the same bytes.
  */
 
-import { defineService, type AppContext, type AppRequest } from '#http/core/context.ts'
+import { defineService, type AppContext } from '#http/core/context.ts'
 import { rasterizeLogo } from '#http/shop/images/resize.ts'
-import { findEInvoiceProblem, toEInvoice } from '#http/shop/invoices/e-invoice.ts'
+import { toEInvoice } from '#http/shop/invoices/e-invoice.ts'
 import { toSheet } from '#http/shop/invoices/sheet.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { isSoukError, SoukError } from '#util/errors.ts'
@@ -51,7 +51,8 @@ async function loadLogo(shop: AppContext, { logoHash }: Invoice): Promise<PdfLog
   return await logo
 }
 
-function toTexts({ branding, node }: AppContext, invoice: Invoice, locale: string): PdfTexts {
+/** Returns the texts of a document in a locale. */
+export function toTexts({ branding, node }: AppContext, invoice: Invoice, locale: string): PdfTexts {
   const i18n = branding.getI18n({ ...invoice, locale })
   const sheet = toSheet(i18n, invoice)
   return {
@@ -70,15 +71,15 @@ export function formatPdfName({ number }: Invoice): string {
 /**
  * Renders an invoice or credit note as PDF/A-3, with an embedded Factur-X e-invoice if the buyer has a VAT
  * ID. Returns undefined if this document fails, and reports that to the merchant. To render many documents,
- * await each call before the next, because the queue of each kind of `caller` is limited.
- * @param options See `PdfThread.render` for `owners`, and `PdfRequest` for `needsAllLetters`.
+ * await each call before the next, because the queue of each kind of `caller` is limited. See
+ * `PdfThread.render` for `owners`, and for a result without bytes.
  * @throws `overloaded` if the caller's queue is full, or `no-primary`
  */
 export function tryRenderPdf(
   shop: AppContext,
   invoice: Invoice,
   caller: PdfCaller,
-  { owners, needsAllLetters = false }: { owners?: readonly string[]; needsAllLetters?: boolean } = {},
+  owners?: readonly string[],
 ): Promise<Uint8Array | undefined> {
   return shop.node.failedItems.attemptAsync(formatPdfName(invoice), async () => {
     const logo = await loadLogo(shop, invoice)
@@ -86,7 +87,6 @@ export function tryRenderPdf(
       ...toTexts(shop, invoice, invoice.locale),
       ...(invoice.locale !== 'en' && { english: toTexts(shop, invoice, 'en') }),
       logo,
-      needsAllLetters,
       issuedAt: invoice.issuedAt,
       paper: ['US', 'CA', 'MX'].includes(invoice.sellerCountry ?? '') ? 'LETTER' : 'A4',
     }
@@ -102,42 +102,4 @@ export function pdfFailed({ number }: Invoice): SoukError {
   )
   // Set `isLogged`, because `tryRenderPdf` has logged the cause.
   return new SoukError('internal', message, { isLogged: true })
-}
-
-/** Returns whether a document's PDF carries an e-invoice. */
-export function isEInvoice({ node }: AppContext, invoice: Invoice): boolean {
-  return (
-    Boolean(invoice.buyer?.vatId) && findEInvoiceProblem(invoice, node.catalog.currency().digits) === null
-  )
-}
-
-/**
- * Responds with the PDF of an invoice or credit note. A shopper's download is rate-limited both by IP address
- * and by order, and each of the two has only one download at a time in the shoppers' queue.
- * @param showPage Returns what to show instead of a PDF whose font lacks a letter of the document. An
- * e-invoice is always downloaded, because its XML has all letters.
- * @throws like `tryRenderPdf`, `too-many-requests`, or `internal` if this document fails
- */
-export async function downloadPdf<Page = never>(
-  { shop, context }: AppRequest,
-  invoice: Invoice,
-  caller: 'shopper' | 'staff',
-  showPage?: () => Page,
-): Promise<Response | NoInfer<Page>> {
-  const owners: string[] = []
-  if (caller === 'shopper') {
-    const client = { address: shop.clientIps.of(context), user: invoice.order }
-    shop.limiter.require('documents', client)
-    shop.limiter.charge('documents', client, 1)
-    // Wait for the order's turn first. An order's many requests then delay the other customers behind the
-    // same IP address by only one PDF.
-    owners.push(client.user, client.address)
-  }
-  const needsAllLetters = showPage !== undefined && !isEInvoice(shop, invoice)
-  const bytes = await tryRenderPdf(shop, invoice, caller, { owners, needsAllLetters })
-  if (bytes === undefined) throw pdfFailed(invoice)
-  if (needsAllLetters && bytes.length === 0) return showPage()
-  return shop.responses.download(context, formatPdfName(invoice), ReadableStream.from([bytes]), {
-    'Content-Type': 'application/pdf',
-  })
 }

@@ -272,7 +272,7 @@ export function drawSheet(pdf: PDFKit.PDFDocument, { sheet, logo, unprintableNot
   drawAmounts(flow, sheet)
   drawPayment(flow, sheet)
   flow.paragraph(sheet.finePrint, small, 0)
-  if (flow.typesetter.hasReplaced) flow.paragraph(unprintableNotice, plain, gap)
+  if (flow.typesetter.hasOmitted) flow.paragraph(unprintableNotice, plain, gap)
   const { count } = pdf.bufferedPageRange()
   for (let page = 0; page < count; page += 1) {
     pdf.switchToPage(page)

@@ -13,9 +13,7 @@ export type PdfTexts = {
   readonly sheet: Sheet
   readonly eInvoice: XmlContent | null
   readonly locale: string
-  /**
-   * A note that is added at the end of the PDF if any character had to be replaced because the font lacks it.
-   */
+  /** A note that is added at the end of the PDF if a symbol was left out because the font lacks it. */
   readonly unprintableNotice: string
 }
 
@@ -30,8 +28,6 @@ export type PdfRequest = PdfTexts & {
   readonly issuedAt: string
   /** PDFKit's name of the paper size. */
   readonly paper: string
-  /** If set, and the font lacks a letter of the document, the result has no bytes. */
-  readonly needsAllLetters?: boolean
 }
 
 /** Who has requested a PDF. Each kind of caller has its own queue. */
@@ -82,7 +78,8 @@ export class PdfThread {
   }
 
   /**
-   * Returns the bytes of a PDF. The request first waits for the earlier requests of each of its `owners`.
+   * Returns the bytes of a PDF, or no bytes if the font lacks a letter of the document. The request first
+   * waits for the earlier requests of each of its `owners`.
    * @throws `overloaded` if the queue of the caller or of an owner is full, or the thread's error
    */
   render(request: PdfRequest, caller: PdfCaller, owners: readonly string[] = []): Promise<Uint8Array> {

@@ -34,8 +34,8 @@ export function getLineHeight({ style }: Line): number {
 
 /** Measures, wraps and draws the text of one PDF. */
 export class Typesetter {
-  /** Whether a character was replaced with U+FFFD, because the font lacks it. */
-  hasReplaced = false
+  /** Whether a symbol was left out, because the font lacks it. */
+  hasOmitted = false
   readonly #pdf: PDFKit.PDFDocument
   /** The color of the last text, and its page. */
   #last: { page: PDFKit.PDFPage; color: string } | undefined
@@ -104,21 +104,21 @@ export class Typesetter {
 
   #toPrintable(text: string, face: Face): string {
     const printable = toPrintable(text, face)
-    this.hasReplaced ||= printable.missingCount > 0
+    this.hasOmitted ||= printable.missingCount > 0
     return printable.text
   }
 }
 
 /**
- * Replaces each character that the font lacks, and each run of surplus marks, with U+FFFD. Returns the
- * resulting text and the number of replacements.
+ * Leaves out each character that the font lacks, and each run of surplus marks. Returns the resulting text
+ * and the number of omissions.
  */
 function toPrintable(text: string, face: Face): { text: string; missingCount: number } {
   const isInFont = (character: string): boolean => face.hasGlyphForCodePoint(character.codePointAt(0)!)
   let missingCount = 0
-  const replace = (): string => {
+  const omit = (): string => {
     missingCount += 1
-    return '\uFFFD'
+    return ''
   }
   const printable = text
     .normalize('NFC')
@@ -132,18 +132,18 @@ function toPrintable(text: string, face: Face): { text: string; missingCount: nu
       // If the font lacks a character, try its Unicode compatibility form, such as `kg` for `㎏`, or `1` for a
       // full-width digit.
       const equivalent = character.normalize('NFKD')
-      return Array.from(equivalent).every(isInFont) ? equivalent : replace()
+      return Array.from(equivalent).every(isInFont) ? equivalent : omit()
     })
-    .replaceAll(surplusMarks, replace)
+    .replaceAll(surplusMarks, omit)
   return { text: printable, missingCount }
 }
 
 /**
- * Returns whether a font lacks a letter or a digit of a text. A missing symbol, such as an emoji, doesn't
- * count.
+ * Returns whether a font lacks a letter, a digit or a currency sign of a text. Another symbol, such as an
+ * emoji, doesn't count.
  */
 export function lacksLetters(text: string): boolean {
-  return countUnprintable(text.replaceAll(/[^\p{L}\p{N}]/gu, '')) > 0
+  return countUnprintable(text.replaceAll(/[^\p{L}\p{N}\p{Sc}]/gu, '')) > 0
 }
 
 /** Counts the characters of a text that can't be printed, once for each font that lacks them. */

@@ -13,7 +13,7 @@ lowerThreadPriority()
 
 function render(request: PdfRequest): Uint8Array {
   const { sheet, eInvoice, locale, paper } = request
-  if (request.needsAllLetters && lacksLetters(JSON.stringify(sheet))) return new Uint8Array()
+  if (lacksLetters(JSON.stringify(sheet))) return new Uint8Array()
   // Use the document's date of issue as the PDF's creation date. PDFKit derives the file's ID from a hash of
   // `info`, so nothing in the file then depends on the clock.
   const issuedAt = new Date(request.issuedAt)

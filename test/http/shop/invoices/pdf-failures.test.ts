@@ -60,9 +60,9 @@ test('a letter keeps eight combining marks, and further ones count as unprintabl
   const typesetter = new Typesetter(createPdf())
   const print = (count: number) => typesetter.wrap(`q${'\u0301'.repeat(count)}`, style, 100)[0]!.text
   expect(print(8)).toHaveLength(9)
-  expect(typesetter.hasReplaced).toBe(false)
-  expect(print(10)).toBe(`${print(8)}\uFFFD`)
-  expect(typesetter.hasReplaced).toBe(true)
+  expect(typesetter.hasOmitted).toBe(false)
+  expect(print(10)).toBe(print(8))
+  expect(typesetter.hasOmitted).toBe(true)
 })
 
 test(

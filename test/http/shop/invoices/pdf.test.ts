@@ -11,7 +11,7 @@ import { controlAddress } from '#node/shop/mail/classify.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { buyerContact, buyLamps, configure, returnLamp, setBrand } from '#test/fixtures/invoices.ts'
 import { toSvg, toSvgLogo } from '#test/fixtures/logos.ts'
-import { fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import type { SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { SoukError } from '#util/errors.ts'
@@ -301,7 +301,8 @@ test('a PDF has a notice about unprintable characters if, and only if, its font 
     return !Buffer.from(without).equals(await thread.render(request, 'staff'))
   }
   expect(await hasNotice('Żółć Nguyễn Ελλάς Україна שלום محمد ５㎏')).toBe(false)
-  expect(await hasNotice('山田')).toBe(true)
+  expect(await hasNotice('ĄĆĘŁŃÓŚŹŻ ąćęłńóśźż ÅÄÖ åäö zł kr Kč Ft lei лв € £ ¥ ₴ ₺ ₹ ₩ ₪ ₽')).toBe(false)
+  expect(await hasNotice('Erika 🦊')).toBe(true)
   await thread.stop()
 })
 
@@ -321,13 +322,27 @@ test('a document with letters that the font lacks is sent and downloaded as its 
         .map(({ filename }) => filename)
         .toSorted(),
     )
-    .toEqual(['INV-000001.html', 'INV-000002.html', 'INV-000002.pdf', 'INV-000003.pdf'])
+    .toEqual(['INV-000001.html', 'INV-000002.html', 'INV-000002.xml', 'INV-000003.pdf'])
   const { content } = listFiles().find(({ filename }) => filename === 'INV-000001.html')!
   const page = { status: 200, text: expect.stringContaining('山田 &lt;太郎&gt;') }
   expect(Buffer.from(content).toString()).toEqual(page.text)
   expect(await fetchFrom(app, `/orders/${id}/invoices/INV-000001/pdf`, { token })).toMatchObject(page)
   const clerk = await AdminClient.at(app)
   expect(await clerk.get('/admin/invoices/INV-000001/pdf')).toMatchObject(page)
+
+  const asShopper = { authorization: `Bearer ${token}` }
+  for (const [path, headers] of [
+    [staffPath, asAdmin],
+    [`/api/orders/${id}/invoices/INV-000001/pdf`, asShopper],
+  ] as const) {
+    expect(await fetchFrom(app, path, { headers })).toMatchObject({ status: 409 })
+    expect(await fetchFrom(app, `${path}?fallback=true`, { headers })).toMatchObject(page)
+  }
+  const eInvoicePath = '/api/admin/invoices/INV-000002/pdf'
+  expect(await fetchFrom(app, eInvoicePath, { headers: asAdmin })).toMatchObject({ status: 409 })
+  const archive = /^PK[^]*INV-000002\.html[^]*INV-000002\.xml[^]*<ram:Name>山田商店/
+  expect((await fetchFrom(app, `${eInvoicePath}?fallback=true`, { headers: asAdmin })).text).toMatch(archive)
+  expect((await clerk.get('/admin/invoices/INV-000002/pdf')).text).toMatch(archive)
 })
 
 test('a PDF falls back to English only if the font lacks characters of its locale', async () => {
@@ -335,7 +350,7 @@ test('a PDF falls back to English only if the font lacks characters of its local
   await configure(app)
   await buyLamps(app)
   const stored = (await app.node.invoices.get('INV-000001'))!
-  const buyer = { ...stored.buyer!, name: '山田' }
+  const buyer = { ...stored.buyer!, name: 'Erika 🦊' }
   const render = async (locale: string, currency: string) => {
     vi.spyOn(app.node.invoices, 'get').mockResolvedValue({ ...stored, buyer, locale, currency })
     return hash('sha256', await download(app, staffPath))

@@ -125,13 +125,15 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
   const heading = pageHead(html`${title} ${page.badge}`, isNew ? '' : remove)
   const head =
     page.head ??
-    (listHref ? [breadcrumb(listHref, page.listLabel ?? t('Back')), heading] : settingsHead(shop, action))
+    (listHref
+      ? [breadcrumb(listHref, page.listLabel ?? t('Back')), heading]
+      : settingsHead(shop, action, title))
   const body = html`${head} ${message} ${page.intro} ${form}`
   return { ...(page.isWide === true ? { title, body } : settingsView(title, body)), scripts, styles }
 }
 
-/** Renders the heading of a settings page, which is the label of its menu item. */
-export function settingsHead({ menu }: AppContext, current: string): Html {
+/** Renders the heading of a settings page, which is the label of its menu item, or else `title`. */
+export function settingsHead({ menu }: AppContext, current: string, title = t('Settings')): Html {
   const label = menu.find(({ href }) => href === current)?.label
-  return pageHead(label === undefined ? t('Settings') : t(label))
+  return pageHead(label === undefined ? title : t(label))
 }

@@ -153,6 +153,8 @@ export function findShopifyColumns(header: Header, chosenMetafields?: string) {
     weight,
     weightUnit: weight === undefined ? undefined : header.keep('Variant Weight Unit'),
     category: header.keep(...categoryTitles),
+    gender: header.keep('Google Shopping / Gender'),
+    age_group: header.keep('Google Shopping / Age Group'),
     hasSeveralBarcodes: !header.has('Variant Barcode', 'Barcode'),
     giftCard: header.find('Gift Card'),
   }

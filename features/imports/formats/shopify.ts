@@ -8,6 +8,7 @@ import { findGramsPerUnit, type ValueReader } from '#features/imports/csv/values
 import { parseExportedStock, type ExportedStock } from '#features/imports/exported-stock.ts'
 import { parseBoolean, quote } from '#http/core/csv/cells.ts'
 import { LineError, type Row } from '#http/core/csv/table.ts'
+import { toPropertyKey } from '#http/shop/catalog/properties.ts'
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type VariantPatch } from '#node/shop/catalog/variant.ts'
@@ -25,7 +26,10 @@ import { createIdentifier, fitToList, isListBySku } from './shopify-handles.ts'
 
 type Reading = { readonly columns: ShopifyColumns; readonly values: ValueReader }
 
+/** The columns of Shopify's app for Google, named as in the product feed. */
+const audienceColumns = ['gender', 'age_group'] as const
 const productColumns = [
+  ...audienceColumns,
   'title',
   'description',
   'vendor',
@@ -120,7 +124,10 @@ function readJson<Value>(
   return success ? data : values.skip(columns[field], 'JSON as in the export')
 }
 
-/** Returns a product's metadata, with what its metafields and its linked options mean to the product feed. */
+/**
+ * Returns a product's metadata, with its gender and age group, and with what its metafields and its linked
+ * options mean to the product feed.
+ */
 function readMetadata(reading: Reading, head: Row): FileProduct['fields']['metadata'] {
   const { metafields, options } = reading.columns
   const links = options.map(({ name, linkedTo }) => ({
@@ -128,6 +135,11 @@ function readMetadata(reading: Reading, head: Row): FileProduct['fields']['metad
     id: head.text(linkedTo) ?? '',
   }))
   const meanings = toFeedMetadata([...metafields.filter(({ column }) => head.isFilled(column)), ...links])
+  for (const field of audienceColumns) {
+    // Drop a note in parentheses, as in "Adult (13+ years old)".
+    const value = head.text(reading.columns[field])?.split('(')[0]!.trim()
+    if (value) meanings[toPropertyKey(field)] = value
+  }
   const metadata = readJson(reading, head, 'metadata', metadataPatchSchema)
   return Object.keys(meanings).length === 0 ? metadata : { ...meanings, ...metadata }
 }

@@ -72,7 +72,7 @@ export function isUsualAudienceName(attribute: string, name: string): boolean {
  * one, and null if its values are unknown or contradict each other. Both genders together are `unisex`.
  *
  * The usual words count only under a name that means the attribute, because "Baby" can be a color or a motif.
- * The merchant's own words count under any name.
+ * The merchant's own words count under any name. The product's metadata has such a name, or the value itself.
  */
 export function findAudience(
   { node }: SharedContext,
@@ -84,9 +84,10 @@ export function findAudience(
   const linked = toNameKey(product.metadata?.[toPropertyKey(attribute)] ?? '')
   const chosen: Attribute[] = Object.entries(options).map(([name, value]) => ({ name, values: [value] }))
   const candidates: readonly (keyof Audience)[] = attributes[attribute].values
+  const stated = linked === '' ? [] : [{ name: linked, values: [linked] }]
   const hasOwnWords = candidates.some((one) => own[one].length > 0)
   let isNamed = false
-  for (const { name, values } of [...chosen, ...product.attributes]) {
+  for (const { name, values } of [...chosen, ...stated, ...product.attributes]) {
     const isMeant = toNameKey(name) === linked || isUsualAudienceName(attribute, name)
     if (!isMeant && !hasOwnWords) continue
     const find = (key: string) =>

@@ -64,6 +64,22 @@ shirt,Shirt,9,Medida,xs,${key('size')},lino,female,adults\nshirt,,9,,2xl,,,,\n`,
     const shared = 'age_group adult, gender female, material Lino'
     expect(await listItems(app)).toEqual([`${shared}, size XS`, `${shared}, size 2XL`])
   })
+
+  test('gives the gender and the age group of its columns for Google, which shoppers don’t see', async () => {
+    const { app, load } = await startImportingShop()
+    const file = `${start},Google Shopping / Gender,Google Shopping / Age Group
+cap,Cap,9,Gender,Men,,unisex,Adult (13+ years old)\ncap,,9,,Women,,,
+dress,Dress,9,Size,S,,female,toddler\nmug,Mug,9,,,,,\n`
+    await load(file)
+    expect(await listItems(app)).toEqual([
+      'age_group adult, gender male',
+      'age_group adult, gender female',
+      'age_group toddler, gender female, size S',
+      '',
+    ])
+    expect(await page(app, '/products/dress')).not.toContain('toddler')
+    expect(await load(file)).toMatchObject({ unchanged: 3 })
+  })
 })
 
 test('a word in a name does not make it a property', async () => {
@@ -98,6 +114,7 @@ test('the feed’s page says why Google will refuse a product, and the merchant 
   expect(await listReasons()).toEqual(
     photoReasons.toSpliced(1, 0, 'As clothing, it needs a gender that Souk knows'),
   )
+  expect((await clerk.get('/admin/feed/audience')).text).toMatch(/<h1>\s*Genders and age groups/)
   await clerk.post('/admin/feed/audience', { female: 'ladys', revision: '0' })
   expect(await listReasons()).toEqual(photoReasons)
   expect(await listItems(app)).toContain('age_group adult, color Rot, gender female')

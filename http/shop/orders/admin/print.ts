@@ -18,6 +18,7 @@ import {
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
+import { orderBarcode } from '#http/shop/orders/barcode.ts'
 import { translateOrder, withSoldTexts } from '#http/shop/orders/language.ts'
 import { orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { canChange, requirePermission } from '#http/shop/orders/permissions.ts'
@@ -68,7 +69,7 @@ function slipHtml(shop: AppContext, slip: Slip): Html {
   const collect = getAmountToCollect(order, slip.shipment?.number)
   const due = i18n.t('sheet.collect', { amount: i18n.money(collect, order.currency) })
   return html`<article class="sheet" lang="${i18n.languages.document}">
-    <p class="from">${branding.brand.name}</p>
+    <p class="from spread">${branding.brand.name} ${orderBarcode(formatOrderNumber(order))}</p>
     <header class="spread">
       <h1>${i18n.t('sheet.slip')} <small>${formatOrderNumber(order)}</small></h1>
       <p>${i18n.day(createdAt)}</p>

@@ -114,3 +114,23 @@ test.for([
     expect(rows).toMatchObject([{ 'Weight (kg)': weight, Warning: warning }])
   },
 )
+
+test('the packing slip has the order’s number as a Code 128 barcode, between two blank margins', async () => {
+  const { id, number, clerk } = await start()
+  const { text } = await clerk.get(`/admin/orders/${id}/slip`)
+  const modules = Array.from(
+    { length: Number(/viewBox="0 0 (\d+) 24"/.exec(/<svg\s+class="barcode"[^>]*/.exec(text)![0])![1]) },
+    () => 0,
+  )
+  for (const [, left, width] of text.matchAll(/M(\d+) 0h(\d)v24h/g))
+    modules.fill(1, Number(left), Number(left) + Number(width))
+  // The widths of the bars and spaces are those of ISO/IEC 15417 for Start B, "S", "-", Code C, 00, 00, 01,
+  // the check symbol (104 + 51 + 2 × 13 + 3 × 99 + 6 × 1) mod 103 = 72, and Stop.
+  const symbols = ['211214', '213113', '122132', '113141', '212222', '212222', '222122', '122411', '2331112']
+  const widths = modules
+    .join('')
+    .match(/0+|1+/g)!
+    .map(({ length }) => length)
+  expect(number).toBe('S-000001')
+  expect(widths.join('')).toBe(`10${symbols.join('')}10`)
+})

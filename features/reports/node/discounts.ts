@@ -1,14 +1,14 @@
 /** Adds up the orders of each discount code and each promotion. */
 
-import type { Reader } from '#node/core/state/reports/report.ts'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { findFirst, type ReadOrder } from '#node/shop/orders/ledger/exchanges.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { sumBy } from '#util/lists.ts'
-import { createOrderReader, isStanding } from './scan.ts'
 
-type DiscountRow = Record<'id' | 'title', string> &
-  Record<'orders' | 'discount' | 'ordersWithoutAmount' | 'netSales', number>
+const figures = ['orders', 'discount', 'ordersWithoutAmount', 'netSales'] as const
+
+/** The figures of a discount, for one order or for a period. */
+export type DiscountRow = Record<'id' | 'title', string> & Record<(typeof figures)[number], number>
 
 /**
  * Returns an order's promotions and its code, each with what it took off when the order was placed. For a
@@ -35,35 +35,26 @@ function listDiscounts(order: OrderRecord): { code: string; title: string; amoun
   return [...promotions, { code, title: code, amount }]
 }
 
-/** The rows of a report by discount. */
-export class DiscountSales {
-  readonly rows = new Map<string, DiscountRow>()
-  readonly #read: ReadOrder
+/** Returns a row for each discount of an order that stands, and whose net total is `netSales`. */
+export function listDiscountRows(read: ReadOrder, order: OrderRecord, netSales: number): DiscountRow[] {
+  const first = findFirst(read, order)
+  // An exchange adds its sales to the rows of the original order, whose amounts are already counted.
+  const inherited = first === order ? [] : listDiscounts(first).map((one) => ({ ...one, amount: 0 }))
+  const byCode = Map.groupBy([...inherited, ...listDiscounts(order)], ({ code }) => code)
+  return Array.from(byCode, ([id, same]) => ({
+    id,
+    title: same[0]!.title,
+    orders: first === order ? 1 : 0,
+    discount: sumBy(same, ({ amount = 0 }) => amount),
+    ordersWithoutAmount: same.some(({ amount }) => amount === undefined) ? 1 : 0,
+    netSales,
+  }))
+}
 
-  constructor(reader: Reader) {
-    this.#read = createOrderReader(reader)
-  }
-
-  /** Adds an order, whose net total is `netSales`, to the row of each of its discounts. */
-  readonly add = (order: OrderRecord, netSales: number): void => {
-    if (!isStanding(this.#read, order)) return
-    const first = findFirst(this.#read, order)
-    // An exchange adds its sales to the rows of the original order, whose amounts are already counted.
-    const inherited = first === order ? [] : listDiscounts(first).map((one) => ({ ...one, amount: 0 }))
-    for (const [id, same] of Map.groupBy([...inherited, ...listDiscounts(order)], ({ code }) => code)) {
-      const row = this.rows.getOrInsert(id, {
-        id,
-        title: id,
-        orders: 0,
-        discount: 0,
-        ordersWithoutAmount: 0,
-        netSales: 0,
-      })
-      row.title = same[0]!.title
-      row.orders += first === order ? 1 : 0
-      row.discount += sumBy(same, ({ amount = 0 }) => amount)
-      if (same.some(({ amount }) => amount === undefined)) row.ordersWithoutAmount += 1
-      row.netSales += netSales
-    }
-  }
+/** Adds the row of a later order to the `sums` of its discount. */
+export function addDiscountRow(sums: Map<string, DiscountRow>, row: DiscountRow): void {
+  const earlier = sums.get(row.id)
+  const added = { ...row }
+  for (const figure of figures) added[figure] += earlier?.[figure] ?? 0
+  sums.set(row.id, added)
 }

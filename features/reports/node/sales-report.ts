@@ -1,35 +1,18 @@
 /** Joins the sales of a period with today's catalog and stock, and groups and sorts them. */
 
-import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
-import { eachVariant, parseTitleAndVariants, titleAndVariants } from '#node/shop/catalog/canonical.ts'
+import type { Report } from '#node/core/state/reports/report.ts'
 import { titleKey } from '#node/shop/catalog/normalize.ts'
-import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import { ascending } from '#util/lists.ts'
 import { CostFinder } from './cost-finder.ts'
-import { DiscountSales } from './discounts.ts'
+import type { DiscountRow } from './discounts.ts'
+import type { MarginBasis } from './order-sales.ts'
 import type { Grouping, PeriodTotals, Row, SalesRequest, SalesResult } from './report.ts'
-import type { MarginBasis, Sales, VariantSales } from './sales.ts'
+import type { Sales, VariantSales } from './sales.ts'
+import { scanCatalog, type Listed } from './scan-catalog.ts'
 import { scanOrders } from './scan.ts'
 
-const productsPerStep = 200
 /** A page ends at this length of JSON. A character has up to 3 bytes, so the page fits one RPC response. */
 const pageLengthMax = 2_500_000
-
-const productsSql = `SELECT handle, vendor, category, status, ${titleAndVariants} AS json,
-    (SELECT json_group_object(variant, quantity) FROM stock
-      WHERE variant IN (SELECT value ->> 'id' FROM ${eachVariant})) AS stock
-  FROM products WHERE handle > ? ORDER BY handle LIMIT ${productsPerStep}`
-
-type ProductRow = Pick<Product, 'handle' | 'vendor' | 'category' | 'status'> &
-  Record<'json' | 'stock', string>
-
-/** A variant as today's catalog has it. A deleted variant has only an `id`, a `title` and a `sku`. */
-type Listed = Pick<VariantSales, 'title' | 'sku'> & {
-  readonly id: string
-  readonly product?: Omit<ProductRow, 'json' | 'stock'> & { readonly title: string }
-  readonly cost?: number | undefined
-  readonly stock?: number | undefined
-}
 
 const nothing: MarginBasis = { gone: 0, netSales: 0, refunded: 0 }
 
@@ -79,29 +62,6 @@ class Tally {
   }
 }
 
-/** Calls `visit` for each variant of the catalog. */
-function* scanCatalog(reader: Reader, visit: (variant: Listed) => void): Steps<void> {
-  for (let after: string | undefined = ''; after !== undefined;) {
-    const rows: ProductRow[] = reader.all(productsSql, after)
-    for (const { json, stock, ...columns } of rows) {
-      const { title, variants } = parseTitleAndVariants(json)
-      const levels = new Map(Object.entries<number>(JSON.parse(stock) as Record<string, number>))
-      const product = { ...columns, title }
-      for (const { id, sku = null, cost, title: variantTitle } of variants)
-        visit({
-          id,
-          sku,
-          product,
-          title: fullTitle({ title, variantTitle }),
-          cost: cost?.amount,
-          stock: levels.get(id),
-        })
-    }
-    after = rows.at(-1)?.handle
-    yield
-  }
-}
-
 /** Returns the fields that name the row of a variant. A deleted variant has no product, so it is its own. */
 function nameRow(by: Grouping, { id, title, sku, product }: Listed): Row {
   if (by === 'vendor' || by === 'category')
@@ -135,9 +95,12 @@ function selectPage(rows: Row[], { sort, isAscending, offset, limit }: SalesRequ
     keys.getOrInsertComputed(row, () => `${titleKey(row.title)}\0${row.id}`),
   )
   const byValue = ascending((row: Row) => (sort === 'title' ? 0 : sign * (row[sort] ?? sign * Infinity)))
-  rows.sort((one, other) => byValue(one, other) || (sort === 'title' ? sign : 1) * byTitle(one, other))
+  // Only the rows up to the page's end, and those that tie with its last one, need their titles compared.
+  const last = rows.sort(byValue)[offset + limit - 1]
   let length = 0
   return rows
+    .filter((row) => last === undefined || byValue(row, last) <= 0)
+    .toSorted((one, other) => byValue(one, other) || (sort === 'title' ? sign : 1) * byTitle(one, other))
     .slice(offset, offset + limit)
     .filter((row) => (length += JSON.stringify(row).length) < pageLengthMax)
 }
@@ -147,9 +110,9 @@ export const salesReport: Report<SalesRequest, SalesResult> = {
   url: import.meta.url,
   *read(reader, request) {
     const { bounds, previousFrom, by, days } = request
-    const discounts = by === 'discount' ? new DiscountSales(reader) : null
+    const discounts = by === 'discount' ? new Map<string, DiscountRow>() : undefined
     const costs = new CostFinder(reader)
-    const sales = yield* scanOrders(reader, bounds, costs, discounts?.add)
+    const sales = yield* scanOrders(reader, bounds, costs, discounts)
     const earlier = yield* scanOrders(reader, previousFrom ? [previousFrom, bounds[0]!] : [], costs)
     const tally = new Tally()
     const earlierTally = new Tally()
@@ -172,7 +135,7 @@ export const salesReport: Report<SalesRequest, SalesResult> = {
     for (const { variants } of [sales, earlier])
       for (const [id, { title, sku }] of variants) count({ id, title, sku })
     const rows = discounts
-      ? Array.from(discounts.rows.values(), (row) => ({
+      ? Array.from(discounts.values(), (row) => ({
           ...row,
           isDeleted: !reader.one('SELECT 1 FROM discounts WHERE code = ?', row.id),
         }))

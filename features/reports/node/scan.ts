@@ -1,7 +1,8 @@
 /** Adds up the orders of a period. */
 
+import { readCached } from '#node/core/state/reports/cache.ts'
 import type { Reader, Steps } from '#node/core/state/reports/report.ts'
-import { listWithExchanges, type ReadOrder } from '#node/shop/orders/ledger/exchanges.ts'
+import { listExchanges, listWithExchanges, type ReadOrder } from '#node/shop/orders/ledger/exchanges.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
@@ -13,15 +14,19 @@ import {
   plainOrder,
 } from '#node/shop/orders/stored-order.ts'
 import { invalidRequest } from '#util/field-errors.ts'
+import type { OrderId } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
 import type { CostFinder } from './cost-finder.ts'
+import { addDiscountRow, listDiscountRows, type DiscountRow } from './discounts.ts'
+import { getOrderSales, getPlainSales, type OrderSales } from './order-sales.ts'
 import { Sales } from './sales.ts'
 
 /**
  * The most orders in a period. Scanning more, and the period before them, could exceed a report's timeout.
  */
 export const periodOrdersMax = 500_000
-const ordersPerStep = 1_000
+/** A block of orders is read in one step, and is cached until one of them changes. */
+const ordersPerBlock = 250
 
 const indexesSql = `SELECT log_index FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} >= ? AND ${createdAt} < ? ORDER BY ${createdAt} LIMIT ?`
@@ -34,30 +39,59 @@ const ordersSql = `SELECT iif(${mayBeAdjusted} OR ? AND ${mayHaveDiscount}, json
   FROM orders NOT INDEXED WHERE log_index IN (SELECT value FROM json_each(?))
     AND (status IN ('placed', 'paid', 'shipped', 'refunded') OR status = 'cancelled' AND ${mayBeAdjusted})`
 
-/** Returns a function that reads an order by its id. */
-export function createOrderReader(reader: Reader): ReadOrder {
-  return (id) => parseOrder(reader.one<{ json: string }>('SELECT json FROM orders WHERE id = ?', id)!.json)
+/** Every change that affects an order's sales raises its `changed_index`, and so this sum. */
+const stampSql = `SELECT CAST(sum(changed_index) AS TEXT) AS stamp
+  FROM orders NOT INDEXED WHERE log_index IN (SELECT value FROM json_each(?))`
+
+/** What an order adds to a report. Neither an exchange nor an order that has ended counts as an order. */
+type Entry = {
+  readonly sales: OrderSales
+  readonly isCounted: boolean
+  readonly discounts?: readonly DiscountRow[]
 }
 
-/**
- * Returns whether the customer has anything of an order or of its exchanges. An order whose items were all
- * exchanged has the status `refunded`, but still stands while the customer keeps the replacements.
- */
-export function isStanding(read: ReadOrder, order: OrderRecord): boolean {
-  return isSale(order.status) || listWithExchanges(read, order).some(({ status }) => isSale(status))
+function readOrder(reader: Reader, id: OrderId): OrderRecord {
+  return parseOrder(reader.one<{ json: string }>('SELECT json FROM orders WHERE id = ?', id)!.json)
+}
+
+function toEntry(reader: Reader, order: OrderRecord, hasDiscounts: boolean): Entry {
+  const read: ReadOrder = (id) => readOrder(reader, id)
+  const sales = getOrderSales(order)
+  // An order whose items were all exchanged is `refunded`, but stands while the customer keeps the new ones.
+  const isStanding = isSale(order.status) || listWithExchanges(read, order).some((one) => isSale(one.status))
+  const isCounted = isStanding && order.exchangeFor === undefined
+  if (!isStanding || !hasDiscounts) return { sales, isCounted }
+  return { sales, isCounted, discounts: listDiscountRows(read, order, sales.netSales) }
+}
+
+/** Returns the entries of the orders with these log indexes. */
+function readBlock(reader: Reader, indexes: number[], hasDiscounts: boolean): Entry[] {
+  const list = JSON.stringify(indexes)
+  const { stamp } = reader.one<{ stamp: string }>(stampSql, list)!
+  const block = readCached(reader, `orders ${indexes[0]} ${hasDiscounts}`, `${list} ${stamp}`, () =>
+    reader.all<{ json: string }>(ordersSql, hasDiscounts ? 1 : 0, list).map(({ json }): Entry | OrderId => {
+      if (json.startsWith('[')) return { sales: getPlainSales(parsePlainOrder(json)), isCounted: true }
+      const order = parseOrder(json)
+      // An exchange and its original order depend on each other, and the stamp may cover only one of them.
+      const isLinked = order.exchangeFor !== undefined || listExchanges(order).length > 0
+      return isLinked ? order.id : toEntry(reader, order, hasDiscounts)
+    }),
+  )
+  return block.map((one) =>
+    typeof one === 'string' ? toEntry(reader, readOrder(reader, one), hasDiscounts) : one,
+  )
 }
 
 /**
  * Adds up the orders that were placed between the first and the last of the `bounds`, oldest first. If
- * `onOrder` is given, it gets at least each exchange and each order with a discount, with the order's net
- * total.
+ * `discounts` is given, it gets a row for each discount of those orders.
  * @throws `invalid-request` if the period has too many orders
  */
 export function* scanOrders(
   reader: Reader,
   bounds: readonly string[],
   costs?: CostFinder,
-  onOrder?: (order: OrderRecord, netSales: number) => void,
+  discounts?: Map<string, DiscountRow>,
 ): Steps<Sales> {
   // List all orders first, which reads only an index. A period that is too long is then refused at once.
   const parts: number[][] = []
@@ -75,23 +109,18 @@ export function* scanOrders(
     yield
   }
   const sales = new Sales(costs)
-  const read = createOrderReader(reader)
-  const add = (json: string): void => {
-    if (json.startsWith('[')) {
-      sales.addPlain(parsePlainOrder(json))
-      sales.orders += 1
-      return
-    }
-    const order = parseOrder(json)
-    const netSales = sales.addOrder(order)
-    if (order.exchangeFor === undefined && isStanding(read, order)) sales.orders += 1
-    onOrder?.(order, netSales)
-  }
   for (const indexes of parts) {
     const before = sales.netSales
-    for (let at = 0; at < indexes.length; at += ordersPerStep) {
-      const step = JSON.stringify(indexes.slice(at, at + ordersPerStep))
-      for (const { json } of reader.all<{ json: string }>(ordersSql, onOrder ? 1 : 0, step)) add(json)
+    for (let at = 0; at < indexes.length; at += ordersPerBlock) {
+      for (const entry of readBlock(
+        reader,
+        indexes.slice(at, at + ordersPerBlock),
+        discounts !== undefined,
+      )) {
+        sales.add(entry.sales)
+        if (entry.isCounted) sales.orders += 1
+        for (const row of entry.discounts ?? []) addDiscountRow(discounts!, row)
+      }
       yield
     }
     sales.series.push(sales.netSales - before)

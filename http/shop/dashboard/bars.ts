@@ -22,8 +22,8 @@ type Scale = {
 const dayStyle = { weekday: 'short', month: 'short', day: 'numeric', timeZone: 'UTC' } as const
 
 function getDayScale(): Scale {
-  const format = (day: string): string => new Date(day).toLocaleDateString(getAdminLanguage(), dayStyle)
-  return { unit: 'day', format, end: t('today') }
+  const days = new Intl.DateTimeFormat(getAdminLanguage(), dayStyle)
+  return { unit: 'day', format: (day) => days.format(new Date(day)), end: t('today') }
 }
 
 /** Renders one figure of a `<dl class="figures">`. */

@@ -155,6 +155,3 @@ export function parseTitleAndVariants(text: string): Pick<StoredProduct, 'title'
   const [title, variants] = JSON.parse(text) as [string, StoredProduct['variants']]
   return { title, variants }
 }
-
-/** The SQL for a table whose column `value` has each variant of a row of `products`. */
-export const eachVariant = `json_each(products.json, '$.variants')`

@@ -1,4 +1,5 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
+import { clearCache } from './cache.ts'
 
 /** The part of a connection that a report may use. */
 export type Reader = Pick<Connection, 'one' | 'all' | 'allJson' | 'numbers' | 'filter'>
@@ -49,6 +50,9 @@ export function createInlineExecutor(reader: Reader): StepExecutor {
     step: async (id, report, request, isOverdue) =>
       runs.getOrInsertComputed(id, () => report.read(reader, request)).next(isOverdue) as never,
     end: (id) => void runs.delete(id),
-    release: () => runs.clear(),
+    release: () => {
+      runs.clear()
+      clearCache(reader)
+    },
   }
 }

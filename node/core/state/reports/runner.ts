@@ -27,6 +27,8 @@ export class ReportRunner {
   #lastId = 0
   #running = 0
   #replacements = 0
+  /** The value of `#replacements` at the last step, and so for the rows that the executor has cached. */
+  #cachedReplacements = 0
 
   constructor(options: Options) {
     this.#options = options
@@ -62,6 +64,9 @@ export class ReportRunner {
       signal.throwIfAborted()
       if (shop.isClosed) throw new SoukError('internal', 'this node is stopping')
       if (replacements !== this.#replacements) throw overloaded('a snapshot has replaced the rows')
+      // A snapshot may repair a row without changing its stamp.
+      if (replacements !== this.#cachedReplacements) shop.reportSteps.release()
+      this.#cachedReplacements = replacements
       return await shop.reportSteps.step(id, report, request, clock.monotonicMs() >= overdueAtMs)
     }
     this.#running += 1

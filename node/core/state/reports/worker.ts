@@ -9,6 +9,7 @@ import { limitPageCache } from '#node/core/sqlite/open.ts'
 import { closing } from '#util/closing.ts'
 import { CorruptDatabaseError, SoukError, StorageError, assert } from '#util/errors.ts'
 import { serve } from '#util/thread.ts'
+import { clearCache } from './cache.ts'
 import type { Report, Steps } from './report.ts'
 import type { StepRequest, StepResponse, ThreadRequest } from './thread.ts'
 
@@ -17,10 +18,13 @@ import type { StepRequest, StepResponse, ThreadRequest } from './thread.ts'
  * parses its whole schema.
  */
 const sharedOpeningMs = 30
+/** The cache is freed when no step has run for this long. */
+const cacheIdleMs = 30 * 60_000
 
 const file = workerData as string
 const runs = new Map<number, Steps<unknown>>()
 let connection: Connection | null = null
+const idleTimer = setTimeout(() => connection && clearCache(connection), cacheIdleMs).unref()
 
 async function loadReport(url: string): Promise<Report<unknown, unknown>> {
   const exported = (await import(url)) as Record<string, Report<unknown, unknown> | undefined>
@@ -31,6 +35,7 @@ async function loadReport(url: string): Promise<Report<unknown, unknown>> {
 
 async function runStep({ id, url, request, isOverdue }: StepRequest): Promise<IteratorResult<void, unknown>> {
   const report = await loadReport(url)
+  idleTimer.refresh()
   using database = closing(new Database(file, { readonly: true }))
   limitPageCache(database)
   // Keep SQLite's temporary data in memory. A temporary file could hold personal data, and an erasure would

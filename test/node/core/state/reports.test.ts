@@ -3,6 +3,7 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { reportTimeoutMs } from '#node/core/log/limits.ts'
+import { cacheLengthMax, readCached } from '#node/core/state/reports/cache.ts'
 import { ReportRunner, overdueMs, reportsMax } from '#node/core/state/reports/runner.ts'
 import { SnapshotThreads } from '#node/core/state/snapshots/thread.ts'
 import { copySnapshot, fileBackend, setCluster } from '#test/fixtures/stores.ts'
@@ -33,7 +34,9 @@ function setUp() {
   const connection = stores.connections.shop
   const put = (name: string) =>
     connection.run("INSERT INTO records SELECT 'a', count(*), ?, 1, '', '{}', '' FROM records", name)
-  return { stores, connection, failures, time, fire, run, endless, put }
+  const count = async (stamp: string) =>
+    (await runner.run(testReport, { sql: 'SELECT id FROM records', steps: 1, stamp })).rows.length
+  return { stores, connection, failures, time, fire, run, endless, put, count }
 }
 
 test('a report runs read-only on a reused worker thread, and sees every earlier commit', async () => {
@@ -95,6 +98,27 @@ test('a running report fails if a snapshot replaces shop.db, and the next report
   to.stores.shop.replaced.emit('catalog')
   expect(await running).toMatchObject({ code: 'overloaded' })
   expect((await to.run()).rows).toEqual([{ name: 'new' }])
+})
+
+test('the thread caches a value until its stamp changes, or a snapshot replaces the rows', async () => {
+  const from = setUp()
+  const { stores, put, count } = setUp()
+  expect(await count('first')).toBe(0)
+  put('a')
+  expect(await count('first')).toBe(0)
+  expect(await count('second')).toBe(1)
+  await copySnapshot(from.stores.shop, stores.shop, 'catalog')
+  stores.shop.replaced.emit('catalog')
+  expect(await count('second')).toBe(0)
+})
+
+test('the cache forgets its oldest values beyond its limit', () => {
+  const reader = {}
+  const compute = vi.fn<() => string>(() => 'x'.repeat(cacheLengthMax / 3))
+  for (const key of ['a', 'b', 'c', 'c', 'b']) readCached(reader, key, 'same', compute)
+  expect(compute).toHaveBeenCalledTimes(3)
+  readCached(reader, 'a', 'same', compute)
+  expect(compute).toHaveBeenCalledTimes(4)
 })
 
 test('reports still run while a snapshot install waits for a long-running reader of shop.db', async () => {

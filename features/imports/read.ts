@@ -8,6 +8,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { listFieldErrors, parseJson } from '#http/core/routes/input.ts'
+import { parseInput } from '#http/core/routes/parse-input.ts'
 import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
 import { findImageUrl } from '#http/core/ui/image.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
@@ -136,7 +137,7 @@ function readStocks(
 /** Returns the line's change, or an error message. */
 function parseJsonChange(text: string, shop: AppContext): Omit<LineChange, 'line'> | { reason: Message } {
   try {
-    const parsed = compiled(productLine).safeParse(parseJson(text, 'the line'))
+    const parsed = parseInput(compiled(productLine), parseJson(text, 'the line'))
     if (!parsed.success) return { reason: describeFirstIssue(parsed.error) }
     const { handle, previousHandle, variants, ...patch } = parsed.data
     // As in a CSV file, a weight of 0 means no weight.

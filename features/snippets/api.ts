@@ -7,6 +7,7 @@ import { snippetsSchema } from './schemas.ts'
 
 const warningsField = z
   .array(z.strictObject({ name: z.string(), message: z.string() }))
+  .max(1_000)
   .optional()
   .describe('What won’t work or is a risk, by the name of the snippet. It is ignored in a request')
 

@@ -10,6 +10,12 @@ export const largeJsonSizeBytesMax = 2 * 1024 * 1024
  * size.
  */
 export const largeForm = { bodySizeBytesMax: 3 * largeJsonSizeBytesMax }
+/** The nesting limit of request JSON. No valid body is deeper. */
+export const jsonDepthMax = 16
+/** The most fields of any object in request JSON. It bounds every map, and the unknown fields of an object. */
+export const jsonFieldsMax = 1_000
+/** The most fields of a form. The largest forms, such as a selection of products, have half as many. */
+export const formFieldsMax = 20_000
 /** The largest page size of a list. */
 export const listLimitMax = 200
 /** The default page size of a list. */

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Context } from 'hono'
 import { z } from 'zod'
-import { jsonSizeBytesMax } from '#http/core/limits.ts'
+import { formFieldsMax, jsonDepthMax, jsonFieldsMax, jsonSizeBytesMax } from '#http/core/limits.ts'
 import { stripBom } from '#util/bom.ts'
 import { SoukError } from '#util/errors.ts'
 import {
@@ -15,12 +15,10 @@ import {
   requireValid,
 } from '#util/field-errors.ts'
 import { isCleanText, parseCommandId, type CommandId } from '#util/ids.ts'
-import { atField, getIssueMessage, nested, withValues } from '#util/message.ts'
+import { atField, getIssueMessage, nested, withValues, type Message } from '#util/message.ts'
 import { getRouteOptions } from './options.ts'
+import { parseInput } from './parse-input.ts'
 import { keyField, keyLengthMax } from './request-schemas.ts'
-
-/** The nesting limit of request JSON. No valid body is deeper. */
-const jsonDepthMax = 16
 
 /** A field name from the client is truncated to this length in error messages. */
 const nameLengthMax = 100
@@ -48,7 +46,7 @@ export function listFieldErrors({ issues }: z.ZodError): FieldError[] {
 
 /** Parses `value`, or throws `invalid-request` with `errors: [{path, message}]`. */
 export function check<S extends z.ZodType>(schema: S, value: unknown, what: string): z.output<S> {
-  const parsed = schema.safeParse(value)
+  const parsed = parseInput(schema, value)
   if (parsed.success) return parsed.data
   const errors = listFieldErrors(parsed.error)
   // Some issues only violate a rule of this shop, such as an amount in the wrong currency. If all issues are
@@ -266,8 +264,8 @@ export function decodeText(bytes: Uint8Array, what: string): string {
 /**
  * Parses untrusted JSON. It ignores a byte order mark, as RFC 8259 allows.
  *
- * @throws `invalid-request` for bad syntax, deep nesting, prototype keys, infinite numbers, or strings that
- * cannot be stored.
+ * @throws `invalid-request` for bad syntax, deep nesting, an object with too many fields, prototype keys,
+ * infinite numbers, or strings that cannot be stored.
  */
 export function parseJson(text: string, what: string): unknown {
   let value: unknown
@@ -281,7 +279,7 @@ export function parseJson(text: string, what: string): unknown {
       { cause: error },
     )
   }
-  const invalid = findForbidden(value, '', 0)
+  const invalid = findForbidden(value, [])
   if (invalid !== null)
     throw invalidRequest(atField(nested(what), atField(invalid.path, invalid.message)), [invalid])
   return value
@@ -290,19 +288,38 @@ export function parseJson(text: string, what: string): unknown {
 /** Keys that could cause prototype pollution. */
 const forbiddenNames = new Set(['__proto__', 'constructor', 'prototype'])
 
-function findForbidden(value: unknown, path: string, depth: number): FieldError | null {
-  if (depth > jsonDepthMax) return { path, message: `deeper than ${jsonDepthMax} levels` }
-  if (typeof value === 'string') return isCleanText(value) ? null : { path, message: 'not well-formed text' }
-  if (typeof value === 'number')
-    return Number.isFinite(value) ? null : { path, message: 'the number is too large' }
+/** `path` is a stack that all calls share, because a body may have a million values. */
+function findForbidden(value: unknown, path: (string | number)[]): FieldError | null {
+  const fail = (message: Message): FieldError => ({ path: path.join('.'), message })
+  if (path.length > jsonDepthMax) return fail(`deeper than ${jsonDepthMax} levels`)
+  if (typeof value === 'string') return isCleanText(value) ? null : fail('not well-formed text')
+  if (typeof value === 'number') return Number.isFinite(value) ? null : fail('the number is too large')
   if (typeof value !== 'object' || value === null) return null
-  for (const [name, member] of Object.entries(value)) {
-    const inner = path === '' ? name : `${path}.${name}`
-    if (forbiddenNames.has(name) || !isCleanText(name)) return { path, message: 'a key that is not allowed' }
-    const invalid = findForbidden(member, inner, depth + 1)
+  const names = Array.isArray(value) ? null : Object.keys(value)
+  if (names && names.length > jsonFieldsMax) return fail(tooManyFields(jsonFieldsMax))
+  if (names?.some((name) => forbiddenNames.has(name) || !isCleanText(name)))
+    return fail('a key that is not allowed')
+  for (const name of names ?? (value as unknown[]).keys()) {
+    path.push(name)
+    const invalid = findForbidden(Reflect.get(value, name), path)
     if (invalid !== null) return invalid
+    path.pop()
   }
   return null
+}
+
+function tooManyFields(count: number): Message {
+  return withValues('has more than {count} fields', { count })
+}
+
+/**
+ * Counts the fields of a form before it is parsed. `separator` is what stands between two fields.
+ * @throws `too-large` beyond `formFieldsMax`.
+ */
+export function requireFewFields(form: Buffer, separator: string): void {
+  for (let count = 1, at = form.indexOf(separator); at >= 0; at = form.indexOf(separator, at + 1))
+    if (++count > formFieldsMax)
+      throw new SoukError('too-large', atField('form', tooManyFields(formFieldsMax)))
 }
 
 /** Returns whether the request has neither a content type nor a body. */

@@ -1,6 +1,7 @@
 /** Defines and serves HTML pages. Every page and form works without JavaScript. */
 
 import { setTimeout } from 'node:timers/promises'
+import { MIMEType } from 'node:util'
 import type { Context } from 'hono'
 import { html } from 'hono/html'
 import type { Shopper } from '#http/core/auth/auth.ts'
@@ -18,7 +19,7 @@ import { isCleanText, isGuest } from '#util/ids.ts'
 import { isForOperators } from './audience.ts'
 import { reportError } from './error-responses.ts'
 import { withHomeHeader } from './home-header.ts'
-import { decodeText, requireType, readUpload, readBody } from './input.ts'
+import { decodeText, requireType, readUpload, readBody, requireFewFields } from './input.ts'
 import type { RouteOptions, PublicRouteOptions } from './options.ts'
 import type { Problem } from './problems.ts'
 import type { Route } from './serve.ts'
@@ -280,6 +281,7 @@ export async function readMultipart(context: Context): Promise<FormData> {
   requireType(context, ['multipart/form-data'])
   const bytes = await readUpload(context)
   const headers = { 'content-type': context.req.header('content-type') ?? '' }
+  requireFewFields(bytes, `\r\n--${new MIMEType(headers['content-type']).params.get('boundary')}`)
   return await new Response(new Uint8Array(bytes), { headers }).formData().catch((cause: unknown) => {
     throw new SoukError('invalid-request', 'the form could not be parsed', {}, { cause })
   })
@@ -307,7 +309,9 @@ export async function readForm(context: Context): Promise<Record<string, string>
   const known = forms.get(context)
   if (known !== undefined) return { ...known }
   requireType(context, ['application/x-www-form-urlencoded'])
-  const text = decodeText(await readBody(context), 'the form')
+  const bytes = await readBody(context)
+  requireFewFields(bytes, '&')
+  const text = decodeText(bytes, 'the form')
   const fields = Object.fromEntries(new URLSearchParams(text.replace(/%0D%0A/gi, '%0A')))
   if (!Object.values(fields).every(isCleanText)) throw invalidRequest('the form contains invalid characters')
   forms.set(context, fields)

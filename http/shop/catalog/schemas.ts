@@ -4,7 +4,7 @@ import { queryTextLengthMax } from '#http/core/limits.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { priceBody } from '#http/core/routes/money.ts'
 import { pageQuery, flagSchema, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
-import { attributeSchema } from '#node/shop/catalog/attributes.ts'
+import { attributeSchema, attributesMax, valuesMax } from '#node/shop/catalog/attributes.ts'
 import { productFieldsSchema, productStatusSchema, type Product } from '#node/shop/catalog/product.ts'
 import { taxClassSchema, variantSchema, variantsMax, type Variant } from '#node/shop/catalog/variant.ts'
 import { optionValuesMax, type OptionValue } from '#node/shop/search/product-query.ts'
@@ -189,10 +189,14 @@ const imagesField = z
 const optionsField = z.array(z.strictObject({ name, values: z.array(name).max(variantsMax) })).max(10)
 
 /** An attribute in a request. */
-export const attributeField = z.strictObject(attributeSchema.shape)
+export const attributeField = z.strictObject({
+  ...attributeSchema.shape,
+  values: attributeSchema.shape.values.max(valuesMax),
+})
 /** The attributes of a product or a vendor in a request. */
 export const attributesField = z
   .array(attributeField)
+  .max(attributesMax)
   .describe(
     'Replaces all attributes. At most 50, each with 1 to 20 values of one line and up to 2,000 characters',
   )

@@ -80,6 +80,7 @@ const legalFields = {
     .describe('The `name` of the content page that holds each text'),
   missing: z
     .array(z.enum(legalPageKinds))
+    .max(legalPageKinds.length)
     .optional()
     .describe('The texts that still need a page. Ignored in a request'),
   offersWithdrawal: z

@@ -28,7 +28,7 @@ const feedQuery = z.object({
     .string()
     .max(500)
     .transform((types) => types.split(',').filter((type) => type !== ''))
-    .pipe(z.array(z.string()))
+    .pipe(z.array(z.string()).max(100))
     .default([])
     .openapi({
       type: 'string',

@@ -185,7 +185,7 @@ const settingsBody = z.strictObject({
         'One without a rate gets the shop’s own',
     ),
   postalRates: z
-    .strictObject({ count: z.int(), countries: z.array(z.string()) })
+    .strictObject({ count: z.int(), countries: z.array(z.string()).max(300) })
     .nullable()
     .default(null)
     .describe('The imported rates by postal code. Ignored in a request'),

@@ -33,13 +33,11 @@ describe('a change', () => {
 
   const many = Array.from({ length: 51 }, (_, at) => `N${at}`)
   test.for([
-    ['21 values', toList({ Care: many.slice(0, 21) }), '“Care” has 21 values'],
     ['no value', toList({ Care: [] }), '“Care” has 0 values'],
     ['a long value', toList({ Care: ['x'.repeat(2_001)] }), '“Care” must be one line of 1 to 2000'],
     ['a line break', toList({ Care: ['a\nb'] }), '“Care” must be one line'],
     ['no name', toList({ ' ': ['a'] }), 'needs a name'],
     ['a name twice', toList({ Care: ['a'], CARE: ['b'] }), '“CARE” occurs twice'],
-    ['51 attributes', many.map((name) => ({ name, values: ['a'] })), '“N50” exceeds the limit of 50'],
   ] as const)('with %s is refused, and the error names the product', async ([, attributes, reason]) => {
     const { app } = await startShop()
     const { status, json } = await send(app, 'PUT', 'products/mug', {
@@ -51,6 +49,16 @@ describe('a change', () => {
     expect(json['detail']).toContain('product mug: ')
     expect(json['detail']).toContain(reason)
     expect((await send(app, 'PUT', 'vendors/Acme', { attributes })).text).toContain(reason)
+  })
+
+  test.for([
+    ['21 values', toList({ Care: many.slice(0, 21) }), /attributes\.0\.values: .*20/],
+    ['51 attributes', many.map((name) => ({ name, values: ['a'] })), /attributes: .*50/],
+  ] as const)('with %s is refused, and the error names the limit', async ([, attributes, reason]) => {
+    const { app } = await startShop()
+    const product = { title: 'Mug', variants: [{ price }], attributes }
+    expect((await send(app, 'PUT', 'products/mug', product)).json['detail']).toMatch(reason)
+    expect((await send(app, 'PUT', 'vendors/Acme', { attributes })).json['detail']).toMatch(reason)
   })
 
   test('is listed in the history for each attribute, and for a new order', async () => {

@@ -87,6 +87,10 @@ export class Router {
   setMembers(members: readonly MemberId[]): void {
     const create = (): Route => ({ downTicks: 0, upTicks: 0, unreachable: [], attempts: 0 })
     this.#routes = new Map(members.map((id) => [id, this.#routes.get(id) ?? create()]))
+    // A removed member relays nothing, not even the other end's notice that it has closed a connection. Until
+    // the next check of the links, a primary would count that end toward its lease, and miss its election.
+    for (const { connection, relay } of this.#circuits.list())
+      if (!this.#routes.has(relay)) connection.close('the relay was removed')
   }
 
   /** Returns the members to which the direct link has failed, whether they are dead, relayed or cut off. */

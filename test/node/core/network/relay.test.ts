@@ -92,10 +92,11 @@ test('a direct link that recovers is used at once, so requests succeed even if t
   expect(await fixture.settle(response)).toEqual({})
 })
 
-test('a node that loses its connection to a relay reports the members behind that relay as disconnected at once', async () => {
+/** Returns three members, of which `one` and `other` reach each other only through `relay`. */
+async function connectThroughRelay() {
   const fixture = new SimulatedFixture(1)
   const [one, relay, other] = (await mesh(fixture, 3)) as [TestNode, TestNode, TestNode]
-  const { network, scheduler } = fixture
+  const { network } = fixture
   const { table } = network.node(one.id)!
   network.cutLink(one.id, other.id, 'reject')
   network.cutLink(other.id, one.id, 'reject')
@@ -103,12 +104,24 @@ test('a node that loses its connection to a relay reports the members behind tha
     () => table.openLink(other.id, 'main')?.connection.relay === relay.id,
     'a circuit is open',
   )
-  network.cutLink(one.id, relay.id, 'reject')
-  network.cutLink(relay.id, one.id, 'reject')
+  return { fixture, table, one, relay, other }
+}
+
+test('a node that loses its connection to a relay reports the members behind that relay as disconnected at once', async () => {
+  const { fixture, table, one, relay } = await connectThroughRelay()
+  fixture.network.cutLink(one.id, relay.id, 'reject')
+  fixture.network.cutLink(relay.id, one.id, 'reject')
   await fixture.until(() => table.directConnections(relay.id).length === 0, 'the relay is gone')
   // This is far less than the time until the next periodic check of the links.
-  await scheduler.runFor(1)
+  await fixture.scheduler.runFor(1)
   expect(one.transport.connected()).toEqual([])
+})
+
+test('a node whose relay is removed from the cluster reports the members behind that relay as disconnected at once', async () => {
+  const { fixture, one, relay, other } = await connectThroughRelay()
+  fixture.network.node(one.id)!.routing.setMembers([other.id])
+  await fixture.scheduler.runFor(1)
+  expect(one.transport.connected().map(({ id }) => id)).toEqual([relay.id])
 })
 
 test('if two members have two connections, keepalives stop the one that only sends on the older connection from having to ping', async () => {

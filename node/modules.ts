@@ -36,9 +36,9 @@ import { featureLevel, oldestFeatureLevel } from '#util/feature-level.ts'
 
 /** The modules that every shop has. Each comes after the modules that it needs. */
 export const essentialModules = [
-  currencyModule,
   recordsModule,
   settingsModule,
+  currencyModule,
   certificatesModule,
   joinTokensModule,
   eventsModule,

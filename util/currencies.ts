@@ -74,6 +74,17 @@ export function initialCurrency(code: string | null): Currency {
 }
 
 /**
+ * Returns the currency of an order's amounts. An order that was never placed has no `conversion`, so a further
+ * currency then gets the digits with which a shop would add it.
+ */
+export function getOrderCurrency(
+  order: { readonly currency: string; readonly conversion?: Currency | undefined },
+  own: Currency,
+): Currency {
+  return order.conversion ?? (order.currency === own.code ? own : initialCurrency(order.currency))
+}
+
+/**
  * Checks `--currency` (null without the flag) against the shop's currency (null if not yet known). Returns
  * why the node must not start, or null. An existing shop may keep a code that ISO has withdrawn.
  */

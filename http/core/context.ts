@@ -126,6 +126,7 @@ export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | '
   readonly node: {
     readonly records: Pick<NodeApi['records'], 'find' | 'list' | 'listIdsWithProduct' | 'revision'>
     readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'changeCount'>
+    readonly currency: Omit<NodeApi['currency'], 'put' | 'delete'>
     readonly search: Pick<
       NodeApi['search'],
       'products' | 'facets' | 'variantFacets' | 'related' | 'categories' | 'preparingLists'

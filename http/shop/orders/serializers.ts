@@ -24,7 +24,7 @@ import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { countShipped, listAllShipments, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { allocateTaxes, getAdjustment } from '#node/shop/quotes/totals.ts'
-import type { Currency } from '#util/currencies.ts'
+import { getOrderCurrency, type Currency } from '#util/currencies.ts'
 import { trackingUrl } from './carriers.ts'
 import { translateOrder } from './language.ts'
 import { createEpcPayload } from './payment/epc-qr.ts'
@@ -110,8 +110,9 @@ function withUrl<Tracked extends Tracking>(tracked: Tracked) {
   return { ...tracked, url: trackingUrl(tracked) ?? undefined }
 }
 
-/** Serializes an order for staff and integrations. */
-export function serializeOrder(order: OrderRecord, currency: Currency) {
+/** Serializes an order for staff and integrations, in the order's currency. `own` is the shop's. */
+export function serializeOrder(order: OrderRecord, own: Currency) {
+  const currency = getOrderCurrency(order, own)
   const quote = getQuote(order)
   const taxes = allocateTaxes(quote).lines
   const returned = countReturned(order)
@@ -199,7 +200,7 @@ export function withHowToPay(shop: AppContext, order: OrderRecord, body: object)
   if (way === null) return body
   if (way.url !== null) return { ...body, paymentUrl: way.url }
   const { reference, instructions: text, account } = way
-  const amount = serializeMoney(way.amount, node.catalog.currency())
+  const amount = serializeMoney(way.amount, node.currency.resolve(order.currency))
   const qrCode = account && order.currency === 'EUR' ? createEpcPayload(account, way.amount, reference) : null
   return { ...body, paymentInstructions: { amount, reference, text, account, qrCode: qrCode ?? undefined } }
 }

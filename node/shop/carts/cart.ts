@@ -49,6 +49,11 @@ export const cartViewSchema = z.object({
        * shopper had agreed to.
        */
       previousPrice: z.number().optional(),
+      /**
+       * Set instead if that order was in a further currency: the unit price that the shopper had agreed to.
+       * `convertCart` turns it into `previousPrice`.
+       */
+      agreedPrice: z.object({ amount: z.number(), currency: currencySchema }).optional(),
     }),
   ),
   total: z.number(),

@@ -1,13 +1,14 @@
 import { hash as hashOnce } from 'node:crypto'
 import { compareLines } from '#crdt/lines.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
+import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { SoukError } from '#util/errors.ts'
 import type { VariantId, Sku } from '#util/ids.ts'
 import { ascending, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { Metadata } from '#util/metadata.ts'
-import { priceAmountMax } from '#util/money.ts'
-import { orderLinesMax } from './cart.ts'
+import { priceAmountMax, type Money } from '#util/money.ts'
+import { orderLinesMax, type CartItemView, type CartView } from './cart.ts'
 
 type HashedLine = {
   readonly variant: string
@@ -125,6 +126,31 @@ export function atShownPrices<Line extends HashedLine>(
 export function cartTotal(lines: readonly Omit<HashedLine, 'variant'>[]): number {
   const sum = sumBy(lines, ({ quantity, unitPrice }) => quantity * unitPrice)
   return Math.min(sum, Number.MAX_SAFE_INTEGER)
+}
+
+/** Adds the price that the shopper `agreed` to in a refused order to an item that is priced in `currency`. */
+export function withPreviousPrice(
+  item: CartItemView,
+  agreed: Money | undefined,
+  currency: string,
+): CartItemView {
+  if (agreed === undefined) return item
+  if (agreed.currency !== currency) return { ...item, agreedPrice: agreed }
+  return agreed.amount === item.unitPrice ? item : { ...item, previousPrice: agreed.amount }
+}
+
+/**
+ * Converts a cart from the shop's own currency, in which its home server prices it. A cart that is in
+ * `currency` already is returned as it is.
+ */
+export function convertCart(cart: CartView, currency: SellingCurrency): CartView {
+  const { code } = currency
+  if (cart.currency === code || currency.isOwn) return cart
+  const items = cart.items.map(({ previousPrice: _own, agreedPrice, ...item }) => {
+    const unitPrice = convertPrice(item.unitPrice, currency)
+    return withPreviousPrice({ ...item, unitPrice, lineTotal: unitPrice * item.quantity }, agreedPrice, code)
+  })
+  return { ...cart, items, total: cartTotal(items), currency: code, hash: encodeCartToken(items, code) }
 }
 
 /**

@@ -4,19 +4,20 @@ import type { CartContents, CartLine } from '#crdt/types.ts'
 import { initialCurrency } from '#util/currencies.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
 import { descending, indexBy } from '#util/lists.ts'
+import type { Money } from '#util/money.ts'
 import type { CartItemView, CartView, CartLineView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
-import { cartTotal, encodeCartToken, sortBySku } from './pricing.ts'
+import { cartTotal, encodeCartToken, sortBySku, withPreviousPrice } from './pricing.ts'
 
 const noContents: CartContents = { lines: [], ordering: [] }
-const noPrices: ReadonlyMap<VariantId, number> = new Map()
+const noPrices: ReadonlyMap<VariantId, Money> = new Map()
 
 /**
  * Returns the unit prices that the shopper agreed to in the latest order that was refused because a price or
  * availability had changed. Returns an empty map if there is no such order, or if another order has been
  * placed since.
  */
-function findRefusedPrices(document: CartDocument): ReadonlyMap<VariantId, number> {
+function findRefusedPrices(document: CartDocument): ReadonlyMap<VariantId, Money> {
   const candidates = document.intents().flatMap((intent) => {
     const outcome = document.getOutcome(intent.id)
     if (outcome?.status === 'placed') return [{ intent, prices: noPrices }]
@@ -24,14 +25,12 @@ function findRefusedPrices(document: CartDocument): ReadonlyMap<VariantId, numbe
       outcome?.status === 'refused' &&
       (outcome.reason === 'price-changed' || outcome.reason === 'not-for-sale')
     if (!isRepriced) return []
-    return [{ intent, prices: new Map(intent.lines.map(({ variant, unitPrice }) => [variant, unitPrice])) }]
+    const { lines, currency } = intent
+    const prices = new Map(lines.map(({ variant, unitPrice: amount }) => [variant, { amount, currency }]))
+    return [{ intent, prices }]
   })
   const newest = candidates.toSorted(descending(({ intent }) => intent.createdAtMs))[0]
   return newest?.prices ?? noPrices
-}
-
-function withPreviousPrice(item: CartItemView, agreed: number | undefined): CartItemView {
-  return agreed === undefined || agreed === item.unitPrice ? item : { ...item, previousPrice: agreed }
 }
 
 function labelLine({ shop }: CartContext, { variant, quantity }: CartLine): CartLineView {
@@ -76,18 +75,18 @@ export function buildCartView(
   const { lines, ordering } = document?.contents() ?? noContents
   const agreed = document === null ? noPrices : findRefusedPrices(document)
   const label = (some: readonly CartLine[]) => sortBySku(some.map((line) => labelLine(context, line)))
+  const currency = shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
   let units = 0
   const priced = lines.map((line, index) => {
     const unitsBefore = lines[index - 1]?.variant === line.variant ? units : 0
     units = unitsBefore + line.quantity
     const item = withMetadata(
-      withPreviousPrice(priceLine(context, line), agreed.get(line.variant)),
+      withPreviousPrice(priceLine(context, line), agreed.get(line.variant), currency),
       line.metadata,
     )
     return unitsBefore === 0 ? item : { ...item, unitsBefore }
   })
   const items = sortBySku(priced)
-  const currency = shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
   const assignment = homes.assignment(user)
   return {
     user,

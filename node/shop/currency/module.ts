@@ -9,9 +9,12 @@ import { fields } from '#node/core/cluster/fields.ts'
 import { bootstrapSchema, joinSchema, memberListSchema } from '#node/core/cluster/messages.ts'
 import type { Core } from '#node/core/core.ts'
 import { defineModule } from '#node/core/module.ts'
+import { settingsModule } from '#node/shop/settings/module.ts'
 import { checkCurrencyFlag, initialCurrency, type Currency } from '#util/currencies.ts'
 import { currencyDigitsSchema as digits, currencySchema as code } from '#util/money.ts'
 import { noPrimary } from '#util/timing.ts'
+import { deleteCurrency, putCurrency } from './commands.ts'
+import { createCurrencyService } from './currencies.ts'
 import { CurrencyTable, type CurrencyRows } from './currency-table.ts'
 
 const inBootstrap = fields(bootstrapSchema, { currency: code })
@@ -24,7 +27,8 @@ function toFields(currency: Currency) {
   return { currency: currency.code, currencyDigits: currency.digits }
 }
 
-function createCurrencyService({ fields: messages, members, nodeConfig, stores }: Core<CurrencyRows>) {
+/** Exchanges the shop's own currency with other nodes, and returns the function that reads it. */
+function shareCurrency({ fields: messages, members, nodeConfig, stores }: Core<CurrencyRows>) {
   const initial = initialCurrency(nodeConfig.currency)
   // Keep the currency in memory, because a node that becomes a voter clears its tables before it replays the
   // log.
@@ -50,22 +54,17 @@ function createCurrencyService({ fields: messages, members, nodeConfig, stores }
     if (known === null) throw noPrimary('this node is not in a cluster yet')
     return toFields(known)
   })
-  return {
-    /**
-     * Returns the shop's currency. Until this node is in a cluster, returns the currency from its
-     * `--currency` flag.
-     */
-    get: (): Currency => known ?? initial,
-  }
+  return (): Currency => known ?? initial
 }
 
-/** The shop's currency. */
+/** The shop's own currency, and the further currencies in which it sells. */
 export const currencyModule = defineModule({
   name: 'currency',
+  needs: [settingsModule],
   fields: [inBootstrap, inCreate, inJoin, inMemberList],
   meta: { currency: 'every-node' },
-  rows: ({ meta }, { members }): CurrencyRows => {
-    const table = new CurrencyTable(meta)
+  rows: ({ connection, meta }, { members, settings }) => {
+    const table = new CurrencyTable(connection, meta, settings)
     members.storing.on((message) => {
       const { currency, currencyDigits } = inMemberList.read(message)
       // Store the currency only if there is none yet, so that a restored shop keeps the currency of its
@@ -74,5 +73,6 @@ export const currencyModule = defineModule({
     })
     return { currency: table }
   },
-  create: (core) => ({ currency: createCurrencyService(core) }),
+  commands: [putCurrency, deleteCurrency],
+  create: (core, { settings }) => ({ currency: createCurrencyService(core, settings, shareCurrency(core)) }),
 })

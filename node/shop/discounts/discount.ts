@@ -1,4 +1,10 @@
 import { z } from 'zod'
+import {
+  convertPrice,
+  convertThreshold,
+  isFurther,
+  type SellingCurrency,
+} from '#node/shop/currency/conversion.ts'
 import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
 import { omitUndefined, optionalTrue, positiveInt, text, variantIdSchema } from '#util/id-schemas.ts'
 import { percentSchema, priceAmountSchema } from '#util/money.ts'
@@ -168,6 +174,25 @@ export const discountSchema = discountFieldsSchema.extend({
  * it.
  */
 export type Discount = z.infer<typeof discountSchema> & { readonly changedAt?: string }
+
+/**
+ * Returns a discount with its amounts in a currency. The limit of free shipping is converted like the price of
+ * shipping, so that it covers the same methods in every currency.
+ */
+export function convertDiscount<Given extends Pick<Discount, 'value' | 'subtotalMin'>>(
+  discount: Given,
+  currency: SellingCurrency | undefined,
+): Given {
+  if (!isFurther(currency)) return discount
+  const value = { ...discount.value }
+  if (value.type === 'amount') value.amount = convertThreshold(value.amount, currency)
+  if (value.type === 'free-shipping') value.priceMax &&= convertPrice(value.priceMax, currency)
+  return {
+    ...discount,
+    value,
+    subtotalMin: discount.subtotalMin && convertThreshold(discount.subtotalMin, currency),
+  }
+}
 
 /** The part of a discount that a quote needs. */
 export const appliedDiscountSchema = discountSchema

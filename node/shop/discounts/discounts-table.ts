@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
+import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { SettingRows } from '#node/shop/settings/settings-table.ts'
 import { foldEmail } from '#util/email.ts'
@@ -10,6 +11,7 @@ import { ascending } from '#util/lists.ts'
 import {
   automaticDiscountsMax,
   checkConditions,
+  convertDiscount,
   getDiscountStatus,
   isCode,
   pickApplied,
@@ -111,12 +113,16 @@ export class DiscountTable {
 
   /**
    * Returns the discount that a shopper or staff mean by entering a code at the instant `at`, or why there is
-   * none.
+   * none. Its amounts are in `currency`.
    */
-  findCode(code: string, at: string): (Discount & AppliedDiscount) | DiscountRefusal {
+  findCode(
+    code: string,
+    at: string,
+    currency?: SellingCurrency,
+  ): (Discount & AppliedDiscount) | DiscountRefusal {
     const discount = this.get(code)
     if (discount === null) return { reason: 'unknown' }
-    if (!discount.isAutomatic && isCode(discount)) return discount
+    if (!discount.isAutomatic && isCode(discount)) return convertDiscount(discount, currency)
     // Treat a promotion that has not started as unknown, so that nobody can find a campaign by guessing codes.
     const status = getDiscountStatus(discount, at)
     return { reason: status === 'active' ? 'automatic' : status === 'scheduled' ? 'unknown' : 'expired' }
@@ -171,8 +177,14 @@ export class DiscountTable {
   /**
    * Returns the discount if `user` can use it for a subtotal at the instant `at`, and otherwise the reason.
    */
-  check(code: string, subtotal: number, at: string, user: UserId): AppliedDiscount | DiscountRefusal {
-    const discount = this.findCode(code, at)
+  check(
+    code: string,
+    subtotal: number,
+    at: string,
+    user: UserId,
+    currency?: SellingCurrency,
+  ): AppliedDiscount | DiscountRefusal {
+    const discount = this.findCode(code, at, currency)
     if ('reason' in discount) return discount
     const refusal = checkConditions(discount, subtotal, at)
     if (refusal !== null) return refusal

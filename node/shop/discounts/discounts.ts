@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { query } from '#node/core/module.ts'
+import { isFurther, sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { SoukError } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
 import { text, userIdSchema } from '#util/id-schemas.ts'
@@ -42,6 +43,8 @@ const checkQuery = query('discount-check', {
     code: discountCodeSchema,
     subtotal: z.int(),
     user: userIdSchema,
+    /** Absent for the shop's own currency. */
+    currency: sellingCurrencySchema.optional(),
   }),
   response: z.union([appliedDiscountSchema, discountRefusalSchema]),
 })
@@ -58,12 +61,13 @@ export class DiscountService {
     log.handleQuery(getQuery, ({ code }) => shop.discounts.get(code))
     log.handleQuery(listQuery, ({ after, limit }) => shop.discounts.list(after, limit))
     log.handleQuery(namingQuery, ({ collection }) => shop.discounts.listNaming(collection))
-    log.handleQuery(checkQuery, ({ code, subtotal, user }) =>
+    log.handleQuery(checkQuery, ({ code, subtotal, user, currency }) =>
       shop.discounts.check(
         code,
         subtotal,
         formatInstant(clusterTime.calendarMs()),
         shop.addresses.findOwner(user),
+        currency,
       ),
     )
   }
@@ -110,15 +114,21 @@ export class DiscountService {
 
   /**
    * Returns the discount if the user can use it now, and otherwise the reason. The read may be stale, because
-   * the state machine checks the code again when it places the order.
+   * the state machine checks the code again when it places the order. Amounts are in `currency`.
    *
    * Earlier uses with the same e-mail address are checked only when the order is placed. Checking them here
    * would let anybody find out whether an address has ordered.
    * @throws `no-primary` if no voter responds
    */
-  async check(code: string, subtotal: number, user: UserId): Promise<AppliedDiscount | DiscountRefusal> {
+  async check(
+    code: string,
+    subtotal: number,
+    user: UserId,
+    currency?: SellingCurrency,
+  ): Promise<AppliedDiscount | DiscountRefusal> {
     if (!discountCodeSchema.safeParse(code).success) return { reason: 'unknown' }
-    return await this.#context.log.query(checkQuery, { code, subtotal, user }, { isLinearizable: false })
+    const request = { code, subtotal, user, ...(isFurther(currency) && { currency }) }
+    return await this.#context.log.query(checkQuery, request, { isLinearizable: false })
   }
 
   /**

@@ -11,6 +11,7 @@ import {
   createFilterTest,
   type CollectionSummary,
 } from '#node/shop/collections/collection.ts'
+import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { toProductId } from '#node/shop/records/product-ids.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
 import { normalize } from '#node/shop/search/text/characters.ts'
@@ -51,7 +52,11 @@ type Item = {
 }
 
 /** Returns an item for each line, or null if the line's variant was deleted. */
-function readItems({ products, variants }: ScopeRows, lines: readonly ScopeLine[]): (Item | null)[] {
+function readItems(
+  { products, variants }: ScopeRows,
+  lines: readonly ScopeLine[],
+  currency?: SellingCurrency,
+): (Item | null)[] {
   const parsed = new Map<Handle, Product | null>()
   return lines.map(({ variant: id, unitPrice }) => {
     const handle = variants.get(id)?.handle
@@ -61,7 +66,8 @@ function readItems({ products, variants }: ScopeRows, lines: readonly ScopeLine[
     const regular = findFormerPrice(variant) ?? variant.price
     return {
       handle: product.handle,
-      isReduced: (unitPrice ?? variant.price.amount) < regular.amount,
+      isReduced:
+        (unitPrice ?? convertPrice(variant.price.amount, currency)) < convertPrice(regular.amount, currency),
       // Test the collections against this variant alone. A collection with a price filter lists a product if
       // any variant is in the range, but the discount covers only the variants in that range.
       matches: createFilterTest({ ...product, variants: [variant] }, normalizeSettled),
@@ -103,14 +109,18 @@ export type Scope<Line> = {
 /**
  * Creates the scope of some lines, which is valid until the rows change. It reads each product and each
  * collection once, and tests each line against each collection once, however many discounts list that
- * collection.
+ * collection. The lines' prices are in `currency`.
  */
-export function createScope<Line extends ScopeLine>(rows: ScopeRows, lines: readonly Line[]): Scope<Line> {
+export function createScope<Line extends ScopeLine>(
+  rows: ScopeRows,
+  lines: readonly Line[],
+  currency?: SellingCurrency,
+): Scope<Line> {
   let read: readonly (Item | null)[] | undefined
   const membersByCollection = new Map<string, bigint>()
   const listCovered = ({ collections, excludesReduced }: Limits): readonly Line[] => {
     if (collections === undefined && excludesReduced !== true) return lines
-    const items = (read ??= readItems(rows, lines))
+    const items = (read ??= readItems(rows, lines, currency))
     let members = 0n
     for (const handle of collections ?? [])
       members |= membersByCollection.getOrInsertComputed(handle, () => findMembers(rows, handle, items))
@@ -139,6 +149,11 @@ export function createScope<Line extends ScopeLine>(rows: ScopeRows, lines: read
  * Returns the variants of the lines that one discount does not cover. For several discounts, use
  * `createScope`.
  */
-export function listExcluded(rows: ScopeRows, limits: Limits, lines: readonly ScopeLine[]): VariantId[] {
-  return createScope(rows, lines).listExcluded(limits)
+export function listExcluded(
+  rows: ScopeRows,
+  limits: Limits,
+  lines: readonly ScopeLine[],
+  currency?: SellingCurrency,
+): VariantId[] {
+  return createScope(rows, lines, currency).listExcluded(limits)
 }

@@ -15,6 +15,7 @@ import {
   text,
   userIdSchema,
 } from '#util/id-schemas.ts'
+import { currencySchema } from '#util/money.ts'
 import { orderRecordSchema, orderUpdateSchema } from './order.ts'
 import { choiceFields } from './placing/intent.ts'
 
@@ -28,6 +29,7 @@ const orderRequestSchema = z.object({
   defaultPaymentMethod: choiceFields.paymentMethod,
   client: clientIdSchema.optional(),
   locale: requestLocaleSchema,
+  currency: currencySchema.optional(),
   offer: offerSchema.optional(),
   gifts: giftsSchema.optional(),
   checkedLines: text().max(64).optional(),

@@ -3,6 +3,7 @@ import { lineMetadataSchema, orderDetailFields, orderDetailsSchema } from '#crdt
 import type { OrderIntent } from '#crdt/types.ts'
 import { userEvent } from '#node/core/cluster/user-events.ts'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
+import { sellingCurrencySchema } from '#node/shop/currency/conversion.ts'
 import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
 import { creditSchema } from '#node/shop/quotes/credits.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
@@ -289,6 +290,11 @@ export const orderRecordSchema = z.object({
   status: orderStatusSchema,
   bodyHash: text(),
   currency: currencySchema,
+  /**
+   * For a placed order in a further currency: the price rule and the book rate of its placement. An exchange
+   * has those of its original order.
+   */
+  conversion: sellingCurrencySchema.optional(),
   ...itemsSchema.shape,
   /**
    * The language of the order's pages, e-mails and documents, such as `fr`. It never changes. It is absent

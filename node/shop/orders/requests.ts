@@ -41,6 +41,11 @@ export type OrderRequest = OrderDetails & {
    */
   locale?: string | undefined
   /**
+   * The code of the order's currency, unless it is the shop's own. Like `locale`, it is not part of the
+   * request's hash. The cart's `hash` covers the currency.
+   */
+  currency?: string | undefined
+  /**
    * What extensions add to the quote, such as shipping methods. An API client can't set it, and it may differ
    * in a retry.
    */

@@ -32,11 +32,11 @@ import { findClassRate, findTax, type DestinationTax, type TaxRules } from './ta
 import { findSettingsErrors } from './validation.ts'
 
 /** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`. */
-export type QuoteRequest = Omit<QuoteChoices, 'discount' | 'promotions' | 'ownShipping'> & {
+export type QuoteRequest = Omit<QuoteChoices, 'discount' | 'promotions' | 'ownShipping' | 'currency'> & {
   readonly discountCode?: string | undefined
 }
 
-/** A cart's quote. An order with this `hash` is placed only at these prices and this total. */
+/** A cart's quote, in the cart's currency. An order with this `hash` is placed only at these prices and this total. */
 export type CartQuote = QuoteResult & {
   readonly hash: string
   /** The cart's items that can be ordered. Only they count, and `quote.lines` begins with a line for each. */
@@ -67,7 +67,7 @@ function toCartQuote(cart: CartView, orderable: CartView, priced: PricedCart): C
 }
 
 /** Returns whether a payment method can take a total in minor units. */
-type PayableCheck = (purchase: { total: number; requiresShipping: boolean }) => boolean
+type PayableCheck = (purchase: { total: number; requiresShipping: boolean; currency: string }) => boolean
 
 /** After this time without the primary's quote, the shopper gets this node's. */
 const primaryTimeoutMs = 500
@@ -232,7 +232,7 @@ export class QuoteService {
    * Prices a cart without a code, but with the shop's promotions. With no choices, it estimates the
    * first shipping method to the shop's own location.
    */
-  estimate(cart: CartView, choices: Omit<QuoteChoices, 'discount'> = {}): CartQuote {
+  estimate(cart: CartView, choices: Omit<QuoteRequest, 'discountCode'> = {}): CartQuote {
     const orderable = this.#omitUnavailable(cart)
     return toCartQuote(cart, orderable, this.#price(orderable, choices))
   }
@@ -287,7 +287,8 @@ export class QuoteService {
 
   async #quoteLocally(cart: CartView, { discountCode, ...choices }: QuoteRequest): Promise<PricedCart> {
     if (discountCode === undefined) return this.#price(cart, choices)
-    const found = await this.#discounts.check(discountCode, cart.total, cart.user)
+    const currency = this.#context.shop.currency.resolve(cart.currency)
+    const found = await this.#discounts.check(discountCode, cart.total, cart.user, currency)
     return this.#price(cart, choices, found)
   }
 
@@ -318,16 +319,17 @@ export class QuoteService {
   /** Prices a cart. `code` is the result of checking the entered code, if there is one. */
   #price(cart: CartView, choices: QuoteChoices, code?: AppliedDiscount | DiscountRefusal): PricedCart {
     const { shop, clusterTime } = this.#context
-    const scope = createScope(shop, cart.items)
+    const currency = shop.currency.resolve(cart.currency)
+    const scope = createScope(shop, cart.items, currency)
     const found =
       code && ('reason' in code ? code : (scope.apply(code) ?? ({ reason: 'no-eligible-items' } as const)))
     const [discount, discountRefusal] = found && 'reason' in found ? [undefined, found] : [found, null]
-    const promotions = listPromotions(shop, scope, formatInstant(clusterTime.calendarMs()))
+    const promotions = listPromotions(shop, scope, formatInstant(clusterTime.calendarMs()), currency)
     const basket = { lines: cart.items, promotions, countStock: this.#countStock }
     const isPayable = ({ quote: { total } }: QuoteResult): boolean =>
-      this.#isPayable({ total, requiresShipping: this.requiresShipping(cart) })
+      this.#isPayable({ total, requiresShipping: this.requiresShipping(cart), currency: cart.currency })
     const findPayable = (shippingMethod: string | undefined) => {
-      const chosen = { ...choices, shippingMethod, discount }
+      const chosen = { ...choices, shippingMethod, discount, currency }
       const quotes = listQuotes(shop, basket, chosen)
       const best = quotes.next().value!
       if (promotions.length === 0 || isPayable(best)) return best

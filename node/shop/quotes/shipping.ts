@@ -1,6 +1,12 @@
 /** Shipping rates, and the options that they give an order. */
 
 import { z } from 'zod'
+import {
+  convertPrice,
+  convertThreshold,
+  isFurther,
+  type SellingCurrency,
+} from '#node/shop/currency/conversion.ts'
 import { text } from '#util/id-schemas.ts'
 import { priceAmountSchema } from '#util/money.ts'
 import { countryOrOthersSchema, otherCountries, placeSchema, rankPlaces, type Destination } from './places.ts'
@@ -61,6 +67,15 @@ export const shippingRateSchema = shippingOptionSchema.omit({ code: true, isPick
 })
 /** The price of a shipping method for some places, weights and subtotals. */
 export type ShippingRate = z.infer<typeof shippingRateSchema>
+
+/** Returns a shipping rate with its price and its thresholds in a currency. */
+export function convertShippingRate(rate: ShippingRate, currency: SellingCurrency | undefined): ShippingRate {
+  if (!isFurther(currency)) return rate
+  const converted = { ...rate, price: convertPrice(rate.price, currency) }
+  for (const name of ['freeFrom', 'subtotalMin', 'subtotalBelow'] as const)
+    converted[name] &&= convertThreshold(converted[name], currency)
+  return converted
+}
 
 /** Returns whether a rate covers only parts of a country. */
 export function isLimitedIn({ only = [] }: ShippingRate, country: string | undefined): boolean {

@@ -54,7 +54,7 @@ export class I18n implements Translator {
    * Souk nor the merchant has translated that kind of text.
    */
   readonly languages: { readonly [kind in 'page' | 'mail' | 'document']: string }
-  readonly #currencyDigits: () => number
+  readonly #currencyDigits: (code: string) => number
   readonly #texts: Messages
   readonly #formats = new Map<MessageKey, IntlMessageFormat>()
   readonly #money = new Map<string, Intl.NumberFormat>()
@@ -64,7 +64,7 @@ export class I18n implements Translator {
   /** `currencyDigits` returns the digits of the shop's currency. `own` overrides built-in messages. */
   constructor(
     locale: string,
-    currencyDigits: () => number,
+    currencyDigits: (code: string) => number,
     own: Partial<Messages> = {},
     shopCountry: () => string | null = () => null,
     timeZone = 'UTC',
@@ -112,7 +112,7 @@ export class I18n implements Translator {
 
   /** Formats an amount in minor units. */
   money(amount: number, currency: string): string {
-    const digits = this.#currencyDigits()
+    const digits = this.#currencyDigits(currency)
     const key = `${currency}/${digits}`
     let format = this.#money.get(key)
     if (format === undefined) {

@@ -42,7 +42,7 @@ export class Branding {
   readonly revision = trackValue(() => this.#revision)
   #revision = 0
   readonly #search: NodeApi['search']
-  readonly #currencyDigits: () => number
+  readonly #currencyDigits: (code: string) => number
   readonly #shopCountry: () => string | null
   readonly #themes: NodeApi['themes']
   readonly #quotes: NodeApi['quotes']
@@ -56,11 +56,11 @@ export class Branding {
     settings,
     themes,
     quotes,
-    catalog,
+    currency,
     search,
-  }: Pick<NodeApi, 'settings' | 'themes' | 'quotes' | 'catalog' | 'search'>) {
+  }: Pick<NodeApi, 'settings' | 'themes' | 'quotes' | 'currency' | 'search'>) {
     this.#shopCountry = () => quotes.settings().value.country ?? getLocaleCountry(this.#brand.locale)
-    this.#currencyDigits = () => catalog.currency().digits
+    this.#currencyDigits = (code) => currency.resolve(code).digits
     this.#quotes = quotes
     this.#search = search
     this.#themes = themes

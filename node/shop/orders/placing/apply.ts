@@ -9,6 +9,7 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { succeeded } from '#node/core/module.ts'
 import { fullTitle } from '#node/shop/catalog/product.ts'
+import { isFurther } from '#node/shop/currency/conversion.ts'
 import { bySystem } from '#node/shop/orders/changes/entries.ts'
 import { withCustomerTexts } from '#node/shop/orders/customer-texts.ts'
 import { listEvents } from '#node/shop/orders/ledger/events.ts'
@@ -151,6 +152,7 @@ export function applyOrderPlace(
   }
   const { discount, ...amounts } = priced
   const base = baseRecord(tables, intent)
+  const conversion = tables.currency.resolve(intent.currency)
   const pending = { status: 'pending', at: base.createdAt, by: 'user' } as const
   const { client, paymentMethod } = intent.terms
   const isOnDelivery = paymentMethod === 'on-delivery'
@@ -166,6 +168,7 @@ export function applyOrderPlace(
     ]),
     number: tables.orders.nextNumber(),
     status: 'placed',
+    ...(isFurther(conversion) && { conversion }),
     ...amounts,
     placedAt: at,
     ...pickPaymentMethod(intent, priced.total),

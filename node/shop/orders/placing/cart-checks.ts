@@ -2,6 +2,7 @@
 
 import { sumByVariant } from '#crdt/lines.ts'
 import type { IntentLine, OrderIntent } from '#crdt/types.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell, lowQuantityMax, type Shortage } from '#node/shop/stock/stock.ts'
@@ -40,15 +41,19 @@ export function toReference(tables: OrderRows, { variant, sku }: VariantReferenc
   return { variant, sku: info === null ? sku : info.sku }
 }
 
-/** Refuses an intent with lines that are no longer for sale or whose price has changed. */
+/**
+ * Refuses an intent with lines that are no longer for sale or whose converted price has changed, or in a
+ * currency that the shop does not offer.
+ */
 export function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
-  const sameCurrency = tables.currency.code() === intent.currency
+  const currency = tables.currency.findOffered(intent.currency)
+  if (currency === null) return { reason: 'cart-changed' }
   const changes: PriceChange[] = []
   for (const line of intent.lines) {
     if (changes.some(({ variant }) => variant === line.variant)) continue
     const info = tables.variants.get(line.variant)
-    const price = info?.status === 'active' ? info.price : null
-    if (price !== line.unitPrice || !sameCurrency)
+    const price = info?.status === 'active' ? convertPrice(info.price, currency) : null
+    if (price !== line.unitPrice)
       changes.push({ ...toReference(tables, line), old: line.unitPrice, new: price })
   }
   if (changes.length === 0) return null

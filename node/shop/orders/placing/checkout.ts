@@ -19,6 +19,7 @@ import {
   sortBySku,
   hashContents,
 } from '#node/shop/carts/pricing.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
 import type { RoutedOrderRequest } from '#node/shop/orders/messages.ts'
 import { pickPersonalData, type OrderRecord, type PersonalData } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -79,7 +80,7 @@ type CheckoutInput = {
   readonly id: OrderId
   readonly request: RoutedOrderRequest
   readonly complete: boolean
-  readonly catalog: Pick<OrderRows, 'variants' | 'versions'>
+  readonly catalog: Pick<OrderRows, 'variants' | 'versions' | 'currency'>
   readonly currency: string
   readonly nowMs: number
   /** See `OrderTerms.isFromHold`. */
@@ -107,10 +108,12 @@ type CartSnapshot = Pick<OrderIntent, 'cartHash' | 'tags' | 'dots' | 'verdict'> 
 type PricedCart = Pick<CartSnapshot, 'cartHash' | 'lines'> & { readonly matchesShown: boolean }
 
 /** Adds the SKUs, titles and current prices from this node's catalog. */
-function priceLines(lines: readonly CartLine[], { variants }: CheckoutInput['catalog']): PricedLine[] {
+function priceLines(lines: readonly CartLine[], { catalog, currency }: CheckoutInput): PricedLine[] {
+  const { variants } = catalog
+  const rule = catalog.currency.resolve(currency)
   return lines.map(({ variant, quantity, metadata }) => {
     const { sku, title } = variants.getLabel(variant)
-    const unitPrice = variants.get(variant)?.price ?? 0
+    const unitPrice = convertPrice(variants.get(variant)?.price ?? 0, rule)
     const line = { variant, sku, title: title.slice(0, titleLengthMax).toWellFormed(), quantity, unitPrice }
     return withMetadata(line, metadata)
   })
@@ -120,8 +123,9 @@ function priceLines(lines: readonly CartLine[], { variants }: CheckoutInput['cat
  * Prices the lines as the shopper saw them if only prices have changed since, and otherwise at current
  * prices.
  */
-function priceAsShown(lines: readonly CartLine[], { request, catalog, currency }: CheckoutInput): PricedCart {
-  const current = priceLines(lines, catalog)
+function priceAsShown(lines: readonly CartLine[], input: CheckoutInput): PricedCart {
+  const { request, currency } = input
+  const current = priceLines(lines, input)
   const shown = decodeCartToken(request.hash)
   const atShown = atShownPrices(current, shown.prices)
   // Use the prices that the shopper saw, even if outdated. The state machine then refuses the order as
@@ -218,7 +222,7 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
   if (!intent.success) throw new SoukError('too-large', 'this cart is too large for one order')
   const whole = intent.data as OrderIntent
   if (verdict !== 'agreed') return { intent: stripIntent(whole), evidence: null, isRefusal: true }
-  const evidence = findEvidence(whole, catalog.variants, sold !== null)
+  const evidence = findEvidence(whole, catalog, sold !== null)
   return { intent: whole, evidence, isRefusal: sold !== null }
 }
 

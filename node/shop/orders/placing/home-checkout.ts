@@ -123,7 +123,8 @@ export class HomeCheckout {
 
   #toCheckoutInput(user: UserId, id: OrderId, request: RoutedOrderRequest) {
     const { clusterTime, holdMonitor, nodeConfig, stores } = this.#context
-    const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
+    const currency =
+      request.currency ?? stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
     const complete = this.#carts.isComplete(user)
     const isFromHold = holdMonitor.mayBeOnHold()
     const nowMs = clusterTime.calendarMs()

@@ -47,6 +47,7 @@ export function insert(
   const order = isRestored ? putInReview(created, 0) : created
   if (isRestored) tables.deadlines.suspend(order.id)
   tables.orders.insert(order, index, tags)
+  if (order.conversion !== undefined) tables.currency.markUsed(order.currency, index)
   return succeeded({ ...omitPersonalData(order), tags }, reportChange(order))
 }
 

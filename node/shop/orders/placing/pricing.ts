@@ -37,7 +37,7 @@ function findDiscount(
   code: string,
   at: string,
 ): (Discount & AppliedDiscount) | DiscountRefusal {
-  const discount = tables.discounts.findCode(code, at)
+  const discount = tables.discounts.findCode(code, at, tables.currency.resolve(intent.currency))
   if ('reason' in discount) return discount
   const refusal = checkConditions(discount, computeSubtotal(intent), at)
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount
@@ -56,15 +56,16 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
   const { total: shown, discountCode: code, shippingMethod } = intent.terms
   const found = code === undefined ? undefined : findDiscount(tables, intent, code, at)
   if (found !== undefined && 'reason' in found) return { reason: 'discount-invalid', discountRefusal: found }
-  const scope = createScope(tables, lines)
+  const currency = tables.currency.resolve(intent.currency)
+  const scope = createScope(tables, lines, currency)
   const entered = found && scope.apply(found)
   if (entered === null)
     return { reason: 'discount-invalid', discountRefusal: { reason: 'no-eligible-items' } }
-  const promotions = listPromotions(tables, scope, at)
+  const promotions = listPromotions(tables, scope, at, currency)
   const countStock = (variant: VariantId): number => tables.stock.get(variant)?.quantity ?? Infinity
   const basket = { lines, promotions, countStock }
   const offer = getOffer(intent)
-  const choices = { destination: intent.contact, shippingMethod, discount: entered, offer }
+  const choices = { destination: intent.contact, shippingMethod, discount: entered, offer, currency }
   const isRated = offer !== undefined || hasRates(tables.pricing.settings().value)
   const isPlain = !isRated && entered === undefined && promotions.length === 0
   const best = isPlain ? null : findShownQuote(tables, basket, choices, shown)

@@ -5,6 +5,7 @@
  */
 
 import type { OrderIntent } from '#crdt/types.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
 import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
@@ -30,7 +31,7 @@ export function stripIntent(intent: OrderIntent): OrderIntent {
  */
 export function findEvidence(
   intent: OrderIntent,
-  variants: OrderRows['variants'],
+  { variants, currency }: Pick<OrderRows, 'variants' | 'currency'>,
   isSold: boolean,
 ): OrderIntent | null {
   if (isSold) return { ...stripIntent(intent), tags: intent.tags.slice(0, 1) }
@@ -39,7 +40,8 @@ export function findEvidence(
   for (const line of indexBy(intent.lines, 'variant').values()) {
     const info = variants.get(line.variant)
     if (info?.status !== 'active') unavailable.push(line)
-    else if (info.price !== line.unitPrice) repriced.push(line)
+    else if (convertPrice(info.price, currency.resolve(intent.currency)) !== line.unitPrice)
+      repriced.push(line)
   }
   // Put unavailable lines first, so that the limit on lines never drops all of them. A single unavailable
   // line changes the refusal's reason to `not-for-sale`.

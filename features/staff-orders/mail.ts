@@ -14,12 +14,16 @@ const describeChange = withEarlierOrders((shop, order, number, earlier) => ({
 
 /**
  * E-mails the changed order to the customer after a credit. Sends nothing if the credit belongs to an
- * exchange, or if it has canceled the whole order, because those cases have their own e-mails.
+ * exchange, or if it has canceled the whole order, because those cases have their own e-mails. So does a
+ * credit by the system, which rounds a payment.
  */
 const describeCredit: MailRule['draft'] = (shop, event) => {
   const { order } = event
   const latest = order && getLatest(order)
-  return latest?.kind === 'credited' && latest.credit.total !== 0 && isSale(order!.status)
+  return latest?.kind === 'credited' &&
+    latest.credit.total !== 0 &&
+    latest.by !== 'system' &&
+    isSale(order!.status)
     ? describeChange(shop, event)
     : null
 }

@@ -230,6 +230,7 @@ class StripeGateway implements PaymentGateway {
   readonly isLive: boolean
   readonly acceptsWebhooks: boolean
   readonly listsAllChanges = true
+  readonly listsAllPayments = true
   readonly verifiesWebhooksLocally = true
   readonly #host: GatewayHost
   readonly #currency: Currency

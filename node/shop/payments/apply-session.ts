@@ -8,10 +8,11 @@ import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
-import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
+import { getAmountDue, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { findByReference } from '#node/shop/orders/ledger/references.ts'
-import { changesMax, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
+import { changesMax, planTransition, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { Currency } from '#util/currencies.ts'
 import type { OrderId } from '#util/ids.ts'
 import {
   hasOldAddress,
@@ -23,22 +24,26 @@ import {
 } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
 import { appendReport, byProvider, omitWait, store, supersedes } from './reports.ts'
+import { roundPayment } from './rounding.ts'
 
 /** The maximum number of expired and failed payment sessions that are stored per order. */
 const endedSessionsMax = 5
 
 /**
  * Returns whether a payment session is still valid for its order: the order can be paid online, and the
- * session has the order's current amount due and address. Any other session is called unwanted, and must be
- * ended.
+ * session has the order's current address and amount due, which may be rounded. Any other session is called
+ * unwanted, and must be ended.
  */
 export function isWanted(
   session: Pick<Session, 'amount' | 'isAbandoned' | 'addressIndex'>,
   order: OrderRecord,
   isOverdue: boolean,
+  currency: Currency,
 ): boolean {
   const isPayable = !isOverdue && order.isPaymentProcessing !== true && order.paymentMethod !== 'on-delivery'
-  const isOutdated = session.amount !== getAmountToPay(order) || hasOldAddress(session, order)
+  const due = getAmountToPay(order)
+  const isOutdated =
+    ![due, roundPayment(due, currency)].includes(session.amount) || hasOldAddress(session, order)
   return isPayable && session.isAbandoned !== true && !isOutdated
 }
 
@@ -96,6 +101,28 @@ function recordFailure(
 }
 
 /**
+ * Books a session's payment. If the session has the rounded amount due, it first credits the rest, so that
+ * the order is paid in full, and its invoice has the amount that was paid.
+ */
+function recordPayment(
+  tables: PaymentRows,
+  order: OrderRecord,
+  session: SessionReport,
+  position: EntryPosition,
+) {
+  const { gateway, amount, payment } = session
+  const due = getAmountDue(order)
+  const isRounded = amount < due && amount === roundPayment(due, tables.currency.get()!)
+  const plan = isRounded && planTransition({ to: 'credited', amount: due - amount }, order)
+  let credited = order
+  if (plan && 'credit' in plan) {
+    appendReport(tables, order, { ...bySystem('credited', position.atMs), ...plan }, { gateway }, position)
+    credited = tables.orders.read(order.id)
+  }
+  appendReport(tables, credited, byProvider('paid', amount, payment, position.atMs), session, position)
+}
+
+/**
  * Records the state of a payment session, and books its payment once. An open session is recorded only if the
  * order still wants it. Returns whether anything changed.
  */
@@ -111,7 +138,7 @@ export function applySession(
   const record = mergeSession(stored, session, nowMs)
   const isUnwanted =
     session.status === 'open' &&
-    !isWanted(session, before, tables.deadlines.hasPassed(id, tables.calendarMs()))
+    !isWanted(session, before, tables.deadlines.hasPassed(id, tables.calendarMs()), tables.currency.get()!)
   if (record === null || isUnwanted) return succeeded(false)
   const { isPaymentProcessing, isShopperActionNeeded, ...order } = before
   const processing = record.sessions.findLast(({ status }) => status === 'processing')
@@ -126,9 +153,8 @@ export function applySession(
   // Don't book the payment again if staff have already recorded it by hand, under the provider's id.
   const known = findByReference(order, { to: 'paid', reference: session.payment ?? undefined })
   const isRecorded = known.index >= 0 && !known.isUndone
-  const entry = byProvider('paid', session.amount, session.payment, position.atMs)
   const hasFailed = isLateFailure(stored, session) && isUnpaid(order) && getRevision(order) < changesMax
-  if (session.status === 'paid' && !isRecorded) appendReport(tables, marked, entry, session, position)
+  if (session.status === 'paid' && !isRecorded) recordPayment(tables, marked, session, position)
   else if (hasFailed && tables.supports({ level: 4 })) recordFailure(tables, marked, session, position)
   else if (!hasSameMarks) tables.orders.update(marked, position.index, 'changed')
   tables.deadlines.hold(id, record.sessions.some(isActive))

@@ -11,6 +11,7 @@ import { GuardedGateway, toKey, type Notice } from './guard.ts'
 import type { Connection, Failure } from './payment.ts'
 import type { PaymentContext } from './payments-table.ts'
 import { getFailure, type GatewayPort } from './port.ts'
+import { roundPayment } from './rounding.ts'
 
 type Problem = { readonly failure: Failure; readonly message: string; readonly atMs: number }
 
@@ -138,11 +139,18 @@ export class GatewayClient {
   isOffered(amount?: number): boolean {
     const instance = this.#current
     if (instance.refusal !== null || instance.gateway.creationError !== null) return false
+    return amount === undefined || this.findChargeable(amount) !== undefined
+  }
+
+  /** Returns an amount if the provider takes it, or else the rounded amount if the provider takes that. */
+  findChargeable(amount: number): number | undefined {
+    const instance = this.#current
+    const { gateway } = instance
     try {
-      return amount === undefined || instance.gateway.canCharge(amount)
+      return [amount, roundPayment(amount, gateway.currency) || amount].find((one) => gateway.canCharge(one))
     } catch (error) {
       this.#remember(instance, 'amount', error)
-      return false
+      return undefined
     }
   }
 

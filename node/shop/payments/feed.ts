@@ -54,8 +54,6 @@ type Position = {
   changedMs: number
   dueMs: number
   failingSinceMs: number | null
-  /** Whether a session's event had a version, which promises an event for each outcome of a payment. */
-  hasVersions: boolean
   pass: Pass | null
   /**
    * For each event (notice) that was already handled, the time of its second check, or
@@ -91,15 +89,14 @@ class Feed implements EventFeed {
       changedMs: this.#context.clusterTime.nowMs(),
       dueMs: 0,
       failingSinceMs: null,
-      hasVersions: false,
       pass: null,
       looksMs: new LruMap(rememberedMax),
     })
   }
 
   reportsOutcomes(): boolean {
-    const { hasVersions, failingSinceMs } = this.#getPosition()
-    return hasVersions && failingSinceMs === null && this.#client.gateway.traits.listsAllChanges
+    const { listsAllChanges, listsAllPayments } = this.#client.gateway.traits
+    return listsAllChanges && listsAllPayments && this.#getPosition().failingSinceMs === null
   }
 
   /** Returns the pause between two passes, if the list last had something new `ageMs` ago. */
@@ -121,7 +118,6 @@ class Feed implements EventFeed {
     try {
       const pass = (position.pass = await this.#fill(position))
       position.failingSinceMs = null
-      position.hasVersions ||= pass.queue.some((notice) => notice.kind === 'session' && 'version' in notice)
       await this.#handleSome(pass, position)
       if (pass.queue.length > 0 || pass.cursor !== null) return
       if (!pass.hasFailed) await this.#endCatchUp()
@@ -221,13 +217,13 @@ class Feed implements EventFeed {
     if ((orders.getHead(order)?.number ?? null) === null) return !unmatched.hasSession(notice.id)
     const session = payments.get(order).sessions.find(({ id }) => id === notice.id)
     // Skip a session that is already paid. Also skip an active session, which the poller checks anyway,
-    // unless the event has a version and the payment is delayed. The poller checks that payment only rarely.
+    // unless the event has a version. The poller may check that session only rarely.
     //
     // The exception is the catch-up after a restore, when the shop reads the provider's events again. An
     // active session must then be handled now, because the poller might reach it only after the catch-up has
     // ended.
-    if (session?.status === 'processing' && notice.version !== undefined) return true
-    return session?.status !== 'paid' && (session === undefined || !isActive(session) || this.#isCatchingUp())
+    const isPolled = session !== undefined && isActive(session) && notice.version === undefined
+    return session?.status !== 'paid' && (!isPolled || this.#isCatchingUp())
   }
 }
 

@@ -206,11 +206,7 @@ export type GatewayNotice =
       readonly id: string
       readonly shop?: string
       readonly order?: string
-      /**
-       * The id of the event. Set it only if `listNotices` reports every success and failure of a delayed
-       * payment. With `listsAllChanges`, Souk then relies on that list, and polls such a payment only every
-       * few hours.
-       */
+      /** The id of the event. A gateway with `listsAllPayments` must set it. */
       readonly version?: string
     }
   /**
@@ -270,6 +266,12 @@ export interface PaymentGateway {
    * one.
    */
   readonly listsAllChanges?: boolean
+  /**
+   * Whether `listNotices` reports every session that a shopper submits, and every outcome of a delayed
+   * payment. With `listsAllChanges`, Souk then relies on that list, and polls an old session only every few
+   * hours.
+   */
+  readonly listsAllPayments?: boolean
   /**
    * Checks the secrets and the currency. After `unauthorized` or `currency`, no shopper is offered the
    * gateway until a later check passes. `forbidden` is reported as a trouble.

@@ -171,6 +171,7 @@ export class GuardedGateway {
   readonly traits = {
     isLive: false,
     listsAllChanges: false,
+    listsAllPayments: false,
     acceptsWebhooks: false,
     verifiesWebhooksLocally: false,
     canVerify: false,
@@ -197,6 +198,7 @@ export class GuardedGateway {
       this.traits = {
         isLive: gateway.isLive,
         listsAllChanges: gateway.listsAllChanges === true,
+        listsAllPayments: gateway.listsAllPayments === true,
         acceptsWebhooks: gateway.readWebhook !== undefined && gateway.acceptsWebhooks !== false,
         verifiesWebhooksLocally: gateway.verifiesWebhooksLocally === true,
         canVerify: gateway.verify !== undefined,

@@ -7,7 +7,7 @@ import type { OrderId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { every } from '#util/timing.ts'
 import type { GatewayClient } from './client.ts'
-import { isActive, listUnsettled } from './payment.ts'
+import { isActive, isCurrent, listUnsettled } from './payment.ts'
 import type { PaymentContext } from './payments-table.ts'
 import type { Reconciler } from './reconciler.ts'
 
@@ -23,8 +23,8 @@ const pageSize = 200
 const rememberedMax = 20_000
 /**
  * The bounds of the polling interval. `listedMax` applies to an order whose outcome will be in the provider's
- * events. Stripe allows 500 reads for each payment, and a direct debit that is pending for a week takes about
- * 120.
+ * events. Stripe allows 500 reads for each payment, and none for an abandoned session. A direct debit that is
+ * pending for a week takes about 120, and a session that stays open for a day about 90.
  */
 const intervalMs = { min: 5_000, max: 5 * minuteMs, listedMax: 6 * hourMs }
 /**
@@ -40,7 +40,7 @@ export function computeWaitMs(ageMs: number, minMs = intervalMs.min, maxMs = int
 
 /** The primary's reader of a provider's events. */
 export type EventFeed = {
-  /** Returns whether the outcome of a delayed payment or of a pending refund would arrive as an event. */
+  /** Returns whether the outcome of a session or of a pending refund would arrive as an event. */
   readonly reportsOutcomes: () => boolean
 }
 
@@ -103,21 +103,28 @@ export class Poller {
       if (!this.#canStart()) return
       this.#after = order
       const { atMs = -Infinity, isWaiting = false } = this.#checks.peek(order) ?? {}
-      const maxMs = isWaiting && this.#events.reportsOutcomes() ? intervalMs.listedMax : intervalMs.max
+      const isListed = isWaiting && this.#events.reportsOutcomes() && !this.#mustEndSession(order)
+      const maxMs = isListed ? intervalMs.listedMax : intervalMs.max
       const waitMs = computeWaitMs(clusterTime.nowMs() - changedMs, intervalMs.min, maxMs)
       if (clock.monotonicMs() - atMs >= waitMs && !this.#running.has(order)) void this.#check(order)
     }
     if (page.length < pageSize) this.#after = ''
   }
 
-  /**
-   * Returns whether an order only waits for the outcomes of delayed payments and of refunds that were sent.
-   * An open session is not included, because the shop must end that session at the order's deadline.
-   */
+  /** Returns whether an order has an open session after its deadline, which keeps the order from expiring. */
+  #mustEndSession(order: OrderId): boolean {
+    const { shop, clusterTime } = this.#context
+    return (
+      shop.deadlines.hasPassed(order, clusterTime.calendarMs()) &&
+      shop.payments.get(order).sessions.some(({ status }) => status === 'open')
+    )
+  }
+
+  /** Returns whether an order only waits for the outcomes of its sessions, and of refunds that were sent. */
   #isWaiting(order: OrderId): boolean {
     const record = this.#context.shop.payments.get(order)
     return (
-      record.sessions.filter(isActive).every(({ status }) => status === 'processing') &&
+      record.sessions.filter(isActive).every(isCurrent) &&
       listUnsettled(record).every(({ hasListedRefunds }) => hasListedRefunds) &&
       record.refunds.every(({ status }) => status !== 'requested')
     )

@@ -132,6 +132,10 @@ export class Reconciler {
     return await this.#context.log.query(orderStateQuery, key)
   }
 
+  #isWanted({ order, isOverdue }: OrderState, session: Session): boolean {
+    return isWanted(session, order, isOverdue, this.client.gateway.currency)
+  }
+
   #isFromTestMode({ isLive }: Session): boolean {
     return !isLive && this.client.gateway.traits.isLive
   }
@@ -211,7 +215,9 @@ export class Reconciler {
     const { order, record } = state
     const payBy = getDeadline(order)
     const payByMs = payBy === null ? null : parseInstant(payBy)
-    const session = { ...page, shop: this.shopId, order: order.id, amount: getAmountDue(order), payByMs }
+    const due = getAmountDue(order)
+    const amount = this.client.findChargeable(due) ?? due
+    const session = { ...page, shop: this.shopId, order: order.id, amount, payByMs }
     // Leave out the address if an earlier session failed because of it. A provider may reject an address only
     // when it takes the money, and would reject it again.
     if (record.sessions.some(({ status, reason = '' }) => status === 'failed' && /address/i.test(reason)))
@@ -232,7 +238,7 @@ export class Reconciler {
    */
   async checkSession(state: OrderState, session: Session, isLeft = false): Promise<string | null> {
     let remote = await this.#look(state, session)
-    const isKept = isWanted(session, state.order, state.isOverdue)
+    const isKept = this.#isWanted(state, session)
     if (isKept && remote.status === 'approved') remote = await this.#capture(state, session, remote)
     else if (isUndecided(remote) && (!isKept || isLeft)) remote = await this.#end(state, session, remote)
     await this.#record(state, remote)
@@ -268,8 +274,8 @@ export class Reconciler {
    * have forgotten it.
    */
   async #capture(state: OrderState, session: Session | undefined, seen: SessionState): Promise<SessionState> {
-    const { order, record, isOverdue } = state
-    if (session?.status !== 'open' || isInReview(order) || !isWanted(session, order, isOverdue)) return seen
+    const { order, record } = state
+    if (session?.status !== 'open' || isInReview(order) || !this.#isWanted(state, session)) return seen
     if (!(await this.#context.log.submit(permitCapture, toSessionKey(record, session)))) return seen
     const key = toKey('capture', this.shopId, session.id)
     return await this.client.request('capture', (gateway) => gateway.captureSession(session.id, key))

@@ -12,8 +12,9 @@ import { appendEntry } from '#node/shop/orders/changes/related-orders.ts'
 import { listEventsOf, type EventOf } from '#node/shop/orders/ledger/events.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
-import { getOrderAtRevision, planRefund, planTransition } from '#node/shop/orders/ledger/state-machine.ts'
+import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { sumBy } from '#util/lists.ts'
@@ -29,6 +30,7 @@ import {
 } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
 import { store } from './reports.ts'
+import { getRefundStep, planGatewayRefund } from './rounding.ts'
 
 /** The body of `payment.refund`. */
 export type RefundRequest = Omit<
@@ -106,15 +108,16 @@ function toTokenPrefix(reference: string): string {
 
 /**
  * Splits a refund request into one refund per payment, newest payment first. Any amount beyond what those
- * payments can still refund is left out.
+ * payments can still refund is left out, and so is a rest below `step`.
  */
 function divideRefund(
   record: PaymentRecord,
   reference: string,
   request: NonNullable<Refund['request']>,
+  step: number,
 ): Refund[] {
   const refunds: Refund[] = []
-  let left = request.total
+  let left = request.total - (request.total % step)
   for (const { payment, amount: refundable } of listRefundable(record)) {
     if (left === 0) break
     const amount = Math.min(left, refundable)
@@ -143,8 +146,9 @@ function repeatRequest(
   order: OrderRecord,
   body: RefundRequest,
   { index, credit }: EventOf<'refund-requested'>,
+  currency: Currency,
 ): ApplyOutcome<OrderRecord> {
-  const plan = planRefund({ ...body, to: 'refunded' }, getOrderAtRevision(order, index))
+  const plan = planGatewayRefund({ ...body, to: 'refunded' }, getOrderAtRevision(order, index), currency)
   const total = refunds.find(({ request }) => request?.entry === index)?.request?.total
   const isSame =
     !('problem' in plan) && JSON.stringify([plan.amount, plan.credit]) === JSON.stringify([total, credit])
@@ -166,9 +170,10 @@ export function applyRefundRequest(
   const order = tables.orders.get(id)
   if (order === null) return failed('not-found', 'no such order')
   const { status } = order
+  const currency = tables.currency.get()!
   const record = tables.payments.get(id)
   const known = listEventsOf(order, 'refund-requested').find((event) => event.reference === reference)
-  if (known !== undefined) return repeatRequest(record, order, body, known)
+  if (known !== undefined) return repeatRequest(record, order, body, known, currency)
   if (record.refunds.some(({ token }) => token?.startsWith(toTokenPrefix(reference)) === true)) {
     const problem = 'this refund was made before a restore, and is recorded under its id at the provider'
     return reject({ problem, path: 'reference' }, order)
@@ -179,10 +184,11 @@ export function applyRefundRequest(
     return applyTransition(tables, { ...body, to: 'refunded' }, position)
   const outdated = checkRevision(order, revision)
   if (outdated !== null) return outdated
-  const plan = planTransition({ ...body, to: 'refunded' }, order)
+  const plan = planGatewayRefund({ ...body, to: 'refunded' }, order, currency)
   if ('problem' in plan) return reject(plan, order)
   if (isRefundBarred(record, order)) return failed('conflict', disputedProblem, { status })
-  const added = divideRefund(record, reference, { entry: getRevision(order), total: plan.amount! })
+  const request = { entry: getRevision(order), total: plan.amount! }
+  const added = divideRefund(record, reference, request, getRefundStep(order, currency))
   if (added.length === 0) {
     const problem =
       'nothing is left to refund at the provider; send the money another way, and record a manual refund'

@@ -69,7 +69,7 @@ export function appendReport(
   tables: PaymentRows,
   order: OrderRecord,
   entry: HistoryEntry,
-  source: Pick<Session, 'gateway' | 'provider'> | undefined,
+  source: Partial<Pick<Session, 'gateway' | 'provider'>> | undefined,
   position: EntryPosition,
 ): void {
   const { orders, payments } = tables

@@ -46,7 +46,8 @@ export function applyCapture(tables: PaymentRows, key: SessionKey): ApplyOutcome
   if (session?.status !== 'open') return succeeded(false)
   const order = tables.orders.get(key.order)
   const isOverdue = tables.deadlines.hasPassed(key.order, tables.calendarMs())
-  if (order === null || isInReview(order) || !isWanted(session, order, isOverdue)) return succeeded(false)
+  if (order === null || isInReview(order) || !isWanted(session, order, isOverdue, tables.currency.get()!))
+    return succeeded(false)
   const nowMs = tables.clusterTimeMs()
   // Keep `changedMs` on a retry. The poller waits longer the older that time is, so resetting it would
   // prevent the backoff.

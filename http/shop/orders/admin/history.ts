@@ -67,6 +67,7 @@ const labels: { [Kind in EventKind]: readonly [label: string, sign?: number] } =
 function describeEvent(order: OrderRecord, shown: HistoryEvent): string {
   const { kind, by, name } = shown
   if (kind === 'expired' && order.paymentMethod === 'on-delivery') return t('Expired without confirmation')
+  if (kind === 'credited' && by === 'system') return t('Rounding')
   if (kind === 'completed' && by === 'system')
     return hasShipment(order)
       ? t('Completed, with nothing left to ship')

@@ -36,6 +36,7 @@ import { planEntryVoid, planMoneyVoid } from '#node/shop/orders/ledger/voids.ts'
 import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { isPaidAtGateway, type PaymentRecord } from '#node/shop/payments/payment.ts'
+import { roundRefund } from '#node/shop/payments/rounding.ts'
 import { stepForm } from './components.ts'
 
 const paymentMessages = {
@@ -203,8 +204,9 @@ function formsHtml(
   }
   const refundable = getRefundable(record)
   const isAtGateway = due > 0 && refundable.amount > 0 && isPaidAtGateway(order)
+  const amount = Math.min(roundRefund(order, shop.node.catalog.currency(), due), refundable.amount)
   const refund = isAtGateway
-    ? gatewayRefundForms(shop, order, { ...refundable, amount: Math.min(due, refundable.amount) }, failed)
+    ? gatewayRefundForms(shop, order, { ...refundable, amount }, failed)
     : moneyForm(shop, order, 'refunded', failed, isNext)
   return html`${refund} ${surplus}`
 }

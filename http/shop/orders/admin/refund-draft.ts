@@ -6,6 +6,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { isGatewayRefund } from '#http/shop/orders/payment/refunds.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
@@ -22,6 +23,7 @@ import {
   pickLines,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts } from '#node/shop/orders/shipments/gifts.ts'
+import { roundRefund } from '#node/shop/payments/rounding.ts'
 import { computeCredit, valueKept, type Credit } from '#node/shop/quotes/credits.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
@@ -36,6 +38,8 @@ export type RefundDraft = {
   readonly goods: Credit
   /** An additional amount to credit as goodwill, which belongs to no item. */
   readonly extra: number
+  /** What is added so that the provider can move the refund. */
+  readonly rounding: number
   /** The money to send back to the customer. It is 0 if the customer still owes money after the credit. */
   readonly refund: number
   /** The order change to submit, or null if the form selects nothing. */
@@ -154,7 +158,10 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
   // Compute the money to send back. It is 0 if the customer still owes money after the credit. It is also 0
   // for an exchange order that was paid with the value of items returned from an earlier order: that value
   // moves back to the earlier order, and is refunded there.
-  const refund = due < 0 || sumOffset(order) > 0 ? 0 : due + extra
+  const exact = due < 0 || sumOffset(order) > 0 ? 0 : due + extra
+  const refund = isGatewayRefund(order, typed)
+    ? roundRefund(order, shop.node.catalog.currency(), exact)
+    : exact
   const restock = readRestock(typed)
   const change: OrderChange = {
     to: refund > 0 ? 'refunded' : 'credited',
@@ -172,5 +179,12 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
       awaitsReturn: (restock === undefined && sum(quantities) > 0) || undefined,
     }),
   }
-  return { errors, goods, extra, refund, change: namesGoods || extra > 0 ? change : null }
+  return {
+    errors,
+    goods,
+    extra,
+    rounding: refund - exact,
+    refund,
+    change: namesGoods || extra > 0 ? change : null,
+  }
 }

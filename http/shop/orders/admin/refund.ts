@@ -217,7 +217,7 @@ function manualField(
   return untitledSection(flagBox(typed, 'manual', label))
 }
 
-function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [string, number][] {
+function listRows(order: OrderRecord, { goods, extra, rounding, refund }: RefundDraft): [string, number][] {
   const items = sumBy(goods.lines, ({ amount }) => amount)
   const shipping = goods.shipping ?? 0
   const fee = goods.fee ?? 0
@@ -232,6 +232,7 @@ function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [s
     [t('Credited earlier'), goods.total - items - shipping + fee - tax],
     [t('Additional amount'), extra],
     [balance > 0 ? t('Not paid') : t('Already due'), -balance],
+    [t('Rounding'), rounding],
   ]
   return rows.filter(([, amount], index) => amount !== 0 || index === 0)
 }

@@ -22,6 +22,7 @@ import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getExpectedLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { namesGoods, planTransition, toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema } from '#node/shop/orders/order.ts'
+import { planGatewayRefund } from '#node/shop/payments/rounding.ts'
 import { SoukError, isSoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
@@ -257,11 +258,12 @@ export const orderChangeRoutes = [
     handler: async ({ shop, context, body }) => {
       const change = toChange('refunded', { ...body, reference: '' })
       const { order } = await shop.node.orders.get(pathOrder(context))
-      const plan = planTransition(change, order)
+      const currency = shop.node.catalog.currency()
+      const plan = body.manual ? planTransition(change, order) : planGatewayRefund(change, order, currency)
       if ('problem' in plan) throw new SoukError('conflict', plan.problem, toErrorData(plan, order.status))
       const { paid, refunded } = getExpectedLedger(order)
       const amounts = { amount: plan.amount ?? 0, credit: plan.credit ?? null, refundable: paid - refunded }
-      const preview = encode(previewResponse, amounts, shop.node.catalog.currency())
+      const preview = encode(previewResponse, amounts, currency)
       return new JsonResult(preview, orderHeaders(shop, order))
     },
   }),

@@ -4,6 +4,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { recordSession } from '#node/shop/payments/commands.ts'
 import { Reconciler } from '#node/shop/payments/reconciler.ts'
+import { initialCheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { application } from '#server/modules.ts'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { Killed } from '#test/sim/machines/disk.ts'
@@ -49,6 +50,36 @@ describe('reads at Stripe', () => {
     const { shop } = await startDebit()
     shop.lose = ({ path }) => (path.startsWith('/v1/events') ? 'request' : null)
     expect((await countLaterReads(shop)).sessions).toBeGreaterThanOrEqual(10)
+  })
+
+  /** Opens a session for an order with a deadline in `hours`, and abandons it for 12 hours. */
+  async function abandonSession(hours: number) {
+    const shop = await new StripeShop().start()
+    await shop.cluster.run(
+      shop.node.api.quotes.configure({ ...initialCheckoutSettings, payWithinHours: hours }),
+    )
+    shop.id = await shop.place()
+    const url = await shop.checkOut()
+    shop.cluster.setClusterTime(12 * hourMs)
+    await shop.cluster.runFor(10_000)
+    return { shop, url }
+  }
+
+  test('an abandoned session is not polled hourly, and its payment still shows within minutes', async () => {
+    const { shop, url } = await abandonSession(168)
+    const start = shop.account.requests.length
+    await shop.cluster.fastForward(hourMs / 2)
+    expect(shop.account.requests.slice(start).filter(({ path }) => path.includes('/sessions'))).toEqual([])
+    shop.account.pay(url)
+    await shop.waitFor(() => shop.order.status === 'paid')
+  })
+
+  test('an abandoned session ends within minutes of its order’s deadline', async () => {
+    const { shop, url } = await abandonSession(13)
+    expect(shop.account.getSession(url).status).toBe('open')
+    shop.cluster.setClusterTime(13.1 * hourMs)
+    await shop.waitFor(() => shop.order.status === 'cancelled')
+    expect(shop.account.getSession(url).status).toBe('expired')
   })
 
   test('an idle shop reads the events three times an hour', async () => {

@@ -16,6 +16,7 @@ import { confirmedActionPages, lastUnitsPage } from './admin/confirmed-actions.t
 import { countOpenOrders } from './admin/count.ts'
 import { orderFieldPages } from './admin/fields.ts'
 import { orderListPages } from './admin/list.ts'
+import { packingPages } from './admin/packing.ts'
 import { adminOrderPages } from './admin/page.ts'
 import { printPages } from './admin/print.ts'
 import { refundPages, unassignedNotice } from './admin/refund.ts'
@@ -53,6 +54,7 @@ export const ordersFeature = defineFeature({
     orderForms,
     orderListPages,
     shipPages,
+    packingPages,
     carrierPages,
     confirmedActionPages,
     lastUnitsPage,
@@ -70,6 +72,7 @@ export const ordersFeature = defineFeature({
     appendTo('shop.css', new URL('./storefront/orders.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/orders.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/print.css', import.meta.url)),
+    appendTo('admin.js', new URL('./admin/scanner.js', import.meta.url)),
   ],
   events: orderEvents,
   problemFields: orderProblemFields,

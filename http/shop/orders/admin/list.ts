@@ -58,6 +58,7 @@ import {
   staleNotice,
 } from './components.ts'
 import { countOrders } from './count.ts'
+import { packingPath } from './packing.ts'
 import { pickListPath } from './print.ts'
 import { noImplicitSubmit } from './selection.ts'
 import { shipmentCheckbox } from './ship.ts'
@@ -252,7 +253,11 @@ function headActions(shop: AppContext, staff: Staff, filter: FormValues): Html {
     file('JSON Lines', 'jsonl'),
   ]
   const canCreate = hasPermission(staff, 'orders:write') && hasRoute(shop, '/admin/orders/new')
-  const shippingLinks = [link(pickListPath, t('Pick all')), link(carrierPath, t('Carrier files'))]
+  const shippingLinks = [
+    link(pickListPath, t('Pick all')),
+    link(packingPath, t('Scan and pack')),
+    link(carrierPath, t('Carrier files')),
+  ]
   return html`<div class="toolbar order-actions">
     ${hasPermission(staff, 'shipments:write') ? shippingLinks : ''}
     ${hasPermission(staff, 'finances:read') ? actionMenu(t('Export'), files) : ''}

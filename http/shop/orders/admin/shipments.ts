@@ -87,7 +87,8 @@ export function selectInStock(order: OrderRecord): FormValues {
   return { status: 'shipped', ...Object.fromEntries(entries) }
 }
 
-function trackingFields(state: FormState, usualCarrier = ''): Html {
+/** Renders the inputs for a shipment's carrier and tracking. Their page needs one `carrierList`. */
+export function trackingFields(state: FormState, usualCarrier = ''): Html {
   const { carrier = usualCarrier, tracking = '', url = '' } = state.typed
   const input = (name: string, label: string, value: string, hint: string, more: Html | '' = ''): Html => {
     const error = state.errors?.[name]
@@ -178,7 +179,8 @@ export function parcelLeftCard(
   return untitledSection(disclosure(t('Has a parcel left with canceled items?'), form, isTyped))
 }
 
-function nameAction(order: OrderRecord, isEarly: boolean): string {
+/** Returns the label of the button that ships an order. `isEarly` means that the order awaits its payment. */
+export function nameAction(order: OrderRecord, isEarly: boolean): string {
   if (isInReview(order)) return t('Record shipment')
   if (isPickup(order)) return isEarly ? t('Ready for pickup without payment') : t('Ready for pickup')
   return isEarly ? t('Ship without payment') : t('Ship')
@@ -195,6 +197,17 @@ function completionCard(shop: AppContext, order: OrderRecord): Html {
     disclosure(t('Complete it now'), form),
     t('The order is completed once it is paid.'),
   )
+}
+
+/** Renders an order's shipping method, and the cash that its next parcel collects. */
+export function deliveryHtml({ i18n }: AppContext, order: OrderRecord): Content {
+  const method = order.quote?.shippingMethod?.name
+  const collect = getAmountToCollect(order)
+  const amount = i18n.money(collect, order.currency)
+  return [
+    method === undefined ? '' : paragraph(tHtml('Shipping method: <strong>{method}</strong>', { method })),
+    collect === 0 ? '' : paragraph(tHtml('Collect on delivery: <strong>{amount}</strong>', { amount })),
+  ]
 }
 
 /**
@@ -215,8 +228,6 @@ export async function shipCard(
     (failed.typed['shipment'] ?? failed.typed['hasLeft']) === undefined
   const state = isTyped ? failed : { typed: {}, optional: '' }
   const isEarly = shop.node.payments.isAwaited(order)
-  const method = order.quote?.shippingMethod?.name
-  const collect = getAmountToCollect(order)
   const unpaid =
     order.payment === undefined
       ? t('This order has not been paid.')
@@ -239,10 +250,8 @@ export async function shipCard(
       ${nameAction(order, isEarly)}
     </button>`,
   )
-  const amount = shop.i18n.money(collect, order.currency)
   return section(isPickup(order) ? t('Pickup') : t('Ship order'), [
-    method === undefined ? '' : paragraph(tHtml('Shipping method: <strong>{method}</strong>', { method })),
-    collect === 0 ? '' : paragraph(tHtml('Collect on delivery: <strong>{amount}</strong>', { amount })),
+    deliveryHtml(shop, order),
     isEarly || getDeadline(order) !== null ? paragraph(unpaid) : '',
     hasInStock
       ? paragraph(

@@ -41,6 +41,13 @@ export function getCurrentSku(
   return label.title === '' ? line.sku : label.sku
 }
 
+/** Returns a variant as the catalog has it today, unless it was deleted, and its product's other variants. */
+export function findVariant({ node: { catalog } }: AppContext, id: VariantId) {
+  const info = catalog.variant(id)
+  const variants = (info && catalog.product(info.handle))?.variants ?? []
+  return { variant: variants.find((one) => one.id === id), others: variants.filter((one) => one.id !== id) }
+}
+
 /**
  * Loads orders by id, sorted oldest first.
  * @throws `invalid-request` for a malformed id or too many ids, `not-found`, `no-primary`

@@ -1,0 +1,163 @@
+/** The page on which a packer scans a slip, scans the order's items, and ships it. See `scanner.js`. */
+
+import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { breadcrumb } from '#http/core/ui/admin-components.ts'
+import { paragraph, quietNotice, smallText, table, textLink } from '#http/core/ui/components.ts'
+import { checkable, type Content, type FormState } from '#http/core/ui/forms/fields.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
+import { lineMetadataHtml, orderFieldsHtml } from '#http/shop/orders/metadata.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { findVariant, getCurrentSku, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { countUnshipped, hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import {
+  addressHtml,
+  orderHref,
+  orderLink,
+  staleNotice,
+  statusBadge,
+  stepForm,
+  unitsInput,
+} from './components.ts'
+import { submitOrderForm } from './forms.ts'
+import { carrierList, suggestCarrier } from './ship.ts'
+import { deliveryHtml, nameAction, trackingFields } from './shipments.ts'
+
+/** The path of the packing page. Its parameter `order` is the number of the order to show. */
+export const packingPath = '/admin/orders/pack'
+
+/** Renders a row for each line that is left to ship, with the codes by which the script recognizes it. */
+function itemsTable(shop: AppContext, order: OrderRecord, state: FormState): Html {
+  const rows = countUnshipped(order).flatMap((units, index) => {
+    if (units === 0) return []
+    const line = order.lines[index]!
+    const { variant: { barcode = null } = {}, others } = findVariant(shop, line.variant)
+    const sku = getCurrentSku(shop, line)
+    const codes = [sku, barcode, toGtin(barcode)].filter(Boolean)
+    const isShared = others.some(
+      (other) => (barcode && other.barcode === barcode) || (sku && other.sku === sku),
+    )
+    const remark =
+      codes.length === 0
+        ? t('It has no code. Enter its quantity.')
+        : isShared && t('Other variants have the same code. Check the item.')
+    const name = `ship-${index}`
+    const item = html`<span
+        data-codes="${JSON.stringify(codes)}"
+        data-variant="${line.variant}"
+        data-title="${line.title}"
+        >${line.title}</span
+      >${smallText([sku, barcode, line.isGift && t('Gift')].filter(Boolean).join(' · '))}
+      ${lineMetadataHtml(shop, order, index)} ${remark && html`<small class="error">${remark}</small>`}`
+    return [[item, unitsInput({ ...state, typed: { [name]: '0', ...state.typed } }, name, line.title, units)]]
+  })
+  return table('list amounts lines returns', [], rows)
+}
+
+/** Renders the page. `order` is the number of the order whose items are to be scanned, if any. */
+function toView(message: string, isRefused: boolean, content: Content = '', order?: string | null): View {
+  const title = t('Scan and pack')
+  const body = html`${breadcrumb('/admin/orders', t('Orders'))}
+    <h1>${title}</h1>
+    <div class="packing">
+      <form action="${packingPath}">
+        <input
+          id="scan"
+          name="order"
+          data-order="${order}"
+          aria-label="${t('Scanned code')}"
+          autocomplete="off"
+          autocapitalize="off"
+          autofocus
+        />
+        <p
+          id="scan-status"
+          class="notice ${isRefused ? 'refused' : ''}"
+          role="alert"
+          data-accepted="✓"
+          data-complete="${t('All items are packed. Scan the slip again.')}"
+          data-label="${t('Scan the label, or scan the slip again to ship without a tracking number.')}"
+          data-wrong="${t('is not to be packed for this order.')}"
+          data-surplus="${t('is complete. Take the extra unit out.')}"
+          data-shared="${t('is the code of several items. Scan the SKU, or enter the quantity.')}"
+          data-missing="${t('Items are missing. Scan them, or ship only the packed items.')}"
+          data-other-order="${t('is another order. Ship this one first, or set it aside.')}"
+        >
+          ${message}
+        </p>
+      </form>
+      ${content}
+    </div>`
+  return { title, body }
+}
+
+/** Renders the page for an order. `error` says why its form was not saved. */
+async function orderView(
+  shop: AppContext,
+  { order, stale }: { readonly order: OrderRecord; readonly stale: boolean },
+  state: FormState = { typed: {}, optional: '' },
+  error?: string,
+): Promise<View> {
+  const head = html`<h2>${orderLink(order)} ${statusBadge(shop, order)}</h2>
+    ${staleNotice({ stale })}`
+  if (!isReadyToShip(shop, order) || !hasParcel(order))
+    return toView(error ?? t('Don’t pack this order. It is not ready to ship.'), true, head)
+  const form = stepForm(
+    shop,
+    order,
+    'shipped',
+    itemsTable(shop, order, state),
+    html`<div class="partial">
+      ${checkable('checkbox', 'isPartial', ['true', t('Ship only the packed items')], false)}
+    </div>`,
+    isPickup(order) ? '' : [trackingFields(state, await suggestCarrier(shop, [order])), carrierList()],
+    html`<button formaction="${orderHref(order.id)}/pack">${nameAction(order, false)}</button>`,
+  )
+  const content = html`${head} ${deliveryHtml(shop, order)} ${order.note && quietNotice(order.note)}
+    ${orderFieldsHtml(shop, order)} ${form}
+    <address>${addressHtml(shop, order)}</address>
+    ${paragraph(textLink(packingPath, t('Set this order aside')))}`
+  return toView(error ?? t('Scan each item.'), error !== undefined, content, order.number)
+}
+
+async function show({ shop, context }: AdminVisit): Promise<View> {
+  const { order: typed, done } = context.req.query()
+  const saved = parseOrderNumber(done ?? '')
+  if (!typed)
+    return toView(
+      saved ? t('{number} is done. Scan the next slip.', { number: saved }) : t('Scan a packing slip.'),
+      false,
+    )
+  // Accept any character for the hyphen, which moves between keyboard layouts.
+  const number = parseOrderNumber(typed.replace(/^s\D/i, ''))
+  const found = number === null ? null : await shop.node.orders.list({ number, limit: 1 })
+  const order = found?.items[0]
+  return order === undefined
+    ? { ...toView(t('No order has the number {number}.', { number: typed }), true), status: 404 }
+    : await orderView(shop, { order, stale: found!.stale })
+}
+
+async function submit(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context } = visit
+  const id = pathOrder(context)
+  const typed = await readForm(context)
+  const failure = await submitOrderForm(visit, id, typed)
+  const found = await shop.node.orders.get(id)
+  if (failure === null) return seeOther(shop, `${packingPath}?done=${found.order.number}`)
+  const { errors = {}, message = Object.values(errors)[0], status = 409 } = failure
+  // If the order has changed, its lines may be others, so the packer starts again.
+  const state = { typed: status === 400 ? typed : {}, errors, optional: '' }
+  return { ...(await orderView(shop, found, state, message)), status }
+}
+
+/** The packing page, and the route of its form. */
+export const packingPages = [
+  adminPage('shipments:write').get(packingPath, show),
+  adminPage('shipments:write').post('/admin/orders/:id/pack', submit),
+]

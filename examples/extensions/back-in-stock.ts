@@ -36,6 +36,8 @@ const texts = {
     fr: 'Me prévenir de son retour',
     it: 'Avvisami quando torna',
     nl: 'Mail mij zodra het er weer is',
+    pl: 'Powiadom mnie o dostępności',
+    sv: 'Mejla mig när varan finns igen',
   },
   promise: {
     en: 'We use your address only for this request.',
@@ -44,6 +46,8 @@ const texts = {
     fr: 'Votre adresse ne sert qu’à cette demande.',
     it: 'Usiamo il tuo indirizzo solo per questo avviso.',
     nl: 'We gebruiken je adres alleen hiervoor.',
+    pl: 'Twojego adresu użyjemy tylko w tym celu.',
+    sv: 'Vi använder din adress bara till detta.',
   },
   sent: {
     en: 'Almost done: open the link that we have emailed you.',
@@ -52,6 +56,8 @@ const texts = {
     fr: 'Il ne reste qu’à ouvrir le lien de notre e-mail.',
     it: 'Quasi fatto: apri il link nella nostra email.',
     nl: 'Bijna klaar: open de link in onze e-mail.',
+    pl: 'Prawie gotowe: otwórz link z naszego e-maila.',
+    sv: 'Nästan klart: öppna länken i vårt mejl.',
   },
   confirmSubject: {
     en: 'Confirm your request',
@@ -60,6 +66,8 @@ const texts = {
     fr: 'Confirmez votre demande',
     it: 'Conferma la richiesta',
     nl: 'Bevestig je aanvraag',
+    pl: 'Potwierdź swoją prośbę',
+    sv: 'Bekräfta din bevakning',
   },
   confirmMail: {
     en: 'Shall we tell you when {title} is back? If you didn’t ask for that, ignore this email.',
@@ -68,6 +76,8 @@ const texts = {
     fr: 'Faut-il vous prévenir du retour de {title} ? Sinon, ignorez cet e-mail.',
     it: 'Ti avvisiamo quando torna {title}? Altrimenti ignora questa email.',
     nl: 'Wil je bericht zodra {title} er weer is? Zo niet, negeer deze e-mail.',
+    pl: 'Powiadomić Cię, gdy {title} wróci do sprzedaży? Jeśli nie, zignoruj tę wiadomość.',
+    sv: 'Vill du veta när {title} finns igen? Om inte kan du bortse från mejlet.',
   },
   confirm: {
     en: 'Confirm',
@@ -76,6 +86,8 @@ const texts = {
     fr: 'Confirmer',
     it: 'Conferma',
     nl: 'Bevestigen',
+    pl: 'Potwierdź',
+    sv: 'Bekräfta',
   },
   done: {
     en: 'We’ll email you when it’s back.',
@@ -84,6 +96,8 @@ const texts = {
     fr: 'Nous vous préviendrons de son retour.',
     it: 'Ti avviseremo quando torna.',
     nl: 'We mailen je zodra het er weer is.',
+    pl: 'Napiszemy, gdy produkt znów będzie dostępny.',
+    sv: 'Vi mejlar dig när varan finns igen.',
   },
   invalid: {
     en: 'We can’t email this address.',
@@ -92,6 +106,8 @@ const texts = {
     fr: 'Nous ne pouvons pas écrire à cette adresse.',
     it: 'Non possiamo scrivere a questo indirizzo.',
     nl: 'We kunnen dit adres niet mailen.',
+    pl: 'Nie możemy wysłać wiadomości na ten adres.',
+    sv: 'Vi kan inte mejla den här adressen.',
   },
   full: {
     en: 'The waiting list is full.',
@@ -100,6 +116,8 @@ const texts = {
     fr: 'La liste d’attente est pleine.',
     it: 'La lista d’attesa è piena.',
     nl: 'De wachtlijst is vol.',
+    pl: 'Lista oczekujących jest pełna.',
+    sv: 'Väntelistan är full.',
   },
   subject: {
     en: 'Back in stock: {title}',
@@ -108,6 +126,8 @@ const texts = {
     fr: 'De retour en stock : {title}',
     it: 'Di nuovo disponibile: {title}',
     nl: 'Weer op voorraad: {title}',
+    pl: 'Znów w sprzedaży: {title}',
+    sv: 'Åter i lager: {title}',
   },
   mail: {
     en: '{title} is available again. You asked us to tell you, and we won’t write about it again.',
@@ -116,6 +136,8 @@ const texts = {
     fr: '{title} est de nouveau disponible. Vous aviez demandé ce message unique.',
     it: '{title} è di nuovo disponibile. Avevi chiesto questo unico avviso.',
     nl: '{title} is weer leverbaar. Je had om dit eenmalige bericht gevraagd.',
+    pl: 'Produkt {title} jest znów dostępny. To jednorazowa wiadomość na Twoją prośbę.',
+    sv: '{title} finns i lager igen. Du bad om det här engångsmeddelandet.',
   },
   open: {
     en: 'View product',
@@ -124,13 +146,24 @@ const texts = {
     fr: 'Voir le produit',
     it: 'Vedi il prodotto',
     nl: 'Bekijk product',
+    pl: 'Zobacz produkt',
+    sv: 'Visa produkten',
   },
 } satisfies Record<string, Text>
 
 const fields = {
   email: {
     type: 'email',
-    label: { en: 'Email', de: 'E-Mail', es: 'Correo electrónico', fr: 'E-mail', it: 'Email', nl: 'E-mail' },
+    label: {
+      en: 'Email',
+      de: 'E-Mail',
+      es: 'Correo electrónico',
+      fr: 'E-mail',
+      it: 'Email',
+      nl: 'E-mail',
+      pl: 'E-mail',
+      sv: 'E-post',
+    },
   },
   title: { type: 'text', lengthMax: 600, label: { en: 'Item', de: 'Artikel' } },
   day: { type: 'day', label: { en: 'Date', de: 'Datum' } },

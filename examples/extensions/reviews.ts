@@ -27,6 +27,8 @@ const texts = {
     fr: 'Avis',
     it: 'Recensioni',
     nl: 'Beoordelingen',
+    pl: 'Opinie',
+    sv: 'Omdömen',
   },
   write: {
     en: 'Write a review',
@@ -35,6 +37,8 @@ const texts = {
     fr: 'Donner votre avis',
     it: 'Scrivi una recensione',
     nl: 'Schrijf een beoordeling',
+    pl: 'Napisz opinię',
+    sv: 'Skriv ett omdöme',
   },
   send: {
     en: 'Send review',
@@ -43,6 +47,8 @@ const texts = {
     fr: 'Envoyer',
     it: 'Invia',
     nl: 'Versturen',
+    pl: 'Wyślij',
+    sv: 'Skicka',
   },
   stars: {
     en: '{stars, number} out of 5 stars',
@@ -51,6 +57,8 @@ const texts = {
     fr: '{stars, number} sur 5 étoiles',
     it: '{stars, number} su 5 stelle',
     nl: '{stars, number} van 5 sterren',
+    pl: '{stars, number} na 5 gwiazdek',
+    sv: '{stars, number} av 5 stjärnor',
   },
   onlyBuyers: {
     en: 'Only customers who have bought this product can review it.',
@@ -59,6 +67,8 @@ const texts = {
     fr: 'Seuls les acheteurs de ce produit peuvent donner leur avis.',
     it: 'Solo chi ha acquistato questo prodotto può recensirlo.',
     nl: 'Alleen kopers van dit product kunnen het beoordelen.',
+    pl: 'Opinię mogą dodać tylko osoby, które kupiły ten produkt.',
+    sv: 'Bara den som har köpt produkten kan lämna ett omdöme.',
   },
   verify: {
     en: 'Verify your email address first.',
@@ -67,6 +77,8 @@ const texts = {
     fr: 'Confirmez d’abord votre adresse e-mail.',
     it: 'Conferma prima la tua email.',
     nl: 'Bevestig eerst je e-mailadres.',
+    pl: 'Najpierw potwierdź adres e-mail.',
+    sv: 'Bekräfta din e-postadress först.',
   },
   thanks: {
     en: 'Thank you. Your review appears once we have read it.',
@@ -75,6 +87,8 @@ const texts = {
     fr: 'Merci. Votre avis paraîtra après relecture.',
     it: 'Grazie. La recensione apparirà dopo la verifica.',
     nl: 'Bedankt. Je beoordeling verschijnt na controle.',
+    pl: 'Dziękujemy. Twoja opinia pojawi się po sprawdzeniu.',
+    sv: 'Tack! Ditt omdöme visas när det har granskats.',
   },
   invalid: {
     en: 'Check your rating, name and review.',
@@ -83,6 +97,8 @@ const texts = {
     fr: 'Vérifiez la note, le nom et le texte.',
     it: 'Controlla voto, nome e testo.',
     nl: 'Controleer de sterren, je naam en de tekst.',
+    pl: 'Sprawdź gwiazdki, podpis i treść.',
+    sv: 'Kontrollera stjärnorna, ditt namn och texten.',
   },
 } satisfies Record<string, Text>
 
@@ -93,7 +109,16 @@ const fields = {
     min: 1,
     max: 5,
     isWhole: true,
-    label: { en: 'Stars', de: 'Sterne', es: 'Estrellas', fr: 'Note', it: 'Stelle', nl: 'Sterren' },
+    label: {
+      en: 'Stars',
+      de: 'Sterne',
+      es: 'Estrellas',
+      fr: 'Note',
+      it: 'Stelle',
+      nl: 'Sterren',
+      pl: 'Gwiazdki',
+      sv: 'Stjärnor',
+    },
   },
   author: {
     type: 'text',
@@ -105,6 +130,8 @@ const fields = {
       fr: 'Nom affiché',
       it: 'Nome pubblico',
       nl: 'Openbare naam',
+      pl: 'Podpis',
+      sv: 'Namn som visas',
     },
   },
   text: {
@@ -118,6 +145,8 @@ const fields = {
       fr: 'Votre avis',
       it: 'Recensione',
       nl: 'Beoordeling',
+      pl: 'Opinia',
+      sv: 'Omdöme',
     },
   },
   day: { type: 'day', label: { en: 'Date', de: 'Datum' } },

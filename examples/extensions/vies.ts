@@ -57,6 +57,8 @@ const notices = {
     nl:
       'Dit btw-nummer is niet geregistreerd voor handel binnen de EU, dus we rekenen btw. ' +
       'Controleer het nummer.',
+    pl: 'Ten numer VAT nie jest zarejestrowany do handlu w UE, dlatego naliczamy VAT. Sprawdź go.',
+    sv: 'Momsregistreringsnumret är inte registrerat för EU-handel, så moms tas ut. Kontrollera det.',
   },
   unavailable: {
     en:
@@ -77,6 +79,12 @@ const notices = {
     nl:
       'We kunnen je btw-nummer nu niet controleren, dus we rekenen btw. ' +
       'Probeer het over een paar minuten opnieuw om zonder btw te bestellen.',
+    pl:
+      'Nie możemy teraz sprawdzić Twojego numeru VAT, dlatego naliczamy VAT. ' +
+      'Aby zamówić bez VAT, spróbuj ponownie za kilka minut.',
+    sv:
+      'Vi kan inte kontrollera ditt momsregistreringsnummer just nu, så moms tas ut. ' +
+      'Försök igen om några minuter för att handla utan moms.',
   },
   mixed: {
     en: 'To order without VAT, order goods and services separately.',
@@ -85,6 +93,8 @@ const notices = {
     fr: 'Pour commander hors taxe, commandez les biens et les services séparément.',
     it: 'Per ordinare senza IVA, ordina beni e servizi separatamente.',
     nl: 'Bestel goederen en diensten apart om zonder btw te bestellen.',
+    pl: 'Aby zamówić bez VAT, zamów towary i usługi osobno.',
+    sv: 'Beställ varor och tjänster var för sig för att handla utan moms.',
   },
 }
 

@@ -26,8 +26,8 @@ const usualNames = {
     velikost, veľkosť, koko, méret, größe, grösse, groesse, shoe size, clothing size, ring size, schuhgröße`),
   material:
     toNames(`material, materials, materiale, materiaal, matière, matériau, fabric, stoff, tejido, tessuto,
-    tissu, obermaterial`),
-  pattern: toNames('pattern, muster, motif, patroon, estampado'),
+    tissu, obermaterial, materiał, tkanina, tyg`),
+  pattern: toNames('pattern, muster, motif, patroon, estampado, wzór, mönster'),
 }
 type Property = keyof typeof usualNames
 const allProperties = Object.keys(usualNames) as Property[]

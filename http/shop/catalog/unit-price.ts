@@ -29,7 +29,7 @@ const otherSpellings: { readonly [unit in Unit]?: string } = {
   m: 'meter meters metre metres',
   m2: 'sqm qm',
   ft2: 'sqft',
-  item: 'items ct count pc pcs piece pieces stück stk',
+  item: 'items ct count pc pcs piece pieces stück stk szt',
 }
 const unitsBySpelling = new Map(
   unitNames.flatMap((unit) =>

@@ -166,7 +166,10 @@ const plurals = new Map<string, Endings>([
       ...dutchSyllables,
     ],
   ],
+  // Polish has no stemmer, so its pairs also join the genders of adjectives.
+  ['pl', parseEndings('/y /i /e a/y a/i a/e o/a y/e i/ie a/ie ek/ki ec/ce iec/ce ien/nie el/le')],
   ['pt', parseEndings('/s r/res z/zes ao/oes ao/aes m/ns l/is il/is il/eis')],
+  ['sv', parseEndings('/r /ar /er a/or e/ar el/lar bok/bocker fot/fotter')],
 ])
 const compounding = new Set('af da de et fi hu is lb nb nl nn no sv'.split(' '))
 const umlauts: { readonly [letters: string]: string } = { ae: 'ä', oe: 'ö', ue: 'ü' }

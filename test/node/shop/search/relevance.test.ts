@@ -32,6 +32,8 @@ test.each([
   ['de', 'öl/öle bh/bhs aroma/aromen pizza/pizzen textil/textilien kaktus/kakteen freundin/freundinnen'],
   ['es', 'té/tés jersey/jerséis'],
   ['nl', 'kaars/kaarsen slee/sleeën koe/koeien lam/lammeren'],
+  ['pl', 'but/buty kubek/kubki koszula/koszule kurtka/kurtki krzesło/krzesła stół/stoły czarny/czarne'],
+  ['sv', 'sko/skor tröja/tröjor bok/böcker cykel/cyklar äpple/äpplen mugg/muggar'],
   ['pt', 'ovo/ovos funil/funis réptil/répteis pão/pães chapéu/chapéus'],
 ])(
   'in the language %s, a search for the singular or the plural of a word finds both, and nothing else',

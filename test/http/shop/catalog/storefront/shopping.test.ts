@@ -221,12 +221,14 @@ test('the breadcrumbs have a hidden link to each published collection that conta
   expect(Array.from(links, ([, name]) => name)).toEqual(['tops', 'picks'])
 })
 
-test('colors are recognized in six languages, and an unknown name gets no swatch', () => {
+test('colors are recognized in eight languages, and an unknown name gets no swatch', () => {
   for (const names of [
-    ['Navy Blue', 'Marineblau', 'Bleu marine', 'Azul marino', 'Blu navy', 'Marineblauw'],
-    ['Light Blue', 'Hellblau', 'Bleu clair', 'Azul claro', 'Blu chiaro', 'Lichtblauw'],
+    ['Navy Blue', 'Marineblau', 'Bleu marine', 'Azul marino', 'Blu navy', 'Marineblauw', 'Granatowy'],
+    ['Light Blue', 'Hellblau', 'Bleu clair', 'Azul claro', 'Blu chiaro', 'Lichtblauw', 'Ljusblå'],
     ['Black/White', 'Schwarz-Weiß', 'Noir et blanc', 'Negro y blanco', 'Nero & bianco', 'Zwart/wit'],
-    ['Dark green', 'DUNKELGRÜN', 'Vert foncé', 'Verde oscuro', 'Verde scuro', 'Donkergroen'],
+    ['Black/White', 'Czarny i biały', 'Svart och vit'],
+    ['Light Blue', 'Jasnoniebieska', 'Jasny niebieski'],
+    ['Dark green', 'DUNKELGRÜN', 'Vert foncé', 'Verde oscuro', 'Verde scuro', 'Donkergroen', 'Mörkgrön'],
   ]) {
     const colors = findColors(names[0]!)
     expect(colors).toHaveLength(names[0]!.split('/').length)
@@ -234,7 +236,17 @@ test('colors are recognized in six languages, and an unknown name gets no swatch
   }
   expect(new Set(['Blue', 'Navy Blue', 'Light Blue'].flatMap(findColors)).size).toBe(3)
   expect(['Moonbeam', 'Hundred', 'Black/Moonbeam', 'constructor', ''].flatMap(findColors)).toEqual([])
-  const colorOptions = ['Colour', 'Frame color', 'Rahmenfarbe', 'Couleur', 'Coloris', 'Colore', 'Kleur']
+  const colorOptions = [
+    'Colour',
+    'Frame color',
+    'Rahmenfarbe',
+    'Couleur',
+    'Coloris',
+    'Colore',
+    'Kleur',
+    'Kolor',
+    'Färg',
+  ]
   expect([...colorOptions, 'Size', 'Flavor'].filter(isColorOption)).toEqual(colorOptions)
 })
 

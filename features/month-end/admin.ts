@@ -21,7 +21,15 @@ import { archivedDocumentsMax, downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
 import { archiveQuery, monthEndQuery, sumsExportQuery } from './schemas.ts'
 import { countDocuments, getToday, loadMonthEnd, type MonthEnd } from './summary.ts'
-import { euSalesTable, formatMonth, monthsTable, salesTable, taxesTable } from './tables.ts'
+import {
+  currenciesTable,
+  euSalesTable,
+  formatMonth,
+  monthsTable,
+  owedTable,
+  salesTable,
+  taxesTable,
+} from './tables.ts'
 
 const path = '/admin/month-end'
 /**
@@ -155,6 +163,7 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
     <p class="muted"><small>${explanation} ${documents.reissues > 0 ? reissues : ''}</small></p>`
   return html`${card(t('Sales by destination'), 'sales', sales)}
   ${card(t('Tax by country'), 'taxes', taxesTable(shop, summary))}
+  ${summary.currencies && card(t('Sums by currency'), 'currencies', currenciesTable(shop, summary))}
   ${summary.euSales.length > 0 ? card(t('Sales to companies in the EU'), 'eu-sales', euSalesTable(shop, summary)) : ''}`
 }
 
@@ -214,6 +223,7 @@ function balancesHtml(shop: AppContext, summary: MonthEnd): Html {
       ${cancelledUnpaid.orders > 0 ? figure(t('Customers owe, canceled or refunded'), cancelledUnpaid) : ''}
       ${figure(t('Refunds due'), refundsDue, 'status=&payment=refund-due')}
     </dl>
+    ${summary.balances.currencies && html`<div class="box month-card">${owedTable(shop, summary.balances)}</div>`}
     <p class="muted"><small>${t('An order is unpaid until its payment is recorded.')}</small></p>
   </section>`
 }

@@ -1,21 +1,43 @@
 import { z } from '@hono/zod-openapi'
+import type { AppContext } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import { encode } from '#http/core/routes/money.ts'
 import { downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
-import { archiveQuery, monthEndQuery, monthEndResponse, sumsExportQuery } from './schemas.ts'
-import { loadMonthEnd, type MonthEnd } from './summary.ts'
+import {
+  archiveQuery,
+  monthEndQuery,
+  monthEndResponse,
+  owedResponse,
+  sumsExportQuery,
+  sumsResponse,
+} from './schemas.ts'
+import { getCurrency, loadMonthEnd, type MonthEnd } from './summary.ts'
 
 /**
  * Converts a summary to its API response, in which `awaitingTrustedDate` is called `held`, and
  * `withheldAfterRestore` is called `withheld`.
  */
-function toResponse(monthEnd: MonthEnd) {
+function toResponse(shop: AppContext, monthEnd: MonthEnd) {
+  const own = getCurrency(shop)
   const { awaitingTrustedDate, withheldAfterRestore, ...balances } = monthEnd.balances
-  return {
-    ...monthEnd,
-    balances: { ...balances, held: awaitingTrustedDate, withheld: withheldAfterRestore },
+  const renamed = {
+    ...balances,
+    held: awaitingTrustedDate,
+    withheld: withheldAfterRestore,
+    currencies: undefined,
   }
+  const body = encode(monthEndResponse, { ...monthEnd, currencies: undefined, balances: renamed }, own)
+  body.currencies = monthEnd.currencies?.map((row) => ({
+    currency: row.currency ?? own.code,
+    ...encode(sumsResponse, row, getCurrency(shop, row.currency)),
+    books: encode(sumsResponse, { net: row.bookNet, tax: row.bookTax, gross: row.bookGross }, own),
+  }))
+  body.balances.currencies = balances.currencies?.map((row) => ({
+    currency: row.currency ?? own.code,
+    ...encode(owedResponse, row, getCurrency(shop, row.currency)),
+  }))
+  return body
 }
 
 /** The endpoints of a month's sums, their export, and the archive of its documents. */
@@ -25,8 +47,7 @@ export const monthEndRoutes = [
     query: monthEndQuery,
     responses: { 200: monthEndResponse },
     problems: ['no-primary', 'overloaded'],
-    handler: async ({ shop, query }) =>
-      encode(monthEndResponse, toResponse(await loadMonthEnd(shop, query)), shop.node.catalog.currency()),
+    handler: async ({ shop, query }) => toResponse(shop, await loadMonthEnd(shop, query)),
   }),
   administrator('finances:read').get('/api/admin/month-end/export', {
     summary: 'Export the sums of a month or a year, or the open balances of a day, as CSV',

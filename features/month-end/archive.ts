@@ -104,7 +104,7 @@ async function* listEntries(
     const found = { count: 0, gross: 0 }
     for await (const invoice of listDated(shop, date, expected?.count ?? archivedDocumentsMax + 1)) {
       found.count += 1
-      found.gross += invoice.kind === 'invoice' ? invoice.total : -invoice.total
+      found.gross += (invoice.kind === 'invoice' ? 1 : -1) * (invoice.books ?? invoice).total
       yield invoice
     }
     expected ??= found
@@ -118,7 +118,11 @@ async function* listEntries(
   }
   if (isMonth)
     for (const [table, input] of Object.entries(formatSums(shop, summary, decimalMark)))
-      if (table !== 'eu-sales' || summary.euSales.length > 0) yield { name: `${table}-${date}.csv`, input }
+      if (
+        (table !== 'eu-sales' || summary.euSales.length > 0) &&
+        (table !== 'currencies' || summary.currencies)
+      )
+        yield { name: `${table}-${date}.csv`, input }
   const list = `documents-${date}.csv`
   yield {
     name: list,

@@ -4,10 +4,11 @@ import { formatHeader, formatRows, type Columns, type DecimalMark } from '#http/
 import { formatPages } from '#http/core/routes/responses.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import { toMoneyCell } from '#http/shop/invoices/export.ts'
-import type { EuSalesRow, MonthSummary } from '#node/shop/invoices/month.ts'
+import { hasForeignOrders } from '#http/shop/orders/export.ts'
+import type { CurrencySums, EuSalesRow, MonthSummary } from '#node/shop/invoices/month.ts'
 import type { BalancePage } from '#node/shop/orders/balances/balances.ts'
 import type { sumsExportQuery } from './schemas.ts'
-import { resolveQuery } from './summary.ts'
+import { getCurrency, resolveQuery } from './summary.ts'
 
 type Rate = Omit<MonthSummary['taxes'][number], 'name'>
 type Open = BalancePage['items'][number]
@@ -16,8 +17,8 @@ type Open = BalancePage['items'][number]
  * Returns the tables of a month or a year as CSV. They have no row of totals, so that each column of
  * amounts can be summed.
  */
-export function formatSums({ node }: AppContext, summary: MonthSummary, decimalMark: DecimalMark) {
-  const { code, digits } = node.catalog.currency()
+export function formatSums(shop: AppContext, summary: MonthSummary, decimalMark: DecimalMark) {
+  const { code, digits } = shop.node.catalog.currency()
   const money = (amount: number) => toMoneyCell(amount, digits)
   const format = <Row>(columns: Columns<Row>, rows: readonly Row[]): string => {
     const { month, year } = summary
@@ -53,10 +54,23 @@ export function formatSums({ node }: AppContext, summary: MonthSummary, decimalM
     Currency: () => code,
     Net: ({ net }) => money(net),
   }
+  const printed = (field: 'net' | 'tax' | 'gross') => (row: CurrencySums) =>
+    toMoneyCell(row[field], getCurrency(shop, row.currency).digits)
+  const currencies: Columns<CurrencySums> = {
+    Currency: ({ currency }) => currency ?? code,
+    Net: printed('net'),
+    Tax: printed('tax'),
+    Gross: printed('gross'),
+    'Book currency': () => code,
+    'Book net': ({ bookNet }) => money(bookNet),
+    'Book tax': ({ bookTax }) => money(bookTax),
+    'Book gross': ({ bookGross }) => money(bookGross),
+  }
   return {
     sales: format(sales, summary.rows),
     taxes: format(taxes, summary.taxes),
     'eu-sales': format(euSales, summary.euSales),
+    currencies: format(currencies, summary.currencies ?? []),
   }
 }
 
@@ -72,8 +86,12 @@ async function formatBalances(shop: AppContext, asOf: string, before: string, de
     Order: ({ number }) => number,
     'Order date': ({ createdAt }) => ({ value: toDay(createdAt, shop.i18n.timeZone) }),
     Kind: ({ kind }) => kind,
-    Currency: () => code,
-    Balance: ({ balance }) => toMoneyCell(balance, digits),
+    Currency: ({ currency = code }) => currency,
+    Balance: ({ balance, currency }) => toMoneyCell(balance, getCurrency(shop, currency).digits),
+    ...(hasForeignOrders(shop.node) && {
+      'Book currency': () => code,
+      'Book balance': ({ balance, bookBalance = balance }) => toMoneyCell(bookBalance, digits),
+    }),
   }
   const read = (after: number) => balances.list({ before, after })
   const format = (open: Open): string => formatRows(columns, [open], decimalMark)

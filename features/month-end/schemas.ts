@@ -35,7 +35,7 @@ const { decimalMark } = reportQuery.shape
 export const sumsExportQuery = monthEndQuery.extend({
   decimalMark,
   table: z
-    .enum(['sales', 'taxes', 'eu-sales', 'balances'])
+    .enum(['sales', 'taxes', 'eu-sales', 'currencies', 'balances'])
     .default('sales')
     .describe('`sales` has the `rows` of the month-end, and `balances` each order with an open balance'),
 })
@@ -69,6 +69,15 @@ const rateFields = {
   exemption: z.enum(reasonSchema.options).nullable().describe('Why the rate is 0'),
 }
 const balance = z.object({ orders: z.int(), amount: moneyResponse })
+/** The schema of the open balances. */
+export const owedResponse = z.object({
+  unpaid: balance.describe('Owed for orders that have not shipped'),
+  shippedUnpaid: balance.describe('Owed for orders that have shipped'),
+  cancelledUnpaid: balance.describe('Owed for orders that are canceled or refunded, as after a chargeback'),
+  refundsDue: balance,
+})
+/** The schema of the sums of one currency's documents. */
+export const sumsResponse = z.object({ net: moneyResponse, tax: moneyResponse, gross: moneyResponse })
 
 /** The response schema of a month's sums and the open balances. */
 export const monthEndResponse = responseObject('MonthEnd', {
@@ -93,6 +102,10 @@ export const monthEndResponse = responseObject('MonthEnd', {
       }),
     )
     .describe('Tax-free sales to companies in other EU countries, for the recapitulative statement'),
+  currencies: z
+    .array(sumsResponse.extend({ currency: z.string(), books: sumsResponse }))
+    .optional()
+    .describe('Each currency’s own sums, and what they book. Set if a document is in a further currency'),
   months: z
     .array(z.object({ month: z.string(), ...amountFields }))
     .describe('The twelve months through this one, oldest first'),
@@ -103,12 +116,11 @@ export const monthEndResponse = responseObject('MonthEnd', {
         .describe(
           'The amounts owed are as of the end of this day in the shop’s time zone. It is at most today',
         ),
-      unpaid: balance.describe('Owed for orders that have not shipped'),
-      shippedUnpaid: balance.describe('Owed for orders that have shipped'),
-      cancelledUnpaid: balance.describe(
-        'Owed for orders that are canceled or refunded, as after a chargeback',
-      ),
-      refundsDue: balance,
+      ...owedResponse.shape,
+      currencies: z
+        .array(owedResponse.extend({ currency: z.string() }))
+        .optional()
+        .describe('The unconverted balances, if one is open in a further currency'),
       uninvoiced: balance
         .extend({ first: z.array(z.object({ id: z.string(), number: z.string() })) })
         .describe(

@@ -3,6 +3,7 @@ import { toDay, toLastDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import { addMonths, toMonths, type MonthSummary } from '#node/shop/invoices/month.ts'
 import { endOfTime } from '#node/shop/invoices/retention.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
+import type { Currency } from '#util/currencies.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { MonthEndQuery } from './schemas.ts'
 
@@ -17,6 +18,11 @@ export function getToday(shop: AppContext): string {
 /** Returns the current month (`YYYY-MM`) in the shop's time zone. */
 export function getCurrentMonth(shop: AppContext): string {
   return getToday(shop).slice(0, 7)
+}
+
+/** Returns the currency of a row of sums, in which null stands for the shop's own. */
+export function getCurrency({ node }: AppContext, code?: string | null): Currency {
+  return code ? node.currency.resolve(code) : node.currency.own()
 }
 
 /** Returns how many documents a month has. */

@@ -9,6 +9,8 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
 import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
 import type { MonthAmounts, MonthSummary } from '#node/shop/invoices/month.ts'
+import type { Balances } from '#node/shop/orders/balances/balances.ts'
+import { getCurrency } from './summary.ts'
 
 type Rate = Pick<MonthSummary['rows'][number], 'rate' | 'exemption'>
 type Column = readonly [title: string, field: keyof MonthAmounts]
@@ -130,6 +132,41 @@ export function euSalesTable(shop: AppContext, { euSales }: MonthSummary): Html 
     formatMoney(shop, net),
   ])
   return sumsTable(t('Sales to companies in the EU'), [t('VAT ID'), t('Net')], body)
+}
+
+/** Returns the cells of a currency's code and of some amounts in it. */
+function toCurrencyCells(shop: AppContext, currency: string | null, amounts: readonly number[]): string[] {
+  const { code } = getCurrency(shop, currency)
+  return [code, ...amounts.map((amount) => shop.i18n.money(amount, code))]
+}
+
+/** Renders each currency's own sums, and what they book in the shop's currency. */
+export function currenciesTable(shop: AppContext, { currencies = [], total }: MonthSummary): Html {
+  const titles = [t('Net'), t('Tax'), t('Gross')]
+  const book = (...amounts: number[]) => amounts.map((amount) => formatMoney(shop, amount))
+  const body = currencies.map((row) => [
+    ...toCurrencyCells(shop, row.currency, [row.net, row.tax, row.gross]),
+    ...book(row.bookNet, row.bookTax, row.bookGross),
+  ])
+  const heads = [t('Currency'), ...titles, ...titles.map((title) => `${title} (${getCurrency(shop).code})`)]
+  const foot = [t('Total'), '', '', '', ...book(total.net, total.tax, total.gross)]
+  return sumsTable(t('Sums by currency'), heads, body, foot)
+}
+
+/** Renders each currency's unconverted open balances. */
+export function owedTable(shop: AppContext, { currencies = [] }: Balances): Html {
+  const body = currencies.map(({ currency, shippedUnpaid, unpaid, cancelledUnpaid, refundsDue }) => {
+    const amounts = [shippedUnpaid, unpaid, cancelledUnpaid, refundsDue].map(({ amount }) => amount)
+    return toCurrencyCells(shop, currency, amounts)
+  })
+  const heads = [
+    t('Currency'),
+    t('Customers owe, shipped'),
+    t('Customers owe, not shipped'),
+    t('Customers owe, canceled or refunded'),
+    t('Refunds due'),
+  ]
+  return sumsTable(t('Open balances'), heads, body)
 }
 
 /** Renders the sums of twelve months, newest first, with links to their pages. */

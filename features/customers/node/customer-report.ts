@@ -8,6 +8,7 @@ import { parseInstant } from '#node/core/log/outcome.ts'
 import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
 import { isTrusted, type AccountRecord } from '#node/shop/accounts/account.ts'
+import { bookOrderAmount } from '#node/shop/orders/ledger/books.ts'
 import { getAmountDue, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { isByStaff, isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -141,7 +142,9 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
   const id = (orders.findLast(isPaidOrShipped) ?? ownAccount ?? orders.at(-1))?.id
   const last = orders[0]
   if (id === undefined) return null
-  const ledgers = orders.map((order) => ({ total: order.total, ...getLedger(order) }))
+  const ledgers = orders.map((order) => ({ order, total: order.total, ...getLedger(order) }))
+  const sumBooked = (read: (ledger: (typeof ledgers)[number]) => number): number =>
+    sumBy(ledgers, (ledger) => bookOrderAmount(ledger.order, read(ledger)))
   const ownOrders = orders.filter((one) => ownUsers.has(one.owner) || isByStaff(one))
   const contacts = ownOrders.map((one) => one.contact)
   const locale = (ownOrders[0] ?? ownAccount)?.locale
@@ -162,10 +165,10 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
         }
       : null,
     orderCount: orders.length,
-    spent: sumBy(ledgers, ({ total, credited }) => total - credited),
-    paid: sumBy(ledgers, (one) => Math.max(0, Math.min(one.total - one.credited, one.paid - one.refunded))),
-    amountDue: sumBy(orders, getAmountDue),
-    refundDue: sumBy(ledgers, ({ balance }) => Math.max(0, -balance)),
+    spent: sumBooked(({ total, credited }) => total - credited),
+    paid: sumBooked((one) => Math.max(0, Math.min(one.total - one.credited, one.paid - one.refunded))),
+    amountDue: sumBooked(({ order }) => getAmountDue(order)),
+    refundDue: sumBooked(({ balance }) => Math.max(0, -balance)),
     isComplete: rows.length <= examinedOrdersMax,
     lastOrder: last === undefined ? null : { id: last.id, at: last.createdAt },
     addresses: isDetailed ? addresses : addresses.slice(0, 1),

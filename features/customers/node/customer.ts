@@ -46,7 +46,7 @@ export const noteSchema = z.object({
 /** A note that only staff see. */
 export type Note = z.infer<typeof noteSchema>
 
-/** A customer. Amounts are in minor units. */
+/** A customer. Amounts are in minor units of the shop's currency, at each order's book rate. */
 const customerSchema = z.object({
   /**
    * The id of the customer's oldest paid or shipped order. Without such an order, it is the account's id, or

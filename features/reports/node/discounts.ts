@@ -1,5 +1,6 @@
 /** Adds up the orders of each discount code and each promotion. */
 
+import { toBookAmount } from '#node/shop/currency/conversion.ts'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { findFirst, type ReadOrder } from '#node/shop/orders/ledger/exchanges.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -45,7 +46,7 @@ export function listDiscountRows(read: ReadOrder, order: OrderRecord, netSales: 
     id,
     title: same[0]!.title,
     orders: first === order ? 1 : 0,
-    discount: sumBy(same, ({ amount = 0 }) => amount),
+    discount: sumBy(same, ({ amount = 0 }) => toBookAmount(amount, order.conversion)),
     ordersWithoutAmount: same.some(({ amount }) => amount === undefined) ? 1 : 0,
     netSales,
   }))

@@ -1,5 +1,10 @@
-/** Computes what one order adds to a report. Amounts are in minor units. */
+/**
+ * Computes what one order adds to a report. Amounts are in minor units of the shop's currency, at the order's
+ * book rate. Each line and each tax rate is rounded by itself, and the difference is in no row of a report.
+ */
 
+import { toBookAmount, type BookAmount } from '#node/shop/currency/conversion.ts'
+import { toBookTaxes } from '#node/shop/invoices/books.ts'
 import { getQuote, listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
@@ -20,8 +25,8 @@ export type MarginBasis = Record<'gone' | 'netSales' | 'refunded', number>
 
 /** The sales of an order's line. */
 export type LineSales = Pick<Line, 'variant' | 'title' | 'sku'> &
-  MarginBasis &
-  Record<'units' | 'returned', number>
+  Record<'netSales' | 'refunded', BookAmount> &
+  Record<'units' | 'returned' | 'gone', number>
 
 /** The sales of an order. They depend on nothing but that order, so costs are not among them. */
 export type OrderSales = Record<'catalogVersion' | 'netSales' | 'grossSales', number> & {
@@ -52,21 +57,25 @@ function divideRefunded(order: OrderRecord, values: number[]): number[] {
   return refunded > 0 ? allocate(refunded, values) : []
 }
 
-function toOrderSales(catalogVersion: number, lines: LineSales[], taxes: Totals['taxes']): OrderSales {
+function toOrderSales(
+  { catalogVersion, conversion }: Omit<PlainOrder, 'quote'>,
+  lines: LineSales[],
+  charged: Totals['taxes'],
+): OrderSales {
+  const taxes = toBookTaxes(charged, conversion)
   return { catalogVersion, lines, netSales: sumBy(taxes, ({ net }) => net), grossSales: sumGross(taxes) }
 }
 
 /** Returns the sales of a sale that still has all its units. */
-export function getPlainSales({
-  lines,
-  quote = getQuote({ lines }),
-  catalogVersion,
-}: PlainOrder): OrderSales {
+export function getPlainSales(order: PlainOrder): OrderSales {
+  const { lines, quote = getQuote({ lines }), conversion } = order
+  const refunded = toBookAmount(0, undefined)
   const values = listNetValues(quote)
   const sales = lines.map(({ variant, title, sku, quantity: units }, index) => {
-    return { variant, title, sku, units, returned: 0, gone: units, netSales: values[index]!, refunded: 0 }
+    const netSales = toBookAmount(values[index]!, conversion)
+    return { variant, title, sku, units, returned: 0, gone: units, netSales, refunded }
   })
-  return toOrderSales(catalogVersion, sales, quote.taxes)
+  return toOrderSales(order, sales, quote.taxes)
 }
 
 /** Returns the sales of any order. An order that is no sale has only units, which still have their costs. */
@@ -86,9 +95,9 @@ export function getOrderSales(order: OrderRecord): OrderSales {
       units,
       returned,
       gone,
-      netSales: values[line]!,
-      refunded: shares[line] ?? 0,
+      netSales: toBookAmount(values[line]!, order.conversion),
+      refunded: toBookAmount(shares[line] ?? 0, order.conversion),
     }
   })
-  return toOrderSales(order.catalogVersion, sales, current?.quote.taxes ?? [])
+  return toOrderSales(order, sales, current?.quote.taxes ?? [])
 }

@@ -48,10 +48,10 @@ type Source = Invoice & { readonly i18n: I18n; readonly digits: number }
 
 /**
  * Returns why a document for a buyer with a VAT ID can't be an e-invoice, or null if it can. `digits` is the
- * number of decimals of the currency.
+ * number of decimals of the shop's currency.
  */
 export function findEInvoiceProblem(
-  { seller, sellerCountry, buyer }: Invoice,
+  { seller, sellerCountry, buyer, books }: Invoice,
   digits: number,
 ): string | null {
   const { vatId, taxId } = getTaxIds(seller)
@@ -60,7 +60,9 @@ export function findEInvoiceProblem(
   if (buyer?.country === undefined) return msg('the buyer has no country')
   if (!buyer.company && !buyer.name) return msg('the buyer has no name')
   if (!hasVatIdForm(buyer.vatId ?? '')) return msg('the buyer’s VAT ID does not start with a country code')
-  return digits > 2 ? msg('EN 16931 allows no currency with three decimals') : null
+  return Math.max(digits, books?.digits ?? 0) > 2
+    ? msg('EN 16931 allows no currency with three decimals')
+    : null
 }
 
 /**
@@ -308,7 +310,7 @@ function toSettlement(
   taxes: readonly TaxLine[],
   billingMode?: string,
 ): XmlContent {
-  const { i18n, kind, currency, total, corrects } = source
+  const { i18n, kind, currency, total, corrects, books } = source
   const format = (amount: number): string => formatSignedPrice(amount, source.digits)
   const account = source.payment?.account
   const isInvoice = kind === 'invoice'
@@ -318,6 +320,7 @@ function toSettlement(
   const dueAt = billingMode?.endsWith('2') === true ? source.paidAt : findDueAt(source)
   return {
     'ram:PaymentReference': account && source.orderNumber,
+    'ram:TaxCurrencyCode': books?.currency,
     'ram:InvoiceCurrencyCode': currency,
     'ram:SpecifiedTradeSettlementPaymentMeans': {
       // The codes of UNTDID 4461: 30 is a credit transfer, which requires an account (rule BR-61 of
@@ -349,7 +352,17 @@ function toSettlement(
     'ram:SpecifiedTradeSettlementHeaderMonetarySummation': {
       'ram:LineTotalAmount': format(net),
       'ram:TaxBasisTotalAmount': format(net),
-      'ram:TaxTotalAmount': { '@_currencyID': currency, '#text': format(total - net) },
+      'ram:TaxTotalAmount': [
+        { '@_currencyID': currency, '#text': format(total - net) },
+        // The tax in the seller's accounting currency (BT-111), which `TaxCurrencyCode` names (BT-6).
+        books && {
+          '@_currencyID': books.currency,
+          '#text': formatSignedPrice(
+            sumBy(books.taxes, ({ tax }) => tax),
+            books.ownDigits,
+          ),
+        },
+      ],
       'ram:GrandTotalAmount': format(total),
       'ram:TotalPrepaidAmount': format(total - due),
       'ram:DuePayableAmount': format(due),
@@ -388,7 +401,7 @@ function prune(value: unknown): unknown {
  */
 export function toEInvoice(i18n: I18n, invoice: Invoice, sheet: Sheet, digits: number): XmlContent | null {
   if (!invoice.buyer?.vatId || findEInvoiceProblem(invoice, digits) !== null) return null
-  const source = { ...invoice, i18n, digits }
+  const source = { ...invoice, i18n, digits: invoice.books?.digits ?? digits }
   const found = invoice.taxes.flatMap((line) => listItems(source, line))
   // Every e-invoice needs at least one line (rule BR-16 of EN 16931), so a document with a total of zero and
   // no items gets this placeholder.

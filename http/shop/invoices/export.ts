@@ -5,12 +5,15 @@ import { listLimitMax } from '#http/core/limits.ts'
 import { formatPages, type ExportPart } from '#http/core/routes/responses.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import { formatSignedPrice } from '#http/core/ui/i18n/price.ts'
+import { hasForeignOrders } from '#http/shop/orders/export.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { getReason } from '#node/shop/quotes/exemption.ts'
 import type { TaxLine } from '#node/shop/quotes/totals.ts'
 import { serializeInvoiceForStaff, toInvoiceQuery, type invoiceExportQuery } from './schemas.ts'
 
-type Row = Invoice & TaxLine & { readonly money: (amount: number) => { value: string } }
+type Formatted = TaxLine & { readonly money: (amount: number) => { value: string } }
+/** `booked` has the row's amounts in the shop's currency. */
+type Row = Invoice & Formatted & { readonly booked: Formatted }
 
 function dateColumn(read: (row: Row) => string | null | undefined) {
   return (row: Row): Cell => {
@@ -22,7 +25,7 @@ function dateColumn(read: (row: Row) => string | null | undefined) {
 /**
  * One row per document and tax rate. A credit note is negative, so that each column of amounts can be summed.
  */
-const columns: Columns<Row> = {
+const printedColumns: Columns<Row> = {
   Number: ({ number }) => number,
   Type: ({ kind }) => kind,
   Date: dateColumn(({ issuedAt }) => issuedAt),
@@ -52,32 +55,54 @@ const columns: Columns<Row> = {
   Replaces: ({ replaces }) => replaces,
 }
 
+function listColumns({ node }: AppContext): Columns<Row> {
+  return {
+    ...printedColumns,
+    ...(hasForeignOrders(node) && {
+      'Book currency': ({ books, currency }) => books?.currency ?? currency,
+      'Book rate': ({ books }) => ({ value: books?.bookRate ?? '1' }),
+      'Book net': ({ booked }) => booked.money(booked.net),
+      'Book tax': ({ booked }) => booked.money(booked.tax),
+      'Book gross': ({ booked }) => booked.money(booked.net + booked.tax),
+    }),
+  }
+}
+
 /** Returns the cell of an amount in minor units, which may be negative. */
 export function toMoneyCell(amount: number, digits: number): { value: string } {
   return { value: formatSignedPrice(amount, digits) }
 }
 
-function toRows(invoice: Invoice, digits: number): Row[] {
-  const sign = invoice.kind === 'invoice' ? 1 : -1
-  const money = (amount: number) => toMoneyCell(sign * amount, digits)
-  const used = invoice.taxes.filter(({ net, tax }) => net !== 0 || tax !== 0)
+function toRows(invoice: Invoice, ownDigits: number): Row[] {
+  const { kind, taxes, books } = invoice
+  const sign = kind === 'invoice' ? 1 : -1
+  const format = (line: TaxLine, digits = ownDigits): Formatted => ({
+    ...line,
+    money: (amount) => toMoneyCell(sign * amount, digits),
+  })
+  const rows = taxes.map((line, index) => ({
+    ...invoice,
+    ...format(line, books?.digits),
+    booked: format(books?.taxes[index] ?? line),
+  }))
+  const used = rows.filter(({ net, tax }) => net !== 0 || tax !== 0)
   // Keep one row even for an invoice whose amounts are all zero. Otherwise the export would seem to have a
   // gap in the invoice numbers.
-  const shown = used.length > 0 ? used : invoice.taxes.slice(0, 1)
-  return shown.map((taxLine) => ({ ...invoice, ...taxLine, money }))
+  return used.length > 0 ? used : rows.slice(0, 1)
 }
 
 /** Yields the CSV export of some documents. */
 export async function* formatInvoicesCsv(
-  { node }: AppContext,
+  shop: AppContext,
   invoices: AsyncIterable<Invoice>,
   decimalMark: DecimalMark,
 ): AsyncGenerator<ExportPart> {
+  const columns = listColumns(shop)
   yield formatHeader(columns, decimalMark)
   for await (const invoice of invoices)
     yield {
       id: invoice.number,
-      format: () => formatRows(columns, toRows(invoice, node.catalog.currency().digits), decimalMark),
+      format: () => formatRows(columns, toRows(invoice, shop.node.catalog.currency().digits), decimalMark),
     }
 }
 
@@ -92,6 +117,7 @@ export async function exportInvoices(
   const { invoices, catalog } = shop.node
   const filter = toInvoiceQuery({ ...query, limit: listLimitMax }, shop.i18n.timeZone)
   const first = await invoices.list(filter)
+  const columns = listColumns(shop)
   const toText = (invoice: Invoice): string =>
     format === 'csv'
       ? formatRows(columns, toRows(invoice, catalog.currency().digits), decimalMark)

@@ -65,6 +65,12 @@ export function isInvoiceNumber(text: string): boolean {
   return numberPattern.test(text)
 }
 
+const booksResponse = z.object({
+  bookRate: z.string().describe('Units of the document’s currency for one unit of the shop’s'),
+  taxes: totalsFields.taxes,
+  tax: moneyResponse,
+  total: moneyResponse,
+})
 /** The response schema of an invoice or credit note. */
 export const invoiceResponse = responseObject('Invoice', {
   number: z.string().describe('A series, a hyphen, and a number without gaps, such as `INV-000123`'),
@@ -139,6 +145,9 @@ export const invoiceResponse = responseObject('Invoice', {
   taxes: totalsFields.taxes,
   tax: moneyResponse,
   total: moneyResponse,
+  books: booksResponse
+    .optional()
+    .describe('For a document in a further currency: its sums in the shop’s own'),
 })
 /** The query of a document's PDF. */
 export const pdfQuery = z.object({
@@ -177,14 +186,26 @@ export function findDueAt({ due, timeZone }: Invoice): string | undefined {
 
 /**
  * Serializes an invoice or credit note, including its buyer. For shoppers, the caller must first remove an
- * erased buyer with `omitRetainedBuyer`.
+ * erased buyer with `omitRetainedBuyer`. `own` is the shop's currency.
  */
-export function serializeInvoice(invoice: Invoice, currency: Currency) {
-  const tax = sumBy(invoice.taxes, (line) => line.tax)
+export function serializeInvoice(invoice: Invoice, own: Currency) {
+  const { books } = invoice
+  const sumTax = ({ taxes }: Pick<Invoice, 'taxes'>): number => sumBy(taxes, ({ tax }) => tax)
   const dueAt = findDueAt(invoice)
   const due = dueAt === undefined ? {} : { dueDate: toDay(dueAt, invoice.timeZone) }
   const exemption = invoice.exemption && serializeExemption(invoice.exemption)
-  return encode(invoiceResponse, { ...invoice, ...sumLines(invoice), ...due, tax, exemption }, currency)
+  const fields = {
+    ...invoice,
+    ...sumLines(invoice),
+    ...due,
+    tax: sumTax(invoice),
+    exemption,
+    books: undefined,
+  }
+  return {
+    ...encode(invoiceResponse, fields, books ? { code: invoice.currency, digits: books.digits } : own),
+    books: books && encode(booksResponse, { ...books, tax: sumTax(books) }, own),
+  }
 }
 
 /**

@@ -11,6 +11,7 @@ import { getTaxIds, listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { createEpcMatrix } from '#http/shop/orders/payment/epc-qr.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
 import { listNamedTaxes } from '#node/shop/quotes/totals.ts'
+import { sumBy } from '#util/lists.ts'
 import { listFrenchTerms } from './france.ts'
 import { findDueAt, getListAmount, sumLines } from './schemas.ts'
 
@@ -194,18 +195,42 @@ function listSums(source: Source): SheetRow[] {
 }
 
 function toTaxes(source: Source): Sheet['taxes'] {
-  const { i18n, money, taxes, isTaxed, pricesIncludeTax } = source
+  const { i18n, taxes, books, isTaxed, pricesIncludeTax } = source
   // Omit the gross column if a rate consists of several taxes, such as a federal and a provincial tax. They
   // share one net amount, so a gross amount for each would be meaningless.
   const hasGross = taxes.every(({ parts = [] }) => parts.length < 2)
   const heads = compact(['rate', 'net', 'tax', hasGross && 'gross'] as const)
+  const listRows = (sums: Pick<Invoice, 'taxes' | 'currency'>, suffix: string) =>
+    listTaxes({ ...source, ...sums }).map(({ name, rate, net, tax }) => [
+      `${name} ${i18n.percent(rate)}${suffix}`.trim(),
+      ...[net, tax, ...(hasGross ? [net + tax] : [])].map((one) =>
+        formatSignedMoney(i18n, one, sums.currency),
+      ),
+    ])
   return {
     caption: i18n.t(pricesIncludeTax ? 'sheet.taxIncluded' : 'sheet.taxAdded'),
     heads: heads.map((name) => i18n.t(`sheet.${name}`)),
-    rows: (isTaxed ? listTaxes(source) : []).map(({ name, rate, net, tax }) =>
-      compact([`${name} ${i18n.percent(rate)}`.trim(), money(net), money(tax), hasGross && money(net + tax)]),
-    ),
+    rows: isTaxed ? [...listRows(source, ''), ...(books ? listRows(books, ` (${books.currency})`) : [])] : [],
   }
+}
+
+/** Returns the lines that state a document's book rate, and its tax and total in the shop's currency. */
+function formatBooks({ i18n, books, currency, isTaxed }: Source): string {
+  if (books === undefined) return ''
+  const rate = new Intl.NumberFormat(i18n.locales, { maximumFractionDigits: 20 }).format(
+    books.bookRate as Intl.StringNumericLiteral,
+  )
+  const line = (label: string, amount: number): string =>
+    i18n.labeled(`${label} (${books.currency})`, formatSignedMoney(i18n, amount, books.currency))
+  return compact([
+    i18n.labeled(i18n.t('sheet.bookRate'), `1 ${books.currency} = ${rate} ${currency}`),
+    isTaxed &&
+      line(
+        i18n.t('sheet.tax'),
+        sumBy(books.taxes, ({ tax }) => tax),
+      ),
+    line(i18n.t('sheet.gross'), books.total),
+  ]).join('\n')
 }
 
 /**
@@ -283,6 +308,7 @@ export function toSheet(i18n: I18n, invoice: Invoice): Sheet {
     sums: listSums(source),
     taxes: toTaxes(source),
     remarks: compact([
+      formatBooks(source),
       formatExemption(i18n, invoice),
       formatTerms(source),
       formatInstructions(source),

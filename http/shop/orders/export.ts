@@ -1,10 +1,11 @@
 import type { z } from '@hono/zod-openapi'
-import type { AppRequest } from '#http/core/context.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '#http/core/csv/report.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import { formatPages } from '#http/core/routes/responses.ts'
 import { toLocalTimestamp } from '#http/core/ui/i18n/days.ts'
-import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import { formatPrice, formatSignedPrice } from '#http/core/ui/i18n/price.ts'
+import { toBookTaxes } from '#node/shop/invoices/books.ts'
 import { getRemainder, getEditedTotal, listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent, type CurrentItems, deductCredits } from '#node/shop/orders/ledger/current.ts'
 import { findLatest, getLatest } from '#node/shop/orders/ledger/events.ts'
@@ -21,7 +22,7 @@ import {
   listTrackingNumbers,
 } from '#node/shop/orders/shipments/shipments.ts'
 import { restate } from '#node/shop/quotes/credits.ts'
-import { allocateTaxes, getAdjustment, type TaxLine } from '#node/shop/quotes/totals.ts'
+import { allocateTaxes, getAdjustment, sumGross, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
 import { sumBy } from '#util/lists.ts'
@@ -180,6 +181,34 @@ const promotionColumns: Columns<Row> = {
 }
 
 /**
+ * Returns whether an order may be in a further currency. Only then do exports have the columns of the books, so
+ * that the files of a shop with one currency stay the same.
+ */
+export function hasForeignOrders({ currency }: AppContext['node']): boolean {
+  return currency.listFurther().some(({ isUsed }) => isUsed)
+}
+
+/** Returns the columns in the shop's currency, at each order's book rate. */
+function listBookColumns({ code, digits }: Currency): Columns<Row> {
+  const column =
+    (add: (taxes: readonly TaxLine[]) => number, isCredited = false) =>
+    ({ order, accounts }: Row): Cell => {
+      const book = (taxes: readonly TaxLine[]): number => add(toBookTaxes(taxes, order.conversion))
+      const amount =
+        accounts && book(accounts.quote.taxes) - (isCredited ? book(getRemainder(order).taxes) : 0)
+      return amount === null ? null : { value: formatSignedPrice(amount, digits) }
+    }
+  return {
+    'Book currency': () => code,
+    'Book rate': ({ order, accounts }) => accounts && { value: order.conversion?.bookRate ?? '1' },
+    'Book total': column(sumGross),
+    'Book tax': column(sumTax),
+    'Book credited': column(sumGross, true),
+    'Book credited tax': column(sumTax, true),
+  }
+}
+
+/**
  * Returns an order's items as they were when it was placed or last edited. Credits that belong to no item are
  * not subtracted here, because the `Credited` column reports them.
  */
@@ -219,16 +248,18 @@ export async function exportOrders(
 ): Promise<Response> {
   const filter = toOrderQuery(shop, { ...query, limit: ordersPerPage })
   const first = await shop.node.orders.list(filter)
-  const currency = shop.node.catalog.currency()
   const columns: Columns<Row> = {
     ...(items === 'current' ? currentColumns : orderedColumns),
     ...promotionColumns,
     Language: ({ order }) => order.locale ?? shop.branding.brand.locale,
+    ...(hasForeignOrders(shop.node) && listBookColumns(shop.node.catalog.currency())),
   }
-  const toText = (order: OrderRecord): string =>
-    format === 'csv'
+  const toText = (order: OrderRecord): string => {
+    const currency = shop.node.currency.resolve(order.currency)
+    return format === 'csv'
       ? formatRows(columns, toRows(order, currency, shop.i18n.timeZone, items === 'current'), decimalMark)
       : `${JSON.stringify(serializeOrder(order, currency))}\n`
+  }
   const read = async (cursor: string): Promise<OrderPage> => {
     const page = await shop.node.orders.list({ ...filter, cursor })
     // Abort the download if a later page is stale, because the headers that would mark it so are already

@@ -5,8 +5,9 @@
 
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { getReason } from '#node/shop/quotes/exemption.ts'
-import { computeTaxes } from '#node/shop/quotes/totals.ts'
-import { sum, sumBy } from '#util/lists.ts'
+import { computeTaxes, type TaxLine } from '#node/shop/quotes/totals.ts'
+import { sumBy } from '#util/lists.ts'
+import { toBookTaxes } from './books.ts'
 import type { Invoice } from './invoice.ts'
 import { toPeriod } from './periods.ts'
 
@@ -19,57 +20,55 @@ const upsert = `INSERT INTO invoice_totals (period, time_zone, kind, destination
     tax = tax + excluded.tax, shipping_net = shipping_net + excluded.shipping_net,
     shipping_gross = shipping_gross + excluded.shipping_gross`
 
+const getSign = (kind: Invoice['kind']): number => (kind === 'invoice' ? 1 : -1)
+
 function classify({ kind, isReversal, isRepeat, replaces }: Document): string {
   if ((isReversal ?? isRepeat ?? replaces) !== undefined) return 'reissues'
   return kind === 'invoice' ? 'sales' : 'refunds'
 }
 
 /**
- * Returns the net and gross shipping that a document has at one tax rate, minus the shipping of the
- * `deducted` credit notes. It subtracts before it rounds, so that a reversal and its replacement invoice
- * cancel out to the cent.
+ * Returns the net and gross shipping that a document books at one tax rate. For a credit note, that is what its
+ * invoice had left before it, less what is left after it, so that all documents of a refunded order cancel out
+ * to the cent. A reversal prints the invoice's full shipping, but takes only what was left.
  */
-function getShipping(document: Document, deducted: readonly Document[], rate: string) {
-  const { pricesIncludeTax, taxes } = document
-  const sumShares = ({ shipping }: Document): number =>
-    sum(shipping?.shares.map((share) => (share.rate === rate ? share.amount : 0)) ?? [])
-  const shares = [{ rate, amount: sumShares(document) - sumBy(deducted, sumShares) }]
-  const [line] = computeTaxes(shares, pricesIncludeTax, new Map(taxes.map((one) => [one.rate, one.parts])))
-  return { net: line!.net, gross: line!.net + line!.tax }
+function getShipping(document: Document, earlier: readonly Document[], rate: string) {
+  const { pricesIncludeTax, taxes, books, isReversal } = document
+  const names = new Map(taxes.map((one) => [one.rate, one.parts]))
+  const sumShares = ({ kind, shipping }: Document): number =>
+    getSign(kind) * sumBy(shipping?.shares ?? [], (share) => (share.rate === rate ? share.amount : 0))
+  const book = (amount: number) =>
+    toBookTaxes(computeTaxes([{ rate, amount }], pricesIncludeTax, names), books)[0]!
+  const left = sumBy(earlier, sumShares)
+  const before = book(left)
+  const after = book(isReversal ? 0 : left + sumShares(document))
+  const net = after.net - before.net
+  return [net, net + after.tax - before.tax]
 }
 
 /**
- * For a reversal (the credit note that withdraws a whole invoice), returns the invoice's earlier credit
- * notes. The reversal prints the invoice's full shipping, so the shipping in those credit notes must be
- * deducted from it.
+ * Adds a document that is about to be stored to the running sums, in the shop's currency. `earlier` is as for
+ * `bookTaxes`. Each tax rate gets rows with these scopes:
+ *
+ * - `unnamed`, or `sum` if the rate consists of named taxes. `name` is the further currency, if there is one.
+ * - `part` for each named tax, such as GST, with its `name`.
+ * - `currency` for the unconverted amounts in the further currency `name`.
  */
-function listDeducted(connection: Connection, { isReversal, order, corrects }: Document): Document[] {
-  if (isReversal === undefined) return []
-  const sql = `SELECT json FROM invoices INDEXED BY invoices_by_order
-    WHERE "order" = ? AND json ->> 'corrects' = ?`
-  return connection.allJson(sql, order, corrects)
-}
-
-/**
- * Adds a document that is about to be stored to the running sums. A rate that consists of named taxes, such
- * as GST and PST, gets one row with the scope `sum`, and one row with the scope `part` for each tax.
- */
-export function addToTotals(connection: Connection, document: Document): void {
-  const { issuedAt, timeZone, destinationCountry, taxCountry, exemption, taxes } = document
+export function addToTotals(connection: Connection, document: Document, earlier: readonly Document[]): void {
+  const { issuedAt, timeZone, destinationCountry, taxCountry, exemption, books } = document
   const key = [toPeriod(issuedAt), timeZone, classify(document), destinationCountry ?? '', taxCountry ?? '']
-  const sign = document.kind === 'invoice' ? 1 : -1
-  const deducted = listDeducted(connection, document)
-  for (const [index, { rate, net, tax, parts }] of taxes.entries()) {
+  const sign = getSign(document.kind)
+  const currency = books ? document.currency : ''
+  for (const [index, printed] of document.taxes.entries()) {
+    const { rate, net, tax, parts } = books?.taxes[index] ?? printed
     const reason = rate === '0' && exemption ? getReason(exemption) : ''
-    const shipping = getShipping(document, deducted, rate)
-    const add = (labels: readonly string[], count: number, amounts: readonly number[]) =>
-      connection.run(upsert, ...key, ...labels, count, ...amounts.map((amount) => sign * amount))
-    add([rate, reason, parts === undefined ? 'unnamed' : 'sum', ''], Number(index === 0), [
-      net,
-      tax,
-      shipping.net,
-      shipping.gross,
-    ])
-    for (const part of parts ?? []) add([part.rate, reason, 'part', part.name], 0, [net, part.tax, 0, 0])
+    const add = (scope: string, name: string, line: TaxLine, count = 0, shipping = [0, 0]) => {
+      const amounts = [sign * line.net, sign * line.tax, ...shipping]
+      connection.run(upsert, ...key, line.rate, reason, scope, name, count, ...amounts)
+    }
+    const shipping = getShipping(document, earlier, rate)
+    add(parts ? 'sum' : 'unnamed', currency, { rate, net, tax }, Number(index === 0), shipping)
+    for (const part of parts ?? []) add('part', part.name, { ...part, net })
+    if (books) add('currency', currency, printed)
   }
 }

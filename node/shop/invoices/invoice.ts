@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { bookRateSchema } from '#node/shop/currency/conversion.ts'
 import { orderExemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { omittedText } from '#node/shop/quotes/offer.ts'
 import { sellerSchema } from '#node/shop/quotes/seller.ts'
@@ -139,6 +140,13 @@ export const invoiceSchema = z.object({
   adjustment: z.int(),
   taxes: z.array(taxLineSchema),
   total: z.int(),
+  /**
+   * Set if `currency` is not the shop's own: the book rate of the day of the order's first invoice, and what
+   * the document books in the shop's currency. `taxes` has the same rates as the document's.
+   */
+  books: bookRateSchema
+    .extend({ currency: currencySchema, taxes: z.array(taxLineSchema), total: z.int() })
+    .optional(),
 })
 /** An invoice or credit note. Amounts are in minor units, and are positive in a credit note too. */
 export type Invoice = z.infer<typeof invoiceSchema>

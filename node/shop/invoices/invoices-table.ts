@@ -3,8 +3,10 @@ import type { DocumentLanguage, StateDefinition } from '#node/core/state/definit
 import type { CoreRows } from '#node/core/state/rows.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
+import { sumGross } from '#node/shop/quotes/totals.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
+import { bookTaxes } from './books.ts'
 import { addToTotals } from './invoice-totals.ts'
 import {
   omitOffered,
@@ -40,7 +42,10 @@ const pageSizeBytesMax = 1_000_000
 /** The `shop.db` tables that invoices use. */
 export type InvoiceRows = QuoteRows & { readonly invoices: InvoiceTable }
 
-type OtherRows = Pick<CoreRows & QuoteRows, 'timelines' | 'settings' | 'pricing' | 'supports'> & {
+type OtherRows = Pick<
+  CoreRows & QuoteRows,
+  'timelines' | 'settings' | 'pricing' | 'currency' | 'supports'
+> & {
   readonly application: StateDefinition
 }
 type Row = { json: string; buyer: string | null; offered: string | null; is_erased: number | null }
@@ -237,11 +242,34 @@ export class InvoiceTable {
     return { series, sequence, number: formatNumber(series, sequence) }
   }
 
+  /** For a credit note, returns its invoice and then that invoice's credit notes, without their buyer. */
+  #listEarlier({ order, corrects }: InvoiceDraft): Invoice[] {
+    const sql = `SELECT json FROM invoices INDEXED BY invoices_by_order
+      WHERE "order" = ? AND ? IN (number, json ->> 'corrects') ORDER BY id`
+    return corrects === null ? [] : this.#connection.allJson(sql, order, corrects)
+  }
+
+  /**
+   * Returns the `books` of a new document. An order's first invoice takes today's book rate, and its credit
+   * notes and replacements keep that rate.
+   */
+  #toBooks({ order, currency: code, taxes }: InvoiceDraft, earlier: readonly Invoice[]): Invoice['books'] {
+    const today = this.#rows.currency.resolve(code)
+    if (today.isOwn) return undefined
+    const [first] = this.listNumbers(order)
+    const { bookRate, digits, ownDigits } = first === undefined ? today : this.get(first)!.books!
+    const at = { bookRate, digits, ownDigits }
+    const booked = bookTaxes(taxes, earlier, at)
+    return { ...at, currency: this.#rows.currency.own().code, taxes: booked, total: sumGross(booked) }
+  }
+
   /** Stores a document with the shop's logo under the next number of its series, and returns that number. */
-  issue({ buyer, email, erasure, ...draft }: InvoiceDraft): string {
+  issue(given: InvoiceDraft): string {
+    const earlier = this.#listEarlier(given)
+    const { buyer, email, erasure, ...draft } = { ...given, books: this.#toBooks(given, earlier) }
     const { series, sequence, number } = this.#findNext(draft.kind === 'invoice' ? 'invoices' : 'creditNotes')
     const format = { formatVersion: 2, hasExactPrices: this.#rows.supports({ level: 4 }) || undefined }
-    addToTotals(this.#connection, draft)
+    addToTotals(this.#connection, draft, earlier)
     this.#connection.run(
       `INSERT INTO invoices (number, series, sequence, kind, "order", issued_at, total, json)
         VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,

@@ -1,6 +1,13 @@
 import type { Reader, Report } from '#node/core/state/reports/report.ts'
 import { Temporal } from '#util/temporal.ts'
-import { addMonths, toMonths, type EuSalesRow, type MonthAmounts, type MonthSummary } from './month.ts'
+import {
+  addMonths,
+  toMonths,
+  type CurrencySums,
+  type EuSalesRow,
+  type MonthAmounts,
+  type MonthSummary,
+} from './month.ts'
 import { getWidestRange } from './periods.ts'
 
 const monthsShown = 12
@@ -25,22 +32,29 @@ const ofMonth = `${ranges} invoice_totals
  */
 const isUsed = 'HAVING max(net != 0 OR tax != 0 OR shipping_gross != 0)'
 
-const totalSql = `SELECT ${amounts} ${ofMonth} AND scope != 'part'`
+const totalSql = `SELECT ${amounts} ${ofMonth} AND scope IN ('unnamed', 'sum')`
 const countsSql = `SELECT ${byKind('documents')} ${ofMonth}`
 const rowsSql = `SELECT nullif(destination_country, '') AS destinationCountry, ${rate}, ${amounts} ${ofMonth}
-  AND scope != 'part'
+  AND scope IN ('unnamed', 'sum')
   GROUP BY destination_country, tax_country, rate, exemption ${isUsed}
   ORDER BY destination_country, tax_country, CAST(rate AS REAL) DESC, exemption`
-const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, total(net) AS net, total(tax) AS tax ${ofMonth}
-  AND scope != 'sum'
-  GROUP BY tax_country, name, rate, exemption ${isUsed}
-  ORDER BY tax_country, name, CAST(rate AS REAL) DESC, exemption`
+const taxName = "iif(scope = 'part', name, NULL)"
+const taxesSql = `SELECT ${rate}, ${taxName} AS name, total(net) AS net, total(tax) AS tax ${ofMonth}
+  AND scope IN ('unnamed', 'part')
+  GROUP BY tax_country, ${taxName}, rate, exemption ${isUsed}
+  ORDER BY tax_country, ${taxName}, CAST(rate AS REAL) DESC, exemption`
+const printed = "FILTER (WHERE scope = 'currency' OR name = '')"
+const booked = "FILTER (WHERE scope != 'currency')"
+const currenciesSql = `SELECT nullif(name, '') AS currency,
+    total(net) ${printed} AS net, total(tax) ${printed} AS tax, total(net + tax) ${printed} AS gross,
+    total(net) ${booked} AS bookNet, total(tax) ${booked} AS bookTax, total(net + tax) ${booked} AS bookGross
+  ${ofMonth} AND scope != 'part' GROUP BY name ORDER BY name`
 /**
  * Sums the tax-free sales to companies in other member states. It reads the documents themselves, because
  * `invoice_totals` must hold no personal data. These documents have no tax, so a total is a net amount.
  */
 const euSalesSql = `SELECT buyer ->> 'vatId' AS vatId, json ->> '$.exemption.euSale' AS reason,
-    total(iif(kind = 'invoice', total, -total)) AS net
+    total(iif(kind = 'invoice', 1, -1) * ifnull(json ->> '$.books.total', total)) AS net
   ${ranges} invoices INDEXED BY invoices_of_eu_sales LEFT JOIN invoice_buyers USING (id)
   WHERE json ->> '$.exemption.euSale' IS NOT NULL AND json ->> 'timeZone' = zone
     AND invoices.issued_at >= starts_at AND invoices.issued_at < ends_at
@@ -84,6 +98,7 @@ export const monthReport: Report<{ readonly month: string }, MonthSummary> = {
     }
     const bounds = findRanges(reader, request.month)
     const total = reader.one<MonthAmounts>(totalSql, bounds)!
+    const currencies = reader.all<CurrencySums>(currenciesSql, bounds)
     return {
       month,
       ...(isYear && { year: request.month }),
@@ -92,6 +107,7 @@ export const monthReport: Report<{ readonly month: string }, MonthSummary> = {
       rows: reader.all<MonthSummary['rows'][number]>(rowsSql, bounds),
       taxes: reader.all<MonthSummary['taxes'][number]>(taxesSql, bounds),
       euSales: reader.all<EuSalesRow>(euSalesSql, bounds),
+      ...(currencies.some(({ currency }) => currency !== null) && { currencies }),
       months: isYear ? months : [...months, { month, ...total }],
     }
   },

@@ -1,4 +1,7 @@
-/** The sums of a month's documents. Amounts are in minor units, and those of credit notes are negative. */
+/**
+ * The sums of a month's documents. Amounts are in minor units of the shop's currency, and those of credit notes
+ * are negative.
+ */
 
 import { z } from 'zod'
 import { euSaleSchema, reasonSchema } from '#node/shop/quotes/exemption.ts'
@@ -51,6 +54,12 @@ const amountsSchema = z.object({
 /** The sums of some documents. */
 export type MonthAmounts = z.infer<typeof amountsSchema>
 
+const currencySumsSchema = amountsSchema
+  .pick({ net: true, tax: true, gross: true })
+  .extend({ currency: text().nullable(), bookNet: z.int(), bookTax: z.int(), bookGross: z.int() })
+/** The sums of the documents in one currency, as printed and as booked. `currency` is null for the shop's own. */
+export type CurrencySums = z.infer<typeof currencySumsSchema>
+
 export const monthSummarySchema = z.object({
   /** The month (`YYYY-MM`). For the sums of a year, it is December of that year. */
   month: text(),
@@ -71,6 +80,8 @@ export const monthSummarySchema = z.object({
    * buyer was erased and the invoice no longer retains the buyer's details.
    */
   euSales: z.array(z.object({ vatId: text().nullable(), reason: euSaleSchema, net: z.int() })),
+  /** Set if a document is in a further currency. */
+  currencies: z.array(currencySumsSchema).optional(),
   /** The twelve months through this one, oldest first. */
   months: z.array(amountsSchema.extend({ month: text() })),
 })

@@ -3,9 +3,9 @@
  * replace it. The amounts come from the stored documents alone, because the order may already have changed.
  */
 
-import { sumGross, type TaxLine } from '#node/shop/quotes/totals.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
+import { sumGross } from '#node/shop/quotes/totals.ts'
 import { sumBy } from '#util/lists.ts'
+import { addTaxes } from './books.ts'
 import type { Invoice } from './invoice.ts'
 
 /**
@@ -18,19 +18,7 @@ export function computeReversal(
   creditNotes: readonly Invoice[],
 ): Pick<Invoice, 'taxes' | 'adjustment' | 'total'> {
   const credited = creditNotes.flatMap(({ taxes }) => taxes)
-  const taxes = invoice.taxes.map(({ rate, net, tax, parts }): TaxLine => {
-    const own = credited.filter((line) => line.rate === rate)
-    const left = parts?.map((part, index) => ({
-      ...part,
-      tax: part.tax - sumBy(own, (line) => line.parts?.[index]?.tax ?? 0),
-    }))
-    return {
-      rate,
-      net: net - sumBy(own, (line) => line.net),
-      tax: tax - sumBy(own, (line) => line.tax),
-      ...omitUndefined({ parts: left }),
-    }
-  })
+  const taxes = addTaxes(invoice.taxes, -1, credited)
   const deducted = invoice.pricesIncludeTax ? sumGross(credited) : sumBy(credited, ({ net }) => net)
   return { taxes, adjustment: invoice.adjustment - deducted, total: sumGross(taxes) }
 }

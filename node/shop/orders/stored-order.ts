@@ -59,6 +59,9 @@ export function typeOf(field: keyof OrderRecord): string {
 /** The SQL for the time at which an order was placed. */
 export const createdAt = valueOf('createdAt')
 
+/** The SQL for the `conversion` of an order as JSON. It is null for an order in the shop's own currency. */
+export const conversion = `iif(json GLOB '*version":{*', json -> 'conversion', NULL)`
+
 /**
  * A SQL fragment for a contact's lowercase e-mail address, to be followed by `= ?`. It repeats the conditions
  * of the partial index `order_contacts_by_email`, so that SQLite can use that index.
@@ -139,19 +142,25 @@ export const mayBeAdjusted = `(status = 'refunded' OR json GLOB '*credit":*' OR 
 export const mayHaveDiscount = `(instr(json, '"discountCode":{') OR instr(json, '"promotions":'))`
 
 /** An order's lines and their prices, without its history. */
-export type PlainOrder = Pick<OrderRecord, 'lines' | 'catalogVersion'> & {
+export type PlainOrder = Pick<OrderRecord, 'lines' | 'catalogVersion' | 'conversion'> & {
   readonly quote?: Pick<Totals, 'lines' | 'taxes' | 'pricesIncludeTax'>
 }
 
 /** The SQL for a `PlainOrder`. Reading it takes half as long as reading the whole order. */
 export const plainOrder = `json_extract(json, '$.lines', '$.catalogVersion', '$.quote.lines', '$.quote.taxes',
-  '$.quote.pricesIncludeTax')`
+  '$.quote.pricesIncludeTax', '$.conversion')`
 
 /** Parses the value of `plainOrder`. */
 export function parsePlainOrder(json: string): PlainOrder {
-  type Values = [OrderRecord['lines'], number, Totals['lines'] | null, Totals['taxes'], boolean]
-  const [lines, catalogVersion, priced, taxes, pricesIncludeTax] = JSON.parse(json) as Values
-  return priced
-    ? { lines, catalogVersion, quote: { lines: priced, taxes, pricesIncludeTax } }
-    : { lines, catalogVersion }
+  type Values = [
+    OrderRecord['lines'],
+    number,
+    Totals['lines'] | null,
+    Totals['taxes'],
+    boolean,
+    OrderRecord['conversion'] | null,
+  ]
+  const [lines, catalogVersion, priced, taxes, pricesIncludeTax, at] = JSON.parse(json) as Values
+  const order = { lines, catalogVersion, conversion: at ?? undefined }
+  return priced ? { ...order, quote: { lines: priced, taxes, pricesIncludeTax } } : order
 }

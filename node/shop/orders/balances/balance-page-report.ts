@@ -1,4 +1,5 @@
 import type { Report } from '#node/core/state/reports/report.ts'
+import { toBookAmount } from '#node/shop/currency/conversion.ts'
 import { createdAt, valueOf } from '#node/shop/orders/stored-order.ts'
 import { scanBalances } from './balance-scan.ts'
 import type { BalancePage, BalancePageQuery } from './balances.ts'
@@ -16,8 +17,15 @@ export const balancePageReport: Report<BalancePageQuery, BalancePage> = {
   *read(reader, { before, after }) {
     const items: BalancePage['items'] = []
     for (const { batch, after: next } of scanBalances(reader, before, after)) {
-      for (const { index, ...open } of batch)
-        items.push({ ...reader.one<{ number: string; createdAt: string }>(headSql, index)!, ...open })
+      for (const { index, conversion, ...open } of batch)
+        items.push({
+          ...reader.one<{ number: string; createdAt: string }>(headSql, index)!,
+          ...open,
+          ...(conversion && {
+            currency: conversion.code,
+            bookBalance: toBookAmount(open.balance, conversion),
+          }),
+        })
       if (items.length >= pageLengthMin || (yield)) return { items, next }
     }
     return { items, next: null }

@@ -1,7 +1,10 @@
 import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
+import { toBookAmount } from '#node/shop/currency/conversion.ts'
+import { bookOrderAmount } from '#node/shop/orders/ledger/books.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import { indexedThrough } from '#node/shop/orders/search/order-texts.ts'
 import { createdAt, lacksInvoice, parseOrder } from '#node/shop/orders/stored-order.ts'
+import { ascending } from '#util/lists.ts'
 import { scanBalances } from './balance-scan.ts'
 import type { BalancePeriod, Balances } from './balances.ts'
 
@@ -30,7 +33,7 @@ function* findUninvoiced(reader: Reader, { from, to }: BalancePeriod): Steps<Bal
     for (const { json } of reader.all<{ json: string }>(uninvoicedSql, start, end)) {
       const order = parseOrder(json)
       found.orders += 1
-      found.amount += order.total - sumCredits(order)
+      found.amount += bookOrderAmount(order, order.total - sumCredits(order))
       if (found.first.length < namedOrdersMax) found.first.push({ id: order.id, number: order.number! })
     }
     start = end
@@ -45,16 +48,29 @@ export const balanceReport: Report<BalancePeriod, Balances> = {
   *read(reader, period) {
     const uninvoiced = yield* findUninvoiced(reader, period)
     const none = () => ({ orders: 0, amount: 0 })
-    const sums = { unpaid: none(), shippedUnpaid: none(), cancelledUnpaid: none(), refundsDue: none() }
+    const createSums = () => ({
+      unpaid: none(),
+      shippedUnpaid: none(),
+      cancelledUnpaid: none(),
+      refundsDue: none(),
+    })
+    const sums = createSums()
+    const byCurrency = new Map<string | null, typeof sums>()
     for (const { batch } of scanBalances(reader, period.before)) {
-      for (const { kind, balance } of batch) {
+      for (const { kind, balance, conversion } of batch) {
+        const unconverted = byCurrency.getOrInsertComputed(conversion?.code ?? null, createSums)[kind]
+        unconverted.orders += 1
+        unconverted.amount += Math.abs(balance)
         sums[kind].orders += 1
-        sums[kind].amount += Math.abs(balance)
+        sums[kind].amount += toBookAmount(Math.abs(balance), conversion)
       }
       yield
     }
+    const currencies = Array.from(byCurrency, ([currency, own]) => ({ currency, ...own }))
+    currencies.sort(ascending(({ currency }) => currency ?? ''))
     return {
       ...sums,
+      ...(currencies.some(({ currency }) => currency !== null) && { currencies }),
       uninvoiced,
       awaitingTrustedDate: reader.numbers('SELECT count(*) FROM held_invoices')[0]!,
       withheldAfterRestore: reader.numbers('SELECT ifnull(sum(withheld), 0) FROM order_hours')[0]!,

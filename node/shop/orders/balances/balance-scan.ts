@@ -4,11 +4,12 @@
  */
 
 import type { Reader } from '#node/core/state/reports/report.ts'
+import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { listEvents } from '#node/shop/orders/ledger/events.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderStatus } from '#node/shop/orders/order.ts'
-import { parseOrder } from '#node/shop/orders/stored-order.ts'
+import { conversion, parseOrder } from '#node/shop/orders/stored-order.ts'
 import type { LogIndex } from '#util/ids.ts'
 import type { BalanceKind } from './balances.ts'
 
@@ -21,13 +22,24 @@ const candidatesPerStep = 500
 
 const stepEndSql = `SELECT max(log_index) AS last FROM
   (SELECT log_index FROM order_balances WHERE log_index > ? ORDER BY log_index LIMIT ${rowsPerStep})`
-const candidatesSql = `SELECT log_index AS "index", status, iif(changed_at < ?, balance, NULL) AS balance
+const candidatesSql = `SELECT log_index AS "index", status, iif(changed_at < ?, balance, NULL) AS balance,
+    (SELECT ${conversion} FROM orders WHERE orders.log_index = order_balances.log_index) AS conversion
   FROM order_balances WHERE log_index > ? AND log_index <= ? AND placed_at < ?
     AND (changed_at >= ? OR balance IS NOT 0) ORDER BY log_index LIMIT ${candidatesPerStep}`
 
-type Row = { readonly index: LogIndex; readonly status: OrderStatus; readonly balance: number | null }
+type Row = {
+  readonly index: LogIndex
+  readonly status: OrderStatus
+  readonly balance: number | null
+  readonly conversion: string | null
+}
 /** An order whose balance is not 0. `index` is that of the log entry that created it. */
-export type OpenBalance = { readonly index: LogIndex; readonly kind: BalanceKind; readonly balance: number }
+export type OpenBalance = {
+  readonly index: LogIndex
+  readonly kind: BalanceKind
+  readonly balance: number
+  readonly conversion: SellingCurrency | undefined
+}
 
 function replayUntil(reader: Reader, index: LogIndex, before: string) {
   const { json } = reader.one<{ json: string }>('SELECT json FROM orders WHERE log_index = ?', index)!
@@ -63,7 +75,8 @@ export function* scanBalances(
       after = rows.length === candidatesPerStep ? rows.at(-1)!.index : last
       const batch = rows.flatMap(({ index, ...stored }) => {
         const { status, balance } = stored.balance === null ? replayUntil(reader, index, before) : stored
-        return balance ? { index, kind: classify(status, balance), balance } : []
+        const at = stored.conversion === null ? undefined : (JSON.parse(stored.conversion) as SellingCurrency)
+        return balance ? { index, kind: classify(status, balance), balance, conversion: at } : []
       })
       yield { batch, after }
     }

@@ -2,14 +2,21 @@ import { z } from 'zod'
 import { nonNegativeInt, orderIdSchema, text } from '#util/id-schemas.ts'
 
 const sumSchema = z.object({ orders: z.int(), amount: z.int() })
-/** What was owed at an instant, and the orders that lack documents. */
-export const balancesSchema = z.object({
+const owedSchema = z.object({
   /** What customers owe for orders that have not shipped, and for those that have. */
   unpaid: sumSchema,
   shippedUnpaid: sumSchema,
   /** What customers owe for orders that are canceled or refunded, such as after a chargeback. */
   cancelledUnpaid: sumSchema,
   refundsDue: sumSchema,
+})
+/**
+ * What was owed at an instant, and the orders that lack documents. Amounts are in the shop's currency, at each
+ * order's book rate.
+ */
+export const balancesSchema = owedSchema.extend({
+  /** The unconverted sums, if a balance is open in a further currency. `currency` is null for the shop's own. */
+  currencies: z.array(owedSchema.extend({ currency: text().nullable() })).optional(),
   /**
    * The period's paid or shipped orders that have no invoice: their number, their sum, and the first ten.
    * Free orders are left out, because they need no invoice.
@@ -45,7 +52,17 @@ export const balancePageQuerySchema = z.object({ before: text().max(40), after: 
 export type BalancePageQuery = z.infer<typeof balancePageQuerySchema>
 
 export const balancePageSchema = z.object({
-  items: z.array(z.object({ number: text(), createdAt: text(), kind: kindSchema, balance: z.int() })),
+  items: z.array(
+    z.object({
+      number: text(),
+      createdAt: text(),
+      kind: kindSchema,
+      balance: z.int(),
+      /** Set for an order in a further currency, with its balance in the shop's own. */
+      currency: text().optional(),
+      bookBalance: z.int().optional(),
+    }),
+  ),
   next: z.int().nullable(),
 })
 /**

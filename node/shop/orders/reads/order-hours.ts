@@ -1,6 +1,7 @@
 /** Writes the table `order_hours`: running sums of the orders by the UTC hour of their creation. */
 
 import type { Connection } from '#node/core/sqlite/connection.ts'
+import { bookOrderAmount } from '#node/shop/orders/ledger/books.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -12,11 +13,11 @@ const upsert = `INSERT INTO order_hours (hour, placed, total, refused, withheld)
   ON CONFLICT (hour) DO UPDATE SET placed = placed + excluded.placed, total = total + excluded.total,
     refused = refused + excluded.refused, withheld = withheld + excluded.withheld`
 
-/** Returns what an order adds to the sums of its hour. */
+/** Returns what an order adds to the sums of its hour. `total` is in the shop's currency. */
 export function toHourSums(order: OrderRecord): Record<'placed' | 'total' | 'refused', number> {
   const { status } = order
   return isSale(status)
-    ? { placed: 1, total: order.total - sumCredits(order), refused: 0 }
+    ? { placed: 1, total: bookOrderAmount(order, order.total - sumCredits(order)), refused: 0 }
     : { placed: 0, total: 0, refused: status === 'refused' ? 1 : 0 }
 }
 

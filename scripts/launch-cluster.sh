@@ -49,4 +49,6 @@ install() {
 system_path=$PATH
 use_node
 installed || install
+# The nodes serve the manual, and run in another directory.
+export DOCS_DIRECTORY="$root/docs"
 exec node "$root/scripts/launch-cluster.ts" "$@"

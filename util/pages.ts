@@ -1,9 +1,9 @@
 /** Builds references to the operator's documentation in docs/operating/, for use in error messages. */
 
 /**
- * The directory of the documentation. The `souk` command sets `DOCS_DIRECTORY` to where the pages are
- * installed, and the default suits a source checkout. The variable has no `SOUK_` prefix, because `souk
- * configure` would mistake it for a setting of the running node.
+ * The directory of the documentation. The `souk` command and the launcher set `DOCS_DIRECTORY`, and the
+ * default suits the root of a checkout. The variable has no `SOUK_` prefix, because `souk configure` would
+ * mistake it for a setting of the running node.
  */
 export const docsDirectory = process.env['DOCS_DIRECTORY'] ?? 'docs'
 

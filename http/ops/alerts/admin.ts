@@ -13,6 +13,7 @@ import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { remedyHtml } from '#http/core/ui/manual-links.ts'
 import { remedies } from '#http/shop/mail/admin/problems.ts'
 import { alertSetting, extraAddressesMax } from '#node/ops/alerts/settings.ts'
 import type { AlertStatus, AlertTest } from '#node/ops/alerts/status.ts'
@@ -41,7 +42,7 @@ function statusHtml({ shop }: AdminVisit, status: AlertStatus): Html {
 function openHtml({ shop }: AdminVisit, { open }: AlertStatus): Html | '' {
   const items = [...Map.groupBy(open, ({ sentence }) => sentence).values()].map(([first]) => {
     const { sentence, remedy, since } = first!
-    return html`<div lang="en"><strong>${sentence}</strong> ${remedy}</div>
+    return html`<div lang="en"><strong>${sentence}</strong> ${remedyHtml(remedy)}</div>
       <small>${relativeTime(shop, since)}</small>`
   })
   const intro = t('An alert stays open for a while after its trouble is gone, in case that returns.')

@@ -1,10 +1,9 @@
 /** Shows on the dashboard the same problems ("troubles") that `souk status` reports. */
 
 import type { AppContext } from '#http/core/context.ts'
-import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { pagePath } from '#util/pages.ts'
+import { troubleLink } from '#http/core/ui/manual-links.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
 import { problemItem } from './slots.ts'
 
@@ -31,7 +30,8 @@ export function listTroubles({ node }: AppContext): Html[] {
     if (severity === 'info') return []
     const path = adminPaths[page] ?? '/cluster'
     const href = kind === 'webhook-failing' ? `${path}/${subject}` : path
-    const reference = t('See {path}.', { path: pagePath(`troubles/${page}`) })
-    return [problemItem(href, translateMessage(sentence), ` ${translateMessage(remedy ?? '')} ${reference}`)]
+    return [
+      problemItem(href, translateMessage(sentence), ` ${translateMessage(remedy ?? '')} `, troubleLink(page)),
+    ]
   })
 }

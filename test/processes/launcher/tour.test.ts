@@ -21,6 +21,8 @@ test(
       expect(seen).toMatch(/"quantity":3[^\n]*\nThe home server was (n\d), and is (?!\1)n\d\.$/m)
       expect(seen).toMatch(/^"vendor":"Atelier \d+"$/m)
       expect(seen).toMatch(/^souk_catalog_broadcasts_applied_total [1-9]/m)
+      const manual = await fetch(`${cluster.url('n1')}/cluster/manual/operating/troubles/dead-node.md`)
+      expect(manual.status, 'the status of a page of the manual').toBe(200)
     })
   },
 )

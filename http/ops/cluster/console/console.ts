@@ -4,6 +4,7 @@ import { toVisibleAddress } from '#http/core/routes/audience.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import { descriptionList, paragraph, strongText, textLink } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { remedyHtml } from '#http/core/ui/manual-links.ts'
 import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { neverSeenMs, type ClusterView, type MemberStatus } from '#node/ops/monitoring/status.ts'
 import { formatDuration } from '#util/durations.ts'
@@ -11,7 +12,6 @@ import { formatCount } from '#util/format-count.ts'
 import { formatList } from '#util/format-list.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
 import { chartsHtml } from './charts.ts'
-import { remedyHtml } from './manual.ts'
 
 /** The script of the console. */
 export const consoleScript = defineAsset('cluster.js', new URL('./cluster.js', import.meta.url))

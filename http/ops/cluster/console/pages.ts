@@ -5,10 +5,11 @@ import { problemKinds } from '#http/core/routes/problems.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { table, textLink } from '#http/core/ui/components.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
+import { manualPath } from '#http/core/ui/manual-links.ts'
 import { SoukError } from '#util/errors.ts'
 import { consoleView } from './console.ts'
 import { docsView } from './docs-page.ts'
-import { manualPath, manualView } from './manual.ts'
+import { manualView } from './manual.ts'
 
 /** How long the console waits for the visitor's home server. It must stay quick while nodes fail. */
 const locateTimeoutMs = 500

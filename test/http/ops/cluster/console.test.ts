@@ -54,14 +54,35 @@ test('the cluster console shows a health problem and its remedy in the headline,
   }, waitTimeoutMs)
 })
 
-test('a remedy in the console links to its page of the manual, and nothing else on the host is served', async () => {
+test('a remedy in the console or on the dashboard links to its page of the manual, and nothing else on the host is served', async () => {
   const { cluster, app } = await startShop({ nodes: 3 })
   cluster.host('n3').kill()
   const href = '/cluster/manual/operating/troubles/dead-node.md'
   await vi.waitFor(async () => expect(await page(app)).toContain(`href="${href}"`), waitTimeoutMs)
+  const { cookie } = await operator(app)
+  await vi.waitFor(
+    async () => expect(await page(app, '/admin', cookie)).toContain(`href="${href}"`),
+    waitTimeoutMs,
+  )
   expect(await page(app, href)).toContain('<h1>A node is down</h1>')
   for (const path of ['..%2FREADME.md', 'cluster.png', 'operating/missing.md'])
     expect((await fetchFrom(app, `/cluster/manual/${path}`, { headers: browser })).status).toBe(404)
+})
+
+test('a member that is copying data is neither called healthy nor shown as an error', async () => {
+  const { app } = await startShop({ nodes: 2 })
+  const view = app.node.cluster.view()
+  const trouble = {
+    kind: 'replicating',
+    nodes: ['n2'],
+    sentence: 'Data is still being copied.',
+    remedy: null,
+  } as const
+  const members = view.members.map((one) => (one.node === 'n2' ? { ...one, troubles: [trouble] } : one))
+  vi.spyOn(app.node.cluster, 'view').mockReturnValue({ ...view, members })
+  const text = card(await page(app), 'n2')
+  expect(text).toContain('copying data')
+  expect(text).not.toMatch(/healthy|class="error"/)
 })
 
 test('the API reference, the page of API keys and the page of a 401 show how to send a key', async () => {

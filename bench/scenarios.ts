@@ -6,6 +6,7 @@ import { failover } from './scenarios/failover.ts'
 import { csvImport, workbookImport } from './scenarios/imports.ts'
 import { languages } from './scenarios/languages.ts'
 import { overload } from './scenarios/overload.ts'
+import { promotions } from './scenarios/promotions.ts'
 import { oneNode, realOrders, rush } from './scenarios/real-orders.ts'
 import { regions } from './scenarios/regions.ts'
 import { start } from './scenarios/start.ts'
@@ -26,6 +27,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     'workbook-import': workbookImport,
     languages,
     attributes,
+    promotions,
     start,
     overload,
     regions,

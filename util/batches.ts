@@ -18,3 +18,12 @@ export function* batches<T>(
   }
   if (batch.length > 0) yield batch
 }
+
+/** The length limit of a page of a list, in characters of JSON. 200 of the largest products would take 400 MB. */
+export const pageLengthMax = 4 * 1024 * 1024
+
+/** Returns the first items that fit into a page, and at least one. It reads only one item beyond them. */
+export function takePage<T>(items: Iterable<T>, measure = (item: T) => JSON.stringify([item]).length): T[] {
+  const [page = []] = batches(items, { countMax: Infinity, sizeBytesMax: pageLengthMax }, measure)
+  return page
+}

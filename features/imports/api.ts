@@ -1,7 +1,9 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { workbookType } from '#http/core/csv/choices.ts'
+import { importSizeBytesMax } from '#http/core/csv/limits.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
+import { partQuery } from '#http/core/routes/importable.ts'
 import {
   idempotencyKey,
   pathParameter,
@@ -15,7 +17,6 @@ import { eventStreamResponse, streamEndpoint } from '#http/core/routes/streams.t
 import { exportCatalog } from './catalog-export.ts'
 import { receiveImport } from './import.ts'
 import { getImportJobs } from './jobs.ts'
-import { importSizeBytesMax } from './limits.ts'
 import {
   formatJob,
   formatReport,
@@ -115,7 +116,8 @@ export const importRoutes = [
   }),
   administrator('catalog:read').get('/api/admin/export', {
     summary: 'Export the catalog',
-    query: exportQuery,
+    query: exportQuery.extend(partQuery.shape),
+    problems: ['conflict'],
     responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
     handler: (request) => exportCatalog(request, request.query.format),
   }),

@@ -1,11 +1,15 @@
 import { setImmediate } from 'node:timers/promises'
+import { importProductsMax, importSizeBytesMax } from '#http/core/csv/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { sendImportable } from '#http/core/routes/importable.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import type { ExportPart, FileFormat } from '#http/core/routes/responses.ts'
 import { toApiProduct, toAudience } from '#http/shop/catalog/serializers.ts'
 import type { NodeApi } from '#node/api.ts'
+import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import type { Audience } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
+import { batches } from '#util/batches.ts'
 import { hasErrorCode, SoukError } from '#util/errors.ts'
 import type { VariantId } from '#util/ids.ts'
 import { formatCsvHeader, formatCsvProduct, type AttributeColumns } from './csv/export.ts'
@@ -13,11 +17,13 @@ import { formatExportedStock, type ExportedStock } from './exported-stock.ts'
 import { optionColumnsMin } from './formats/shopify-columns.ts'
 import { attributeCellsMax, attributeColumnsMax } from './limits.ts'
 
+/** How much is exported between yields to the event loop. Blocking for seconds would stop Raft heartbeats. */
+const perTick = { countMax: 50, sizeBytesMax: 256 * 1024 }
 /**
- * How many products are exported between yields to the event loop. Blocking for seconds would stop Raft
- * heartbeats.
+ * The most bytes that the export of a variant or an image adds to twice its stored JSON: empty cells or
+ * default values, and the stock.
  */
-const productsPerTick = 50
+export const rowSizeBytesMax = 600
 /**
  * How long an export waits for a quorum of voters before it exports without stock levels. This is longer than
  * an election takes.
@@ -37,14 +43,12 @@ async function readTracking(node: NodeApi): Promise<Tracking> {
   }
 }
 
-async function* readProducts(node: NodeApi): AsyncGenerator<Product[]> {
-  const products: Product[] = []
-  for (const product of node.catalog.allProducts()) {
-    if (products.push(product) < productsPerTick) continue
-    yield products.splice(0)
+/** Yields the stored JSON of all products in batches, and lets the event loop turn between them. */
+async function* readBatches(node: NodeApi): AsyncGenerator<string[]> {
+  for (const texts of batches(node.catalog.allProductJson(), perTick, ({ length }) => length)) {
+    yield texts
     await setImmediate()
   }
-  yield products
 }
 
 /** The stock of each variant. A variant whose stock is unknown is absent. */
@@ -74,16 +78,25 @@ function formatJsonLine(node: NodeApi, product: Product, levels: Levels, audienc
 /** The columns of a CSV export that depend on the catalog: the number of options, and the attributes. */
 type CsvColumns = { readonly options: number; readonly attributes: AttributeColumns }
 
-/** @throws `conflict` if the attributes need more columns or cells than an import can read */
-async function listColumns(node: NodeApi): Promise<CsvColumns> {
+/**
+ * Returns the columns of a CSV export, or null for JSON Lines. `isSmall` says that an import certainly takes the
+ * file.
+ * @throws `conflict` if the attributes need more columns or cells than an import can read
+ */
+async function survey(node: NodeApi, format: FileFormat) {
   let options = optionColumnsMin
   let rowsCount = 0
+  let sizeBytes = 0
   const attributes = new Map<string, number>()
-  for await (const products of readProducts(node)) {
-    for (const product of products) {
+  for await (const texts of readBatches(node)) {
+    for (const text of texts) {
+      const product = parseProduct(text)
+      const rows = Math.max(product.variants.length, product.images.length)
       options = Math.max(options, product.options.length)
-      rowsCount += Math.max(product.variants.length, product.images.length)
-      for (const { name } of product.attributes) attributes.getOrInsert(name, attributes.size)
+      rowsCount += rows
+      sizeBytes += 2 * Buffer.byteLength(text) + rows * (rowSizeBytesMax + Buffer.byteLength(product.handle))
+      if (format === 'csv')
+        for (const { name } of product.attributes) attributes.getOrInsert(name, attributes.size)
     }
     if (attributes.size > attributeColumnsMax || attributes.size * rowsCount > attributeCellsMax)
       throw new SoukError(
@@ -91,7 +104,9 @@ async function listColumns(node: NodeApi): Promise<CsvColumns> {
         'the attributes have too many different names for the columns of a CSV file; export JSON Lines instead',
       )
   }
-  return { options, attributes }
+  const isSmall =
+    sizeBytes + attributes.size * rowsCount <= importSizeBytesMax && rowsCount <= importProductsMax
+  return { columns: format === 'csv' ? { options, attributes } : null, isSmall }
 }
 
 /** Yields a CSV file with these `columns`, or JSON Lines if they are null. */
@@ -103,7 +118,8 @@ async function* exportChunks(
 ): AsyncGenerator<ExportPart> {
   const { digits } = node.catalog.currency()
   if (columns !== null) yield formatCsvHeader(columns.options, audience, columns.attributes)
-  for await (const products of readProducts(node)) {
+  for await (const texts of readBatches(node)) {
+    const products = texts.map((text) => parseProduct(text))
     const levels = await readLevels(node, products, tracking)
     for (const product of products)
       yield {
@@ -119,15 +135,13 @@ async function* exportChunks(
 /**
  * Streams the whole catalog as a CSV or JSON Lines download. If no quorum of voters responds, the export
  * omits the stock levels, and its headers mark it as stale.
- * @throws `conflict` if the catalog does not fit into a CSV file
+ * @throws `conflict` if the catalog does not fit into a CSV file, or into one import
  */
-export async function exportCatalog(
-  { shop, context, staff }: AdminVisit,
-  format: FileFormat,
-): Promise<Response> {
-  const tracking = await readTracking(shop.node)
+export async function exportCatalog(visit: AdminVisit, format: FileFormat): Promise<Response> {
+  const { node } = visit.shop
+  const tracking = await readTracking(node)
   const headers = staleHeaders({ stale: tracking === 'unknown' })
-  const columns = format === 'csv' ? await listColumns(shop.node) : null
-  const parts = exportChunks(shop.node, columns, tracking, toAudience(staff))
-  return shop.responses.file(context, 'catalog', format, parts, headers)
+  const { columns, isSmall } = await survey(node, format)
+  const read = () => exportChunks(node, columns, tracking, toAudience(visit.staff))
+  return await sendImportable(visit, { stem: 'catalog', format, read, isSmall, headers })
 }

@@ -1,9 +1,7 @@
-/** The size limit of a file imported through the API. It fits a million products as CSV. */
-export const importSizeBytesMax = 1024 * 1024 * 1024
+import { importSizeBytesMax } from '#http/core/csv/limits.ts'
+
 /** The size limit of a file imported through the admin form. The file is held in memory. */
 export const importFormSizeBytesMax = 64 * 1024 * 1024
-/** The limit of products per import. Their handles are held in memory, at about 100 bytes each. */
-export const importProductsMax = 1_000_000
 /** The most attribute columns of a CSV export. An import and a spreadsheet hold 16,384 columns in all. */
 export const attributeColumnsMax = 10_000
 /**

@@ -13,6 +13,7 @@ import { openTable, type Table } from '#http/core/csv/open.ts'
 import { type Columns, formatHeader, formatRows } from '#http/core/csv/report.ts'
 import type { FileChoice } from '#http/core/csv/small-table.ts'
 import { checkRow, unreadable } from '#http/core/csv/table.ts'
+import type { ExportPart } from '#http/core/routes/responses.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { listLostPlaceholders } from '#http/core/ui/i18n/check.ts'
 import { type Message, withValues } from '#util/message.ts'
@@ -21,6 +22,9 @@ import { hasLetter } from './indexes.ts'
 import { hashText, isMessageContext } from './node/entry-ids.ts'
 import { type Filter, filterTexts, type Progress } from './progress.ts'
 import type { Text } from './texts.ts'
+
+/** The size limit of a translator's file. */
+export const fileSizeBytesMax = 32 * 1024 * 1024
 
 /** The reason why a translation is refused if the shop no longer has the text that was translated. */
 export const originalChanged = 'the original has been changed or deleted since'
@@ -34,7 +38,7 @@ export function toFingerprint(translation: string): string {
 }
 
 /** Yields the lines of a file with the texts that a filter selects. */
-export async function* formatTexts(progress: Progress, filter: Filter): AsyncGenerator<string> {
+export async function* formatTexts(progress: Progress, filter: Filter): AsyncGenerator<ExportPart> {
   const columns: Columns<Text> = {
     // The id of a row also says what the row was made from, so that each row can be checked on its own.
     ID: ({ id, translation }) => `${id}/${progress.locale}/${toFingerprint(translation)}`,
@@ -45,7 +49,8 @@ export async function* formatTexts(progress: Progress, filter: Filter): AsyncGen
     'Earlier or built-in translation': ({ earlier, builtIn }) => earlier?.translation ?? builtIn,
   }
   yield formatHeader(columns, 'point')
-  for await (const text of filterTexts(progress, filter)) yield formatRows(columns, [text], 'point')
+  for await (const text of filterTexts(progress, filter))
+    yield { id: text.id, format: () => formatRows(columns, [text], 'point') }
 }
 
 /** Returns a cell's text, without the apostrophe that the export has added to protect it. */

@@ -5,6 +5,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import { withVendorAttributes } from '#http/shop/catalog/attributes.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
+import { pageLengthMax } from '#util/batches.ts'
 import type { Handle } from '#util/ids.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import { productsPerSlice, readProductTexts, readRows, type ProductTexts } from './indexes.ts'
@@ -285,11 +286,16 @@ export async function readPage(progress: Progress, query: Filter & { limit: numb
   const counts = { missing: 0, outdated: 0, translated: 0, unused: 0 }
   const items: Text[] = []
   let next: string | null = null
+  let length = 0
   for (const { id, state, position, product } of await progress.list(query)) {
     counts[state] += 1
     if (!isSelected(query, state) || position < Number(query.cursor)) continue
-    if (items.length === query.limit) next ??= String(position)
-    else items.push(...[progress.find(id, product) ?? []].flat())
+    if (items.length === query.limit || length >= pageLengthMax) next ??= String(position)
+    else {
+      const text = progress.find(id, product)
+      if (text) items.push(text)
+      length += JSON.stringify(text).length
+    }
   }
   return { items, next, counts }
 }

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import type { AppRequest } from '#http/core/context.ts'
 import { formatHeader, formatRows, type Columns } from '#http/core/csv/report.ts'
+import { partQuery, sendImportable } from '#http/core/routes/importable.ts'
 import { formatPages } from '#http/core/routes/responses.ts'
 import { subscribersPerPageMax, type Subscriber } from './node/subscriber.ts'
 import { toLinkPath } from './schemas.ts'
@@ -13,7 +14,9 @@ import { subscribersOf } from './service.ts'
  * The query of an export. An export has only one status, so that staff can't accidentally e-mail people who
  * have unsubscribed.
  */
-export const exportQuery = z.object({ status: z.enum(['subscribed', 'unsubscribed']).default('subscribed') })
+export const exportQuery = partQuery.extend({
+  status: z.enum(['subscribed', 'unsubscribed']).default('subscribed'),
+})
 
 /**
  * Responds with a CSV file of the subscribers with one status. The unsubscribe links are included only for
@@ -38,6 +41,7 @@ export async function exportSubscribers(
   }
   const read = (cursor?: number) => subscribersOf(shop).list({ status, cursor, limit: subscribersPerPageMax })
   const format = (one: Subscriber): string => formatRows(columns, [one], 'point')
-  const texts = formatPages(await read(), read, ({ id }) => id, format, formatHeader(columns, 'point'))
-  return shop.responses.file(context, status, 'csv', texts)
+  const first = await read()
+  const readAll = () => formatPages(first, read, ({ id }) => id, format, formatHeader(columns, 'point'))
+  return await sendImportable({ shop, context }, { stem: status, format: 'csv', read: readAll })
 }

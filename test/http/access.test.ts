@@ -5,7 +5,7 @@
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, test, vi } from 'vitest'
-import { importSizeBytesMax } from '#features/imports/limits.ts'
+import { importSizeBytesMax } from '#http/core/csv/limits.ts'
 import { problemKinds } from '#http/core/routes/problems.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import { asAdmin, fetchFrom, guest, shareStockedShop, startShop, stockedShop } from '#test/fixtures/shop.ts'

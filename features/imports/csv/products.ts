@@ -15,11 +15,11 @@ import type {
   Rows,
 } from '#features/imports/formats/format.ts'
 import { OldUrlReader } from '#features/imports/formats/old-urls.ts'
-import { importProductsMax } from '#features/imports/limits.ts'
 import type { Spool } from '#features/imports/spool.ts'
 import type { Warn } from '#features/imports/warnings.ts'
 import { quote } from '#http/core/csv/cells.ts'
 import { createRepeatCheck } from '#http/core/csv/find-header.ts'
+import { importProductsMax } from '#http/core/csv/limits.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { checkRow, LineError, Row, type CellValues } from '#http/core/csv/table.ts'
 import type { Currency } from '#util/currencies.ts'

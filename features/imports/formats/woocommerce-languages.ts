@@ -7,10 +7,10 @@
  * all languages in one text: `[:en]Vase[:de]Glasvase[:]`.
  */
 
-import { importProductsMax } from '#features/imports/limits.ts'
 import { Spool } from '#features/imports/spool.ts'
 import type { Warnings } from '#features/imports/warnings.ts'
 import { quote } from '#http/core/csv/cells.ts'
+import { importProductsMax } from '#http/core/csv/limits.ts'
 import { Row, unreadable, type CellValues, type Header } from '#http/core/csv/table.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { FileRow, FormatContext } from './format.ts'

@@ -2,7 +2,12 @@
 
 import { html } from 'hono/html'
 import { requireLocale, saveChanges } from '#features/languages/actions.ts'
-import { openTranslations, readTranslations, translationFields } from '#features/languages/csv.ts'
+import {
+  fileSizeBytesMax,
+  openTranslations,
+  readTranslations,
+  translationFields,
+} from '#features/languages/csv.ts'
 import { readProgress } from '#features/languages/progress.ts'
 import { quote } from '#http/core/csv/cells.ts'
 import type { Table } from '#http/core/csv/open.ts'
@@ -22,7 +27,6 @@ import { nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { listPath, toTextsHref } from './languages.ts'
 
-const fileSizeBytesMax = 32 * 1024 * 1024
 /** How many changes, and how many bad rows, the preview lists. */
 const listedMax = 200
 

@@ -10,7 +10,7 @@ import {
   textsQuery,
   toKept,
 } from '#features/languages/actions.ts'
-import { formatTexts, originalChanged, toFingerprint } from '#features/languages/csv.ts'
+import { fileSizeBytesMax, formatTexts, originalChanged, toFingerprint } from '#features/languages/csv.ts'
 import { editRecords } from '#features/languages/dictionary.ts'
 import { findProduct } from '#features/languages/node/entry-ids.ts'
 import { filterTexts, type Kind, readPage, readProgress } from '#features/languages/progress.ts'
@@ -19,6 +19,7 @@ import { hasPermission } from '#http/core/auth/roles.ts'
 import { normalizeCell } from '#http/core/csv/cells.ts'
 import { largeForm, queryTextLengthMax } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage, nonEmptyQuery } from '#http/core/routes/admin-page.ts'
+import { sendImportable } from '#http/core/routes/importable.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb, toSentence } from '#http/core/ui/admin-components.ts'
@@ -325,7 +326,12 @@ export const textPages = [
   adminPage('catalog:write').post(`${route}/keep`, keepAll),
   adminPage('catalog:write').post(`${route}/same`, markAsSame),
   adminPage('catalog:read').get(`${route}/csv`, async (visit) => {
-    const { shop, context, locale, progress, filter } = await open(visit)
-    return shop.responses.file(context, `translations-${locale}`, 'csv', formatTexts(progress, filter))
+    const { locale, progress, filter } = await open(visit)
+    return await sendImportable(visit, {
+      stem: `translations-${locale}`,
+      format: 'csv',
+      read: () => formatTexts(progress, filter),
+      sizeBytesMax: fileSizeBytesMax,
+    })
   }),
 ]

@@ -7,6 +7,7 @@ import { z } from '@hono/zod-openapi'
 import type { Permission } from '#http/core/auth/roles.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import type { RecordKind, Stored } from '#node/api.ts'
+import { takePage } from '#util/batches.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { administrator, JsonResult } from './endpoint.ts'
@@ -45,8 +46,9 @@ function listEndpoint<Value>(path: string, kind: RecordKind<Value>, read: Permis
       if (cursor !== undefined && first === 0)
         throw invalidField('cursor', 'the cursor does not belong to this list; start again without it')
       const ids = all.slice(first, first + limit).map((one) => getId(kind, one))
-      const items = ids.flatMap((id) => node.records.find(kind, id) ?? []).map(({ value }) => value)
-      return { items, next: first + limit < all.length ? ids.at(-1) : null }
+      const items = takePage(ids.values().map((id) => node.records.find(kind, id)?.value))
+      const next = first + items.length < all.length ? ids[items.length - 1] : null
+      return { items: items.filter(Boolean), next }
     },
   })
 }

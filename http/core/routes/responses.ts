@@ -26,7 +26,7 @@ const textsPerTick = 25
  * Joins texts into chunks of at least `chunkLengthMin`. It yields to the event loop regularly, so the
  * producer of `texts` does not have to.
  */
-async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Array> {
+export async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Array> {
   let count = 0
   let waiting = ''
   for await (const text of texts) {

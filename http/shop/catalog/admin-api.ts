@@ -98,7 +98,7 @@ export const productRoutes = [
     responses: { 200: productListResponse },
     handler: ({ shop, query, staff }) =>
       shop.responses.jsonText(
-        serializeProductList(shop.node, query, toProductQuery(query, query.status), toAudience(staff)),
+        serializeProductList(shop, query, toProductQuery(query, query.status), toAudience(staff)),
       ),
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}', {

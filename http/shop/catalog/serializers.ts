@@ -3,6 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import type { SharedContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
+import { languageProviders } from '#http/core/languages.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { JsonText } from '#http/core/routes/shared.ts'
 import { isUnchanged } from '#http/core/routes/versions.ts'
@@ -16,9 +17,10 @@ import {
   type FieldValues,
 } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
+import { takePage } from '#util/batches.ts'
 import type { Currency } from '#util/currencies.ts'
 import { isMoney, type Money } from '#util/money.ts'
-import { chooseVariant, parseProducts, toProductQuery } from './actions.ts'
+import { chooseVariant, toProductQuery } from './actions.ts'
 import { withVendorAttributes } from './attributes.ts'
 import { productResponse, variantResponse } from './response-schemas.ts'
 import { productsQuery } from './schemas.ts'
@@ -87,19 +89,30 @@ export function toApiProduct(node: SharedContext['node'], product: Product, audi
   return buildApiProduct(shown, audience, catalog.currency(), stock.wasAnySoldOut() ? stock : alwaysAvailable)
 }
 
-/** Returns a page of products as JSON. Facets are opt-in, because they cost more than the page itself. */
+/**
+ * Returns a page of products as JSON. The page ends early if it would exceed `pageLengthMax` as it is sent,
+ * with the vendors' attributes and the translations. Facets are opt-in, because they cost more than the page.
+ */
 export function serializeProductList(
-  node: SharedContext['node'],
+  shop: SharedContext,
   query: z.output<typeof productsQuery>,
   wanted = toProductQuery(query, 'active'),
   audience: Audience = 'shoppers',
 ): string {
+  const { node } = shop
   const page = node.search.products(wanted)
-  const { next, total, nearest, matchingVariants } = page
+  const translator = shop.inOwnLanguage && languageProviders.list(shop)[0]
+  const items = takePage(
+    page.items
+      .values()
+      .map((text) => JSON.stringify(toApiProduct(node, JSON.parse(text) as Product, audience))),
+    (text) => (translator?.translateJson(shop, text, '') ?? text).length,
+  )
+  const { next, total, nearest, matchingVariants } =
+    items.length < page.items.length ? node.search.products({ ...wanted, limit: items.length }) : page
   const chosen = Object.entries(matchingVariants).map(([handle, ids]) => [handle, chooseVariant(node, ids)])
   const hasMatches = (wanted.q ?? wanted.options ?? chosen[0]) !== undefined
-  return JSON.stringify({
-    items: parseProducts(page).map((product) => toApiProduct(node, product, audience)),
+  const others = JSON.stringify({
     next,
     total,
     catalogVersion: node.catalog.version(),
@@ -107,6 +120,7 @@ export function serializeProductList(
     ...(query.nearest && { nearest }),
     ...(hasMatches && { matchedVariants: Object.fromEntries(chosen) as object, matchingVariants }),
   })
+  return `{"items":[${items.join()}],${others.slice(1)}`
 }
 
 /**

@@ -18,7 +18,7 @@ export const catalogRoutes = [
     search: 'either',
     query: productsQuery,
     responses: { 200: productListResponse },
-    handler: ({ shop, query }) => new JsonText(serializeProductList(shop.node, query)),
+    handler: ({ shop, query }) => new JsonText(serializeProductList(shop, query)),
   }),
   sharedEndpoint('/api/products/{handle}', {
     summary: 'Get an active product',

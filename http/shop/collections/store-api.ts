@@ -38,7 +38,7 @@ export const collectionRoutes = [
     responses: { 200: productListResponse },
     handler: ({ shop, params, query }) => {
       const wanted = toScopedQuery(shop.node.collections.requirePublished(params['handle']), query)
-      return new JsonText(serializeProductList(shop.node, query, wanted))
+      return new JsonText(serializeProductList(shop, query, wanted))
     },
   }),
 ]

@@ -27,13 +27,18 @@ import { archivedSnippets } from './slots.ts'
 /** The size limit of an archive, and of its files together. They are held in memory. */
 export const archiveSizeBytesMax = 64 * 1024 * 1024
 const entriesMax = 2_000
+/** The most bytes that an archive needs for an entry's name and headers. */
+const entrySizeBytes = 500
 const snippetsPath = 'snippets.json'
 
 const toImagePath = (name: string): string => `images/${name}.webp`
 const listImages = (fields: object) => new Set(findImageNames(JSON.stringify(fields)))
 const toJson = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`
 
-async function* listEntries({ shop, staff }: AdminVisit): AsyncGenerator<ZipEntry> {
+async function* listEntries({
+  shop,
+  staff,
+}: AdminVisit): AsyncGenerator<ZipEntry & { input: string | Uint8Array }> {
   const { theme } = shop.branding
   const { css, fonts, texts, logo: _logo, darkLogo: _darkLogo, favicon: _favicon, ...fields } = theme
   yield { name: 'theme.json', input: toJson(fields) }
@@ -54,8 +59,18 @@ async function* listEntries({ shop, staff }: AdminVisit): AsyncGenerator<ZipEntr
   }
 }
 
-/** Streams the published theme. An owner also gets the snippets. */
-export function exportTheme(visit: AdminVisit): Response {
+/**
+ * Streams the published theme. An owner also gets the snippets.
+ * @throws `conflict` if an import would refuse the archive
+ */
+export async function exportTheme(visit: AdminVisit): Promise<Response> {
+  let sizeBytes = 0
+  for await (const { input } of listEntries(visit)) sizeBytes += Buffer.byteLength(input) + entrySizeBytes
+  if (sizeBytes > archiveSizeBytesMax)
+    throw new SoukError(
+      'conflict',
+      'the theme would be too large to import; use fewer or smaller images in its sections',
+    )
   const headers = { 'Content-Type': 'application/zip' }
   return visit.shop.responses.download(visit.context, 'theme.zip', streamZip(listEntries(visit)), headers)
 }

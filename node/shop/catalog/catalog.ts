@@ -149,8 +149,8 @@ export class CatalogService {
   }
 
   /** Iterates over the stored JSON of all products, in handle order. `parseProduct` decodes it. */
-  allProductJson(): Iterable<string> {
-    return this.#options.shop.products.texts()
+  allProductJson(after = ''): Iterable<string> {
+    return this.#options.shop.products.texts(after)
   }
 
   /** Iterates over the handles of all products in order, each with a hash that changes with the product. */

@@ -1,4 +1,5 @@
 import { decodeCursor, encodeCursor, type CursorPosition } from '#node/core/sqlite/cursor.ts'
+import { pageLengthMax } from '#util/batches.ts'
 import type { ProductColumns } from './columns.ts'
 import { filtersKey, selectIds } from './filters.ts'
 import type { ProductPage, ProductQuery, ProductScope, ProductSort } from './product-query.ts'
@@ -8,10 +9,6 @@ import { ResultCache } from './result-cache.ts'
 import { TopK, compareTexts } from './sorting.ts'
 import { narrowsVariants } from './variant-filter.ts'
 
-/**
- * A page ends once its products reach this much JSON, because 200 of the largest products would take 400 MB.
- */
-export const pageLengthMax = 4 * 1024 * 1024
 /** Capacity of the list cache. */
 const cacheSizeBytesMax = 8 * 1024 * 1024
 /** Estimated overhead of a cache entry, so that empty results count toward the capacity. */

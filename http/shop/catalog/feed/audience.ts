@@ -68,36 +68,43 @@ export function isUsualAudienceName(attribute: string, name: string): boolean {
 }
 
 /**
- * Returns the gender or the age group of a variant with these `options`. Returns undefined if nothing names
- * one, and null if its values are unknown or contradict each other. Both genders together are `unisex`.
+ * Returns a function that finds the gender or the age group of a variant by its `options`. The function returns
+ * undefined if nothing names one, and null if its values are unknown or contradict each other. Both genders
+ * together are `unisex`.
  *
  * The usual words count only under a name that means the attribute, because "Baby" can be a color or a motif.
  * The merchant's own words count under any name. The product's metadata has such a name, or the value itself.
  */
-export function findAudience(
+export function createAudienceFinder(
   { node }: SharedContext,
   attribute: keyof typeof attributes,
   product: Product,
-  options: { readonly [name: string]: string },
-): keyof Audience | null | undefined {
+): (options: { readonly [name: string]: string }) => keyof Audience | null | undefined {
   const own = node.settings.read(audienceSetting).value
   const linked = toNameKey(product.metadata?.[toPropertyKey(attribute)] ?? '')
-  const chosen: Attribute[] = Object.entries(options).map(([name, value]) => ({ name, values: [value] }))
   const candidates: readonly (keyof Audience)[] = attributes[attribute].values
-  const stated = linked === '' ? [] : [{ name: linked, values: [linked] }]
-  const hasOwnWords = candidates.some((one) => own[one].length > 0)
-  let isNamed = false
-  for (const { name, values } of [...chosen, ...stated, ...product.attributes]) {
+  const ownWords = new Map(
+    candidates.toReversed().flatMap((one) => own[one].map((word) => [toNameKey(word), one])),
+  )
+  const match = ({ name, values }: Attribute) => {
     const isMeant = toNameKey(name) === linked || isUsualAudienceName(attribute, name)
-    if (!isMeant && !hasOwnWords) continue
     const find = (key: string) =>
-      candidates.find((one) => own[one].some((word) => toNameKey(word) === key)) ??
-      candidates.find((one) => isMeant && usualWords[one].has(key)) ??
-      []
-    const found = new Set(values.map(toNameKey).flatMap(find))
-    if (found.size === 1) return [...found][0]
-    if (found.size > 1) return attribute === 'gender' ? 'unisex' : null
-    isNamed ||= isMeant
+      ownWords.get(key) ?? candidates.find((one) => isMeant && usualWords[one].has(key)) ?? []
+    return {
+      isMeant,
+      found: new Set(isMeant || ownWords.size > 0 ? values.map(toNameKey).flatMap(find) : []),
+    }
   }
-  return isNamed ? null : undefined
+  const stated = linked === '' ? [] : [{ name: linked, values: [linked] }]
+  const shared = [...stated, ...product.attributes].map(match)
+  return (options) => {
+    const all = [
+      ...Object.entries(options).map(([name, value]) => match({ name, values: [value] })),
+      ...shared,
+    ]
+    const found = all.find((one) => one.found.size > 0)?.found
+    if (found === undefined) return all.some(({ isMeant }) => isMeant) ? null : undefined
+    if (found.size === 1) return [...found][0]
+    return attribute === 'gender' ? 'unisex' : null
+  }
 }

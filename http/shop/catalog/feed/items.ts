@@ -26,7 +26,7 @@ import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import type { OutOfStock } from '#node/shop/stock/stock.ts'
 import type { Money } from '#util/money.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
-import { findAudience } from './audience.ts'
+import { createAudienceFinder } from './audience.ts'
 
 /** Google's limits, in characters. */
 const lengthsMax: { readonly [attribute: string]: number } = {
@@ -181,6 +181,8 @@ export function* renderItems(
   const product = withVendorAttributes(shop.node, stored)
   const { handle, vendor, category, variants, images } = product
   const { title, description, seoDescription } = translateProductTexts(i18n, product)
+  const findGender = createAudienceFinder(shop, 'gender', product)
+  const findAgeGroup = createAudienceFinder(shop, 'age_group', product)
   const findPhoto = createPhotoFinder(product)
   const properties = mapFeedProperties(shop, product)
   const listProperties = createPropertyLister(i18n, product, properties)
@@ -205,8 +207,8 @@ export function* renderItems(
       attribute('image_link', image),
       ...others.map((link) => attribute('additional_image_link', link)),
       shared,
-      attribute('gender', findAudience(shop, 'gender', product, variant.options) ?? ''),
-      attribute('age_group', findAudience(shop, 'age_group', product, variant.options) ?? ''),
+      attribute('gender', findGender(variant.options) ?? ''),
+      attribute('age_group', findAgeGroup(variant.options) ?? ''),
       ...listProperties(variant).map(([name, value]) => attribute(name, value)),
       details,
       renderAvailability(shop, variant, outOfStock),

@@ -9,7 +9,7 @@ import { createPropertyLister, isLetterSize } from '#http/shop/catalog/propertie
 import { createPhotoFinder } from '#http/shop/catalog/storefront/gallery.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { parseImageUrl } from '#util/image.ts'
-import { findAudience } from './audience.ts'
+import { createAudienceFinder } from './audience.ts'
 import { mapFeedProperties } from './items.ts'
 
 /**
@@ -37,6 +37,8 @@ function listReasons(shop: AppContext, stored: Product): string[] {
   const product = withVendorAttributes(shop.node, stored)
   const properties = mapFeedProperties(shop, product)
   const listProperties = createPropertyLister(shop.i18n, product, properties)
+  const findGender = createAudienceFinder(shop, 'gender', product)
+  const findAgeGroup = createAudienceFinder(shop, 'age_group', product)
   const findPhoto = createPhotoFinder(product)
   const isShown = (src: string | undefined): boolean => src !== undefined && findImageUrl(src) !== null
   const firstPhoto = product.images.map(({ src }) => src).find(isShown)
@@ -47,7 +49,7 @@ function listReasons(shop: AppContext, stored: Product): string[] {
   const reasons = product.variants.flatMap((variant) => {
     const { options, price } = variant
     const photo = findPhoto(variant)?.src
-    const gender = findAudience(shop, 'gender', product, options)
+    const gender = findGender(options)
     const isClothing = gender !== undefined || hasLetterSizes
     const hasColor = (): boolean =>
       Object.keys(options).some((name) => properties.get(name) === 'color') ||
@@ -56,9 +58,7 @@ function listReasons(shop: AppContext, stored: Product): string[] {
       checkPhoto(isShown(photo) ? photo : firstPhoto),
       price.amount === 0 && msg('Its price is 0.'),
       isClothing && !gender && msg('As clothing, it needs a gender that Souk knows.'),
-      isClothing &&
-        !findAudience(shop, 'age_group', product, options) &&
-        msg('As clothing, it needs one age group that Souk knows.'),
+      isClothing && !findAgeGroup(options) && msg('As clothing, it needs one age group that Souk knows.'),
       isClothing && !hasColor() && msg('As clothing, it needs a color for each variant.'),
     ]
   })

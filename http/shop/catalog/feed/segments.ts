@@ -6,6 +6,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import type { AppContext } from '#http/core/context.ts'
+import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { OutOfStock } from '#node/shop/stock/stock.ts'
 import { Semaphore } from '#util/concurrency.ts'
@@ -18,11 +19,8 @@ import { renderItems } from './items.ts'
  * writing this many characters, which takes a few milliseconds.
  */
 const stepLengthMax = 100_000
-/**
- * The estimated cost, in characters, of reading a product and each of its variants. The description's length
- * is added to it.
- */
-const readLength = { product: 500, variant: 100 }
+/** The estimated cost, in characters, of reading a product. The length of its JSON is added to it. */
+const readLength = 200
 /**
  * On average, one product in this many ends a segment. A hash of the handle decides which, and not a count,
  * so adding a product doesn't shift the boundaries of all later segments.
@@ -50,10 +48,11 @@ function readProducts({ node: { catalog } }: AppContext, after: string) {
   const products: Product[] = []
   let length = 0
   let last: string | null = null
-  for (const product of catalog.allProducts(after)) {
-    const { handle, variants, description } = product
+  for (const text of catalog.allProductJson(after)) {
+    const product = parseProduct(text)
+    const { handle } = product
     products.push(product)
-    length += readLength.product + readLength.variant * variants.length + description.length
+    length += readLength + text.length
     if (length < stepLengthMax && crc32(handle) % productsPerBoundary !== 0) continue
     last = handle
     break

@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
-import { listLimitDefault, listLimitMax } from '#http/core/limits.ts'
+import { listLimitDefault, listLimitMax, queryTextLengthMax } from '#http/core/limits.ts'
 import { collectionPath } from '#http/core/paths.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import type { HeaderList } from '#http/core/routes/responses.ts'
@@ -30,7 +30,13 @@ import {
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { findAddedTax } from '#http/shop/catalog/shown-prices.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
-import type { FacetCount, ProductPage, ProductQuery, ProductSort } from '#node/shop/search/product-query.ts'
+import {
+  optionValuesMax,
+  type FacetCount,
+  type ProductPage,
+  type ProductQuery,
+  type ProductSort,
+} from '#node/shop/search/product-query.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { descending } from '#util/lists.ts'
 import { card } from './card.ts'
@@ -153,17 +159,25 @@ function getListHeaders({ isWhole, isPartial }: { isWhole: boolean; isPartial: b
 }
 
 /**
- * Returns the validated query of a list, and its filters for use in links. A mistyped price is left out, and
- * reported by `isPriceInvalid`.
+ * Returns the validated query of a list, and its filters for use in links. A mistyped price is left out, and so
+ * is whatever exceeds the limits of the search and of the filters. `problems` tell the shopper.
  * @throws `invalid-request`
  */
 function readListQuery({ shop, query: given, queries }: SharedVisit) {
   const option = [...new Set(queries?.['option'])].filter(Boolean)
-  const options = option.length > 0 && { option }
-  const { params, isPriceInvalid } = parseTypedFilters(given, shop.node.catalog.currency())
+  const options = option.length > 0 && { option: option.slice(0, optionValuesMax) }
+  const { q: typed = '' } = given
+  const q = typed.slice(0, queryTextLengthMax).toWellFormed()
+  const { params, isPriceInvalid } = parseTypedFilters({ ...given, q }, shop.node.catalog.currency())
+  const { i18n } = shop
+  const problems = [
+    isPriceInvalid ? i18n.t('catalog.priceInvalid') : [],
+    option.length > optionValuesMax ? i18n.t('catalog.filtersCut', { max: optionValuesMax }) : [],
+    q.length < typed.length ? i18n.t('catalog.searchCut', { max: queryTextLengthMax }) : [],
+  ].flat()
   const query = checkQuery({ ...params, ...options }, productsQuery)
   const filter: QueryValues = { ...toFilter(query), ...options }
-  return { query, filter, isPriceInvalid }
+  return { query, filter, problems }
 }
 
 /**
@@ -175,7 +189,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   const { i18n, node } = shop
   const { catalog, search } = node
   const currency = catalog.currency()
-  const { query, filter, isPriceInvalid } = readListQuery(visit)
+  const { query, filter, problems } = readListQuery(visit)
   const wanted = withEqualValues(shop, {
     ...(collection === null ? toProductQuery(query, 'active') : toScopedQuery(collection, query)),
     addedTax: findAddedTax(node),
@@ -216,8 +230,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
       <div class="chips">${options} ${facetPanel(panel, search.facets(wanted))}</div>
     </section>
     ${activeFilters(panel, [...activeOptionFilters(panel, query), ...pathFilters])}
-    ${correction === '' ? '' : notice(correction)}
-    ${isPriceInvalid ? alert(i18n.t('catalog.priceInvalid')) : ''}
+    ${correction === '' ? '' : notice(correction)} ${problems.length > 0 ? alert(problems.join(' ')) : ''}
     <div class="results-bar spread">
       <span class="nowrap" id="result-count" aria-live="polite"
         >${i18n.t('catalog.count', { count: found.total })}</span

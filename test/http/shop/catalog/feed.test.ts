@@ -144,7 +144,7 @@ test('concurrent feed downloads together do a bounded amount of work per event l
   let workMax = 0
   let isRunning = true
   const count = (): boolean => (workMax = Math.max(workMax, (work += 1))) < 0
-  vi.spyOn(catalog, 'allProducts').mockImplementation((after) =>
+  vi.spyOn(catalog, 'allProductJson').mockImplementation((after) =>
     Iterator.from(all(after)).filter(() => !count()),
   )
   // Each item reads the currency once.
@@ -172,7 +172,7 @@ async function startSegmentedShop() {
     app,
     Array.from({ length: 600 }, (_, at) => toProduct(`p${at}`)),
   )
-  return { app, renders: vi.spyOn(app.node.catalog, 'allProducts') }
+  return { app, renders: vi.spyOn(app.node.catalog, 'allProductJson') }
 }
 
 test('a repeated feed download is up to date, and renders only the segments that have changed', async () => {
@@ -270,7 +270,7 @@ test.each(['gzip', 'identity'])(
   'an error while rendering the feed aborts the download (encoding: %s)',
   async (encoding) => {
     const { app } = await stockedShop()
-    vi.spyOn(app.node.catalog, 'allProducts').mockImplementation(() => {
+    vi.spyOn(app.node.catalog, 'allProductJson').mockImplementation(() => {
       throw new Error('unreadable')
     })
     await expect(fetchFrom(app, path, { headers: { 'accept-encoding': encoding } })).rejects.toThrow(

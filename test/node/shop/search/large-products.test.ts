@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { pageLengthMax } from '#node/shop/search/lists.ts'
 import { memoryStores, product, put, variant } from '#test/fixtures/stores.ts'
+import { pageLengthMax } from '#util/batches.ts'
 
 test.each(['', 'lamp'])(
   'a page of very large products ends before its limit, and the next page continues where it ended (search text: %j)',

@@ -1,0 +1,96 @@
+/** The length of a page counts what is sent, and a shopper who meets a limit keeps the page. */
+
+import { describe, expect, test, vi } from 'vitest'
+import { queryTextLengthMax } from '#http/core/limits.ts'
+import { optionValuesMax } from '#node/shop/search/product-query.ts'
+import { setLanguages, translate } from '#test/fixtures/languages.ts'
+import { asAdmin, fetchFrom, shareStockedShop, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { pageLengthMax } from '#util/batches.ts'
+import { put, write } from './attribute-shop.ts'
+
+const names = (length: number) => Array.from({ length }, (_, at) => `n${String(at).padStart(2, '0')}`)
+/** 360 kB of attributes. */
+const attributes = names(9).map((name) => ({ name, values: names(20).map((one) => one.padEnd(2_000, 'x')) }))
+
+/** Reads all pages of a list, and returns the values of one field, with the length of each page. */
+async function readAll(app: TestNode, path: string, field: string) {
+  const values: unknown[] = []
+  const lengths: number[] = []
+  for (let cursor: string | null = ''; cursor !== null;) {
+    const query: string = `&limit=200${cursor && `&cursor=${encodeURIComponent(cursor)}`}`
+    const { json, text } = await fetchFrom(app, path + query, { headers: asAdmin })
+    values.push(...json['items']!.map((item) => item[field]))
+    lengths.push(text.length)
+    cursor = json['next'] as string | null
+  }
+  return { values, pages: lengths.length, longest: Math.max(...lengths) }
+}
+
+describe('a page ends at its length limit, and the next page continues it', () => {
+  test('if the products have the attributes of their vendor', async () => {
+    const { app } = await startShop()
+    await write(app, 'PUT', 'vendors/Acme', { attributes })
+    for (const name of names(15)) await put(app, name, {}, { vendor: 'Acme' })
+    const { values, pages, longest } = await readAll(app, '/api/products?vendor=Acme', 'handle')
+    expect({ values, pages }).toEqual({ values: names(15), pages: 2 })
+    expect(longest).toBeLessThan(pageLengthMax)
+  })
+
+  test('if the translations are long', async () => {
+    const { app } = await startShop()
+    for (const name of names(50)) await put(app, name, {}, { description: 'Short' })
+    await setLanguages(app, { fr: true })
+    await translate(app, 'fr', { Short: 'x'.repeat(100_000) })
+    const { values, pages, longest } = await readAll(app, '/api/products?language=fr', 'handle')
+    expect({ values, pages }).toEqual({ values: names(50), pages: 2 })
+    expect(longest).toBeLessThan(pageLengthMax)
+  })
+
+  test('in the list of vendors', async () => {
+    const { app } = await startShop()
+    for (const name of names(15)) await write(app, 'PUT', `vendors/${name}`, { attributes })
+    const { values, pages, longest } = await readAll(app, '/api/admin/vendors?', 'name')
+    expect({ values, pages }).toEqual({ values: names(15), pages: 2 })
+    expect(longest).toBeLessThan(pageLengthMax)
+  })
+
+  test('in the list of texts to translate', async () => {
+    const { app } = await startShop()
+    for (const name of names(50)) await put(app, name, {}, { description: name.padEnd(100_000, 'x') })
+    await setLanguages(app, { fr: true })
+    const { values, pages } = await readAll(app, '/api/admin/languages/fr/texts?kind=products', 'place')
+    expect({ texts: new Set(values).size, pages }).toEqual({ texts: 100, pages: 2 })
+  })
+})
+
+describe('a shopper keeps the list, and gets a sentence', () => {
+  const getShop = shareStockedShop()
+  const read = (query: string) => fetchFrom(getShop().app, `/products?${query}`)
+  const select = (count: number) =>
+    ['M', ...names(count - 1)].map((value) => `option=Size:${value}`).join('&')
+
+  test('for a filter value too many', async () => {
+    expect((await read(select(optionValuesMax))).text).not.toContain('You can select up to')
+    const { status, text } = await read(select(optionValuesMax + 1))
+    expect(status).toBe(200)
+    expect(text).toContain('You can select up to 28 filter values.')
+    expect(text).toContain('/products/shirt')
+  })
+
+  test('for a long search, also if the limit is within an emoji', async () => {
+    const { status, text } = await read(
+      `q=${encodeURIComponent(`${'shirt'.padEnd(queryTextLengthMax - 1)}😀`)}`,
+    )
+    expect(status).toBe(200)
+    expect(text).toContain('Your search was shortened to 200 characters.')
+    expect(text).toContain('/products/shirt')
+  })
+})
+
+test('a step of the feed reads only one product with long attributes', async () => {
+  const { app } = await startShop()
+  for (const name of names(4)) await put(app, name, {}, { attributes })
+  using reads = vi.spyOn(app.node.catalog, 'allProductJson')
+  expect((await fetchFrom(app, '/feeds/google.xml')).text.match(/<item>/g)).toHaveLength(4)
+  expect(reads.mock.calls.flat()).toEqual(['', ...names(4)])
+})

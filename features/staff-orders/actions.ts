@@ -1,6 +1,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import { requireLanguage, getLocaleToStore } from '#http/core/languages.ts'
 import { checkFields, requireFields } from '#http/shop/carts/fields.ts'
+import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
@@ -61,4 +62,14 @@ export async function changePaymentMethod(
  */
 export function readLocale(shop: AppContext, chosen: string | undefined): string | undefined {
   return chosen ? getLocaleToStore(requireLanguage(shop, chosen, 'locale')) : undefined
+}
+
+/**
+ * Returns the currency that staff have chosen for a new order, or else the shop's own.
+ * @throws `invalid-request` for a currency that the shop does not have
+ */
+export function readCurrency({ node: { currency } }: AppContext, chosen: unknown): SellingCurrency {
+  if (chosen === undefined || chosen === currency.own().code) return currency.own()
+  if (typeof chosen === 'string' && currency.findFurther(chosen) !== null) return currency.resolve(chosen)
+  throw invalidField('currency', 'the shop takes no orders in this currency')
 }

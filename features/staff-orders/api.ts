@@ -19,6 +19,7 @@ import { toSelector } from '#http/shop/carts/actions.ts'
 import { listDeclaredKeys } from '#http/shop/carts/fields.ts'
 import { newMetadataField } from '#http/shop/carts/metadata.ts'
 import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
+import { findOrderCurrency } from '#http/shop/orders/api/changes.ts'
 import { readContact } from '#http/shop/orders/order-contact.ts'
 import {
   currentTotalsResponse,
@@ -48,7 +49,14 @@ import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { changePaymentMethod, readLocale, withPaymentMethod, requireDraftFields } from './actions.ts'
+import { currencySchema } from '#util/money.ts'
+import {
+  changePaymentMethod,
+  readCurrency,
+  readLocale,
+  withPaymentMethod,
+  requireDraftFields,
+} from './actions.ts'
 import { lineQuantityMax, type Draft } from './node/draft.ts'
 import { staffOrdersModule } from './node/module.ts'
 
@@ -91,6 +99,7 @@ const createBody = requestObject('NewStaffOrder', {
   ...orderBody.pick({ contact: true, note: true, paymentMethod: true }).shape,
   metadata: newMetadataField.describe('Only staff see it'),
   locale: z.string().optional().describe('The customer’s language, such as `fr`. Default: the shop’s own'),
+  currency: currencySchema.optional().describe('Of the order and its amounts. Default: the shop’s own'),
   taxExemption: buyerExemptionSchema.optional().describe('Charges no tax. Check the buyer’s VAT ID yourself'),
 })
 const editBody = requestObject('OrderEdit', {
@@ -133,6 +142,7 @@ const previewResponse = responseObject('OrderPreview', {
 
 const draftSpec = {
   query: dryRunQuery,
+  findCurrency: findOrderCurrency,
   problems: [...orderChangeSpec.problems, 'total-changed', 'key-reused'],
 } as const
 const createResponses = { 200: previewResponse, 201: orderResponse }
@@ -164,7 +174,7 @@ function readBase({ shop, context }: AdminRequest) {
  * @throws `conflict` if saving the draft would be refused
  */
 async function preview({ node }: AppContext, draft: Draft): Promise<JsonResult> {
-  const { lines, quote, current, shippingOptions, credited, balance, rejection } = await node
+  const { lines, quote, current, shippingOptions, credited, balance, rejection, conversion } = await node
     .servicesOf(staffOrdersModule)
     .staffOrders.preview(draft)
   if (rejection !== null)
@@ -173,7 +183,7 @@ async function preview({ node }: AppContext, draft: Draft): Promise<JsonResult> 
       rejection.problem,
       toErrorData({ ...omitUndefined(rejection) }, 'pending'),
     )
-  const currency = node.catalog.currency()
+  const currency = conversion ?? node.currency.own()
   return new JsonResult(
     {
       ...serializeItems({ lines, total: quote.total }, currency),
@@ -213,6 +223,7 @@ export const staffOrderRoutes = [
       'Create an order with your own prices, once per Idempotency-Key. Its confirmation says how to pay',
     headers: changeHeaders,
     body: createBody,
+    findCurrency: ({ shop }, json) => readCurrency(shop, (json as { currency?: unknown } | null)?.currency),
     responses: createResponses,
     handler: (request) => {
       const { shop, query } = request

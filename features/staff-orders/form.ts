@@ -8,7 +8,7 @@ import { findRelatedLanguage, listLanguages } from '#http/core/languages.ts'
 import { check } from '#http/core/routes/input.ts'
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
 import { formatInputs, Invalid, parseInputs, type Input } from '#http/core/ui/forms/input.ts'
-import { createInputs } from '#http/core/ui/forms/inputs.ts'
+import { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { addressToFormValues, validateAddress } from '#http/shop/addresses/address.ts'
 import { billingToFormValues, validateBilling } from '#http/shop/addresses/billing.ts'
@@ -20,16 +20,18 @@ import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
 import { toOrderExemption } from '#http/shop/quotes/buyer-exemption.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { discountCodeLengthMax, normalizeCode } from '#node/shop/discounts/discount.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { euSaleSchema, exemptionProofLengthMax } from '#node/shop/quotes/exemption.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
+import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseVariantId, type VariantId } from '#util/ids.ts'
 import { mergeMetadata, metadataPatchSchema, type Metadata } from '#util/metadata.ts'
-import { readLocale } from './actions.ts'
+import { readCurrency, readLocale } from './actions.ts'
 import { lineQuantityMax, type Draft } from './node/draft.ts'
 import { countExchangeable } from './node/problems.ts'
 
@@ -44,6 +46,8 @@ export type Task =
  */
 export type ReadForm = {
   readonly draft: Draft
+  /** The currency of the order, with the rule that converts the catalog's prices. */
+  readonly currency: SellingCurrency
   /** For each line of the draft, the row number in the names of its fields, such as 2 for `quantity-2`. */
   readonly rows: readonly number[]
   readonly errors: Errors
@@ -56,8 +60,8 @@ export type ReadForm = {
 }
 
 /** Returns the form's inputs. The name of a line's input ends with its row number, as in `quantity-0`. */
-export function createDraftInputs(shop: AppContext) {
-  const input = createInputs(shop)
+export function createDraftInputs(shop: AppContext, currency: Currency = shop.node.currency.own()) {
+  const input = new InputTypes({ ...currency, locale: shop.i18n.locale })
   const optional = <Value>(required: Input<Value>) => required.default(undefined)
   const euSales = euSaleSchema.options.map((sale) => [sale, formatReason(sale)] as const)
   return {
@@ -82,8 +86,8 @@ export function createDraftInputs(shop: AppContext) {
 }
 
 /** Returns an amount as a price field shows it. */
-export function formatPriceField(shop: AppContext, price: number): string {
-  return formatInputs({ price: createDraftInputs(shop).price() }, { price })['price']!
+export function formatPriceField(shop: AppContext, price: number, currency: Currency): string {
+  return formatInputs({ price: createDraftInputs(shop, currency).price() }, { price })['price']!
 }
 
 function listRows(typed: FormValues): number[] {
@@ -104,7 +108,8 @@ function toCustomerValues(shop: AppContext, { contact = {}, locale }: Prefill): 
 }
 
 /** The names of the fields that are not about the customer. */
-const orderFieldPattern = /^(key|q|note|shipping\w+|discountCode|paymentMethod|metadata\[.+|\w+-\d+)$/
+const orderFieldPattern =
+  /^(key|q|currency|note|shipping\w+|discountCode|paymentMethod|metadata\[.+|\w+-\d+)$/
 
 /**
  * Returns the form values with the details of another customer. All fields of the previous customer are
@@ -227,7 +232,8 @@ function readCustomer(shop: AppContext, typed: FormValues, email: string | undef
  * @throws `invalid-request` for a hidden field that is malformed
  */
 export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: FormValues): ReadForm {
-  const inputs = createDraftInputs(shop)
+  const currency = order?.conversion ?? readCurrency(shop, order?.currency ?? typed['currency'])
+  const inputs = createDraftInputs(shop, currency)
   const errors: { [name: string]: string } = {}
   const read = <Value>({ definition }: Input<Value>, name: string): Value | undefined => {
     const value = definition.parse(typed, name)
@@ -262,8 +268,9 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
       metadata,
       personalKeys: listDeclaredKeys(shop, metadata),
       locale: readLocale(shop, typed['locale']),
+      currency: currency.isOwn ? undefined : currency.code,
     })
-    return { draft: { ...draft, contact, exemption, note, ...fields }, rows, errors, ...others }
+    return { draft: { ...draft, contact, exemption, note, ...fields }, currency, rows, errors, ...others }
   }
   const base = { order: order.id, revision: readRevision(shop, typed) }
   const returned = order.lines
@@ -275,5 +282,5 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
   const exchange = { ...base, lines: returned, restock: readRestock(typed) }
   const target =
     kind === 'edit' ? { edit: base, ignorePacking: typed['ignorePacking'] === 'true' } : { exchange }
-  return { draft: { ...draft, ...target }, rows, errors, customerErrors: {}, addressErrors: {} }
+  return { draft: { ...draft, ...target }, currency, rows, errors, customerErrors: {}, addressErrors: {} }
 }

@@ -88,7 +88,7 @@ async function show(
   failure?: Failure,
   isUnsaved = true,
 ): Promise<View> {
-  const { draft, rows, errors } = readDraftForm(shop, task, typed)
+  const { draft, currency, rows, errors } = readDraftForm(shop, task, typed)
   let preview = await shop.node.servicesOf(staffOrdersModule).staffOrders.preview(draft)
   // If the selected shipping method is refused, preview the first available method instead. Staff may have
   // entered an address since that the selected method doesn't serve.
@@ -100,6 +100,7 @@ async function show(
   const view = draftView({
     shop,
     task,
+    currency,
     form: { typed, errors: { ...errors, ...failure?.errors }, optional: t('(optional)') },
     rows,
     preview,

@@ -29,6 +29,7 @@ import { packingNotice } from '#http/shop/orders/admin/holds.ts'
 import { restockChoice } from '#http/shop/orders/admin/returns.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
+import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -43,6 +44,7 @@ import { countExchangeable } from './node/problems.ts'
 export type DraftPage = {
   readonly shop: AppContext
   readonly task: Task
+  readonly currency: SellingCurrency
   readonly form: FormState
   readonly rows: readonly number[]
   readonly preview: Preview
@@ -142,11 +144,11 @@ function textFields(
 }
 
 function linesHtml(page: DraftPage): Html {
-  const { shop, form, rows, preview } = page
-  const inputs = createDraftInputs(shop)
+  const { shop, currency, form, rows, preview } = page
+  const inputs = createDraftInputs(shop, currency)
   const items = rows.map((row, index) => {
     const { variant, title, sku, unitPrice, isGift } = preview.lines[index]!
-    const price = inputs.price(formatPriceField(shop, unitPrice))
+    const price = inputs.price(formatPriceField(shop, unitPrice, currency))
     return html`${photo(shop, variant)}<span>${title}<small>${sku} ${isGift && t('Gift')}</small></span>
       ${hidden({ [`line-${row}`]: form.typed[`line-${row}`] })} ${variantField(page, variant, row)}
       ${inputs.quantity.definition.render(form, `quantity-${row}`)}
@@ -170,10 +172,19 @@ function linesHtml(page: DraftPage): Html {
   </div>`
 }
 
-function searchHtml({ shop, form, results }: DraftPage): Html {
+/** Renders the choice of a new order's currency, in a shop that has several. */
+function currencyHtml({ shop, task, form }: DraftPage): Html | '' {
+  const choices = shop.node.currency.listOffered().map((code): Choice => [code, code])
+  if (task.order !== null || (choices.length === 1 && form.typed['currency'] === undefined)) return ''
+  return html`<div ${refreshes('draft', 'change')}>
+    ${field(form, { name: 'currency', label: t('Currency'), choices })}
+  </div>`
+}
+
+function searchHtml({ shop, currency, form, results }: DraftPage): Html {
   const { catalog } = shop.node
   const items = results.map(({ variant, title, sku, level }) => {
-    const price = shop.i18n.money(catalog.variant(variant)?.price ?? 0, catalog.currency().code)
+    const price = shop.i18n.money(convertPrice(catalog.variant(variant)?.price ?? 0, currency), currency.code)
     const stock = level && (canSell(level) ? t('{count} in stock', { count: level.quantity }) : t('Sold out'))
     return html`${photo(shop, variant)}<span
         >${title}<small>${[sku, price, stock].filter(Boolean).join(' · ')}</small></span
@@ -263,7 +274,7 @@ function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
 
 function termsHtml(page: DraftPage): Html {
   const { shop, task, form } = page
-  const { shippingPrice, discountCode } = createDraftInputs(shop)
+  const { shippingPrice, discountCode } = createDraftInputs(shop, page.currency)
   const methods = task.kind === 'edit' ? [] : shop.node.payments.listMethods()
   const choices = methods.map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])
   const fields = [
@@ -328,8 +339,8 @@ function summaryHtml(page: DraftPage): Html {
     money: shop.i18n.money.bind(shop.i18n),
     percent: admin.percent.bind(admin),
   }
-  const totals = html`${shippingHtml(page)}
-  ${totalsHtml(formats, preview.current, shop.node.catalog.currency().code)} ${balanceHtml(page)}`
+  const totals = html`${shippingHtml(page)} ${totalsHtml(formats, preview.current, page.currency.code)}
+  ${balanceHtml(page)}`
   const confirm = html`${finePrint(warning)}
     <button name="confirm" value="${preview.current.total}">${action}</button>`
   return html`<section id="summary" class="box" ${refreshes('summary', 'change')}>
@@ -356,11 +367,11 @@ export function draftView(page: DraftPage): View {
     <form class="draft" method="post" autocomplete="off" novalidate data-unsaved="${String(page.isUnsaved)}">
       ${hidden({ key: form.typed['key'], revision: form.typed['revision'] })}
       <button class="visually-hidden" tabindex="-1" aria-hidden="true">${t('Update summary')}</button>
-      <div class="columns">
+      <div id="draft" class="columns">
         <div>
           ${kind === 'edit' ? packingHtml(page, order) : ''}
           ${kind === 'exchange' ? priced(returnsHtml(page, order)) : ''}
-          ${section(itemsTitle, [priced(linesHtml(page)), searchHtml(page)])}
+          ${section(itemsTitle, [currencyHtml(page), priced(linesHtml(page)), searchHtml(page)])}
           ${priced([order === null ? customerHtml(page) : '', termsHtml(page)])}
         </div>
         ${summaryHtml(page)}

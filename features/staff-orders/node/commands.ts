@@ -4,6 +4,7 @@ import { z } from 'zod'
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
+import { isFurther } from '#node/shop/currency/conversion.ts'
 import { watchOrder } from '#node/shop/orders/audit.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
@@ -63,9 +64,12 @@ type Outcome = ApplyOutcome<OrderRecord>
 export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subject | null {
   const named = draft.edit ?? draft.exchange
   const base = named === undefined ? null : tables.orders.get(named.order)
-  if (base !== null) return { draft, base, user: base.user, contact: base.contact }
+  if (base !== null)
+    return { draft, base, user: base.user, contact: base.contact, conversion: base.conversion }
+  const currency = draft.currency === undefined ? undefined : tables.currency.resolve(draft.currency)
+  const conversion = isFurther(currency) ? currency : undefined
   const user = createGuestId(tables.clusterTimeMs(), Buffer.from(id?.slice(1) ?? '', 'hex'))
-  return named === undefined ? { draft, base, user, contact: draft.contact } : null
+  return named === undefined ? { draft, base, user, contact: draft.contact, conversion } : null
 }
 
 /**
@@ -127,7 +131,7 @@ function toLineMetadata({ base }: Subject, plan: DraftPlan): OrderRecord['lineMe
 function toNewOrder(
   tables: OrderRows,
   { id, hash, by }: z.infer<typeof createBody>,
-  { draft, base, user, contact }: Subject,
+  { draft, base, user, contact, conversion }: Subject,
   items: OrderItems,
   atMs: number,
 ): OrderRecord {
@@ -139,13 +143,14 @@ function toNewOrder(
     user,
     status: 'placed',
     bodyHash: hash,
-    currency: tables.currency.code() ?? 'USD',
+    currency: (conversion ?? tables.currency.own()).code,
     ...items,
     catalogVersion: tables.versions.current().version,
     createdAt: at,
     placedAt: at,
     history: [createEntry('pending', { by }, atMs), createEntry('placed', { by }, atMs)],
     ...omitUndefined({
+      conversion,
       contact,
       locale: (base ?? draft).locale,
       note: draft.note,

@@ -82,7 +82,12 @@ function readCoverage(tables: OrderRows, order: OrderRecord, code: AppliedDiscou
  *
  * Parts with a promotion are ignored. They never get the code, but other units of their variant may.
  */
-export function limitCode(tables: OrderRows, { base }: Subject, all: readonly Part[], code: AppliedDiscount) {
+export function limitCode(
+  tables: OrderRows,
+  { base, conversion }: Subject,
+  all: readonly Part[],
+  code: AppliedDiscount,
+) {
   const parts = all.filter((part) => !findPromotion(base, part))
   const agreed = base ? readCoverage(tables, base, code) : new Map<VariantId, boolean>()
   // Prefer the collections of the stored discount to the order's copy of them. Renaming a collection updates
@@ -91,7 +96,7 @@ export function limitCode(tables: OrderRows, { base }: Subject, all: readonly Pa
   const collections = (code.collections && stored?.id === code.id && stored.collections) || code.collections
   const scope = { ...code, collections }
   const isCoveredNow = (variant: VariantId): boolean =>
-    listExcluded(tables, scope, [{ variant }]).length === 0
+    listExcluded(tables, scope, [{ variant }], conversion).length === 0
   for (const { variant, origin, taken } of parts) {
     if (taken === 0 || agreed.has(variant)) continue
     const old = base!.lines[origin]!
@@ -110,7 +115,7 @@ export function limitCode(tables: OrderRows, { base }: Subject, all: readonly Pa
   )
   const excluded = [
     ...agreed.keys().filter((variant) => !agreed.get(variant)),
-    ...listExcluded(tables, scope, added),
+    ...listExcluded(tables, scope, added, conversion),
   ]
   return { ...code, excluded: excluded.length === 0 ? undefined : excluded }
 }

@@ -1,11 +1,12 @@
 /**
- * A draft is what staff enter to create, edit or exchange an order. Amounts are in minor units, and include
- * tax only if the shop's prices do.
+ * A draft is what staff enter to create, edit or exchange an order. Amounts are in minor units of the order's
+ * currency, and include tax only if the shop's prices do.
  */
 
 import { z } from 'zod'
 import { orderDetailsSchema } from '#crdt/order-details.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { sellingCurrencySchema } from '#node/shop/currency/conversion.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
@@ -23,7 +24,7 @@ import {
   variantIdSchema,
 } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
-import { priceAmountSchema } from '#util/money.ts'
+import { currencySchema, priceAmountSchema } from '#util/money.ts'
 
 /** The most units in a line. */
 export const lineQuantityMax = 1_000_000
@@ -77,6 +78,8 @@ export const draftSchema = z.object({
    * of the original order.
    */
   locale: requestLocaleSchema,
+  /** The currency of a new order, unless it is the shop's own. An edit or an exchange has that of its order. */
+  currency: currencySchema.optional(),
   /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),
   /** Edits an order although it is being packed. */
@@ -89,14 +92,16 @@ export const draftSchema = z.object({
 /** The items, prices and customer of an order as staff enter them. */
 export type Draft = z.infer<typeof draftSchema>
 
-/** A draft, with the order that it edits or exchanges, and its customer. */
-export type Subject = Pick<OrderRecord, 'user' | 'contact'> & {
+/** A draft, with the order that it edits or exchanges, its customer, and the rule that converts its prices. */
+export type Subject = Pick<OrderRecord, 'user' | 'contact' | 'conversion'> & {
   readonly draft: Draft
   readonly base: OrderRecord | null
 }
 
 /** The prices that a draft would have if it were saved. */
 export const previewSchema = z.object({
+  /** The currency of all amounts, unless it is the shop's own. */
+  conversion: sellingCurrencySchema.optional(),
   lines: itemsSchema.shape.lines,
   /** For each line, the index of the existing order's line that it continues, or -1 for a new line. */
   origins: z.array(z.int()),

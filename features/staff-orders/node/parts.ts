@@ -311,7 +311,7 @@ export function listParts(
       // size restores the first price, whatever the catalog says now.
       const agreed =
         [old, ...earlier].find((line) => line?.variant === wanted.variant)?.unitPrice ??
-        (old && priceOtherVariant(tables, wanted.variant, old))
+        (old && priceOtherVariant(tables, wanted.variant, old, order.conversion))
       const {
         variant,
         unitPrice = old?.isGift ? 0 : agreed,

@@ -69,8 +69,11 @@ const otherTaxCountry = {
 }
 
 function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
-  const { base } = subject
-  if (base === null) return null
+  const { base, draft } = subject
+  if (base === null)
+    return draft.currency === undefined || tables.currency.findOffered(draft.currency) !== null
+      ? null
+      : { problem: 'the shop takes no orders in this currency', path: 'currency' }
   const isFull = (): boolean => listRelated(tables.orders.read, base).length >= relatedOrdersMax
   const problem =
     getEdited(subject) === null
@@ -205,7 +208,7 @@ function findDiscount(
   const agreed = earlier?.findLast((one) => one?.id === stored.id)
   const discount = agreed
     ? { ...stored, ...agreed, isEnabled: true, endsAt: null, subtotalMin: null }
-    : discounts.findCode(code, at)
+    : discounts.findCode(code, at, subject.conversion)
   if ('reason' in discount) return discount
   const refusal = checkConditions(discount, sumPrices(priceDraft(tables, subject, undefined)), at)
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount

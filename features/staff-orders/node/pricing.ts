@@ -4,6 +4,7 @@
  */
 
 import { fullTitle } from '#node/shop/catalog/product.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
 import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
 import { getQuote, getRemainder, listCredits, listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { listEvents, listEventsOf } from '#node/shop/orders/ledger/events.ts'
@@ -101,11 +102,11 @@ function quoteDraft(
   parts: readonly Part[],
   discount: AppliedDiscount | undefined,
 ) {
-  const { draft, base, contact: destination } = subject
+  const { draft, base, contact: destination, conversion: currency } = subject
   const { pricing, variants } = tables
   const lines = parts.map((part) => {
     const { variant, quantity, unitPrice, formerPrice, isGift } = part
-    const listed = variants.get(variant)?.price ?? 0
+    const listed = convertPrice(variants.get(variant)?.price ?? 0, currency)
     const isPriceFinal = unitPrice !== undefined && formerPrice === undefined
     const isExcluded = findPromotion(base, part) !== undefined
     return { variant, quantity, unitPrice: unitPrice ?? listed, isPriceFinal, isGift, isExcluded }
@@ -117,7 +118,7 @@ function quoteDraft(
   // Extensions' checkout hooks don't run for staff, so the method would otherwise disappear.
   const shipping = placed?.code === undefined ? undefined : [placed]
   const offer = (exemption ?? shipping) && { exemption, shipping }
-  const choices = { destination, discount, shippingMethod, offer }
+  const choices = { destination, discount, shippingMethod, offer, currency }
   const rated = pricing.quote(lines, choices)
   const isFree =
     draft.exchange || keepsShipping(tables, subject, discount) || isPromotedMethod(subject, shippingMethod)

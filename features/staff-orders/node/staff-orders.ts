@@ -43,6 +43,7 @@ export class StaffOrderService {
       const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))
       const { lines, parts, items, current, shippingOptions, credited, balance, rejection } = plan
       return {
+        conversion: subject.conversion,
         lines,
         origins: parts.map(({ origin }) => origin),
         quote: items.quote,

@@ -6,11 +6,13 @@
  */
 
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { scale } from '#node/shop/quotes/rounding.ts'
 import type { VariantId } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
+import type { Money } from '#util/money.ts'
 
 type Line = OrderRecord['lines'][number]
 type Catalog = { readonly variants: Pick<OrderRows['variants'], 'get'> }
@@ -28,28 +30,34 @@ export function isSameProduct({ variants }: Catalog, variant: VariantId, line: L
 
 /**
  * Returns the unit price of an order line that changes to `variant`, in minor units. Returns undefined if
- * `variant` belongs to another product.
+ * `variant` belongs to another product. `conversion` is the order's, whatever today's rate is.
  *
  * For example, a coat costs $100 in S and $110 in XL. If S was bought for $50, in a sale or at a price that
  * staff entered, then XL costs $55.
  */
-export function priceOtherVariant(tables: OrderRows, variant: VariantId, line: Line): number | undefined {
+export function priceOtherVariant(
+  tables: OrderRows,
+  variant: VariantId,
+  line: Line,
+  conversion: SellingCurrency | undefined,
+): number | undefined {
   if (!isSameProduct(tables, variant, line)) return undefined
   const agreed = line.unitPrice
   const { variants } = tables.products.get(tables.variants.get(variant)!.handle)!
+  const convert = ({ amount }: Money): number => convertPrice(amount, conversion)
   const wanted = variants.find(({ id }) => id === variant)!
   // If the line's variant was deleted, the remaining variant with the nearest price takes its place.
   const old =
     variants.find(({ id }) => id === line.variant) ??
-    variants.toSorted(ascending(({ price }) => Math.abs(price.amount - agreed)))[0]!
+    variants.toSorted(ascending(({ price }) => Math.abs(convert(price) - agreed)))[0]!
   // Compare the two variants' current prices if the line was bought on the terms that still apply: at the
   // current price, or for less during the current sale. Otherwise compare their regular prices, so that a
   // sale which began after the purchase changes nothing.
-  const isCurrent = findFormerPrice(old) ? agreed <= old.price.amount : agreed === old.price.amount
-  const getPrice = (one: Variant): number => ((isCurrent ? null : findFormerPrice(one)) ?? one.price).amount
+  const isCurrent = findFormerPrice(old) ? agreed <= convert(old.price) : agreed === convert(old.price)
+  const getPrice = (one: Variant): number => convert((isCurrent ? null : findFormerPrice(one)) ?? one.price)
   const [from, to] = [getPrice(old), getPrice(wanted)]
   // A customer who paid less than today's price gets the same percentage off the new variant.
-  if (agreed < from) return scale(agreed, to, from, tables.pricing.amountStep())
+  if (agreed < from) return scale(agreed, to, from, tables.pricing.amountStep(conversion))
   // Anybody else pays the whole difference, but is never asked to top up beyond the new variant's price. For
   // example, S was bought for $100, and now costs $30. M still costs $100, so changing to M is free.
   return to >= agreed ? to : agreed + to - from

@@ -3,7 +3,8 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { rolesByPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
-import type { AppContext } from '#http/core/context.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import type { Currency } from '#util/currencies.ts'
 import type { ErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { compiled } from '#util/id-schemas.ts'
@@ -56,6 +57,11 @@ export type EndpointSpec = {
   readonly isBodyOptional?: boolean
   /** The handler reads the body itself, as it does in a route with `uploadSizeBytesMax`. */
   readonly isBodyRaw?: boolean
+  /**
+   * Returns the currency that the amounts in the body must have, if that may be a further currency. It is
+   * called only in a shop that has one, with the unchecked body.
+   */
+  readonly findCurrency?: (request: AppRequest, json: unknown) => HandlerResult<Currency>
   /**
    * The successful responses by status. A string is the description of a response without a body. A function
    * returns schemas that depend on which features are installed.
@@ -116,9 +122,14 @@ function createBodyReader(
   const { body, bodyTypes: types = ['application/json'], isBodyOptional: isOptional = false } = endpoint
   if (endpoint.isBodyRaw === true || endpoint.uploadSizeBytesMax !== undefined) return () => Promise.resolve()
   if (body === undefined) return requireNoBody
-  return (context, { node }) =>
+  const parse = (json: unknown, currency: Currency) =>
+    inCurrency(currency, () => check(compiled(body), json, 'body'))
+  const { findCurrency } = endpoint
+  return (context, shop) =>
     readJson(context, { types, isOptional }, (json) =>
-      inCurrency(node.catalog.currency(), () => check(compiled(body), json, 'body')),
+      findCurrency === undefined || shop.node.currency.listFurther().length === 0
+        ? parse(json, shop.node.catalog.currency())
+        : Promise.resolve(findCurrency({ shop, context }, json)).then((currency) => parse(json, currency)),
     )
 }
 

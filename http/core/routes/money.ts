@@ -17,7 +17,9 @@ const storedAmount = z.number().openapi({ type: 'integer' })
 const moneySchema = z.object({
   amount: storedAmount.describe('Minor units'),
   currency: z.string().describe('ISO 4217 code'),
-  digits: z.int().describe('Decimal places: the value is `amount` / 10^`digits`. Constant for a shop'),
+  digits: z
+    .int()
+    .describe('Decimal places: the value is `amount` / 10^`digits`. Constant for a currency of a shop'),
 })
 
 /**
@@ -27,7 +29,10 @@ const moneySchema = z.object({
 export const priceBody = z.strictObject({
   amount: z.int().min(0).max(priceAmountMax),
   currency: currencySchema,
-  digits: z.int().optional().describe('If present, it must equal the `digits` of the shop’s amounts'),
+  digits: z
+    .int()
+    .optional()
+    .describe('If present, it must equal the `digits` of the shop’s amounts in this currency'),
 })
 
 /** Returns an amount in minor units as the API shows it. */
@@ -63,8 +68,8 @@ function getCurrency(): Currency {
 }
 
 /**
- * Returns a codec between `schema` and minor units. Decoding rejects an amount that is not in the shop's
- * currency.
+ * Returns a codec between `schema` and minor units. Decoding rejects an amount that is not in the currency
+ * that `inCurrency` names.
  */
 export function createMoneyCodec(schema: z.ZodType<z.output<typeof priceBody>, z.input<typeof priceBody>>) {
   return z.codec(schema, storedAmount, {
@@ -73,7 +78,7 @@ export function createMoneyCodec(schema: z.ZodType<z.output<typeof priceBody>, z
       const own = getCurrency()
       const fail = (field: string, message: string) =>
         issues.push({ code: 'custom', path: [field], message, input: amount, params: { isShopRule: true } })
-      if (currency !== own.code) fail('currency', `the shop’s currency is ${own.code}`)
+      if (currency !== own.code) fail('currency', `must be ${own.code}`)
       else if (digits !== undefined && digits !== own.digits)
         fail('digits', `amounts in this shop have ${own.digits} digits, not ${digits}`)
       return amount

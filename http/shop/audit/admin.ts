@@ -37,10 +37,9 @@ const instant = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/
 function changeHtml({ branding, i18n, node }: AppContext, { field, before, after }: FieldChange): Html {
   const format = (value: string | null): string => {
     if (value !== null && instant.test(value) && Date.parse(value) >= 0) return branding.admin.time(value)
-    const amount = amountField.test(field) ? /^(\d{1,15})( [A-Z]{3})?$/.exec(value ?? '')?.[1] : undefined
-    return amount === undefined
-      ? nameValue(field, value ?? '')
-      : i18n.money(Number(amount), node.catalog.currency().code)
+    const [, amount, code = node.catalog.currency().code] =
+      (amountField.test(field) && /^(\d{1,15})(?: ([A-Z]{3}))?$/.exec(value ?? '')) || []
+    return amount === undefined ? nameValue(field, value ?? '') : i18n.money(Number(amount), code)
   }
   const values = html`${before === null ? '' : html`<del>${format(before)}</del>`}
   ${after === null ? '' : html`<ins>${format(after)}</ins>`}`

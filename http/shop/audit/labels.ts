@@ -18,6 +18,7 @@ export const nouns: Labels = {
   stock: msg('Stock'),
   'earlier-cost': msg('Earlier costs'),
   discount: msg('Discount code'),
+  currency: msg('Currency'),
   redirect: msg('Redirect'),
   customer: msg('Customer'),
   subscriber: msg('Subscriber'),

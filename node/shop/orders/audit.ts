@@ -20,8 +20,18 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
     const { status, holds, confirmBy, paymentMethod } = order
     const { lines, total } = getCurrent(order)
     const { paid, refunded, credited } = getLedger(order)
-    const money = { total, paid: paid || null, refunded: refunded || null, credited: credited || null }
-    const items = lines.map(({ title, quantity, unitPrice }) => ({ name: title, quantity, unitPrice }))
+    const name = (amount: number) => (order.conversion ? `${amount} ${order.currency}` : amount)
+    const money = {
+      total: name(total),
+      paid: paid ? name(paid) : null,
+      refunded: refunded ? name(refunded) : null,
+      credited: credited ? name(credited) : null,
+    }
+    const items = lines.map(({ title, quantity, unitPrice }) => ({
+      name: title,
+      quantity,
+      unitPrice: name(unitPrice),
+    }))
     const summary = {
       status,
       ...money,

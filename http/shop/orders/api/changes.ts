@@ -1,6 +1,7 @@
 /** The admin endpoints for an order's payments, refunds, credits, cancellation and contact. */
 
 import { z } from '@hono/zod-openapi'
+import type { AppRequest } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { priceBody, moneyResponse, createMoneyCodec, encode } from '#http/core/routes/money.ts'
@@ -23,6 +24,7 @@ import { getExpectedLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts
 import { namesGoods, planTransition, toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema } from '#node/shop/orders/order.ts'
 import { planGatewayRefund } from '#node/shop/payments/rounding.ts'
+import type { Currency } from '#util/currencies.ts'
 import { SoukError, isSoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
@@ -189,6 +191,12 @@ async function respondWithCurrent({ shop, context, staff }: AdminRequest): Promi
   return respondWithOrder({ shop, staff }, (await shop.node.orders.get(pathOrder(context))).order)
 }
 
+/** Returns the currency of the order in the path, which is that of all amounts in requests about it. */
+export async function findOrderCurrency({ shop: { node }, context }: AppRequest): Promise<Currency> {
+  return node.currency.resolve((await node.orders.get(pathOrder(context))).order.currency)
+}
+
+const amountSpec = { ...orderChangeSpec, findCurrency: findOrderCurrency }
 const markSpec = {
   responses: orderChangeSpec.responses,
   problems: ['not-found', 'no-primary', 'outcome-unknown'],
@@ -200,7 +208,7 @@ const markSpec = {
  */
 export const orderChangeRoutes = [
   administrator('payments:write').post('/api/admin/orders/{id}/payments', {
-    ...orderChangeSpec,
+    ...amountSpec,
     summary: 'Record a payment of any amount',
     body: paymentBody,
     handler: (request) => commit(request, toChange('paid', request.body)),
@@ -212,7 +220,7 @@ export const orderChangeRoutes = [
     handler: (request) => commit(request, { to: 'payment-voided', ...request.body }),
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/chargebacks', {
-    ...orderChangeSpec,
+    ...amountSpec,
     summary: 'Record a chargeback or a returned debit. It credits nothing, so the money is owed again',
     body: chargebackBody,
     handler: (request) => commit(request, { to: 'charged-back', ...request.body }),
@@ -236,7 +244,7 @@ export const orderChangeRoutes = [
     handler: (request) => commit(request, { to: 'written-off' }),
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/refunds', {
-    ...orderChangeSpec,
+    ...amountSpec,
     summary:
       'Refund lines, shipping or an amount. A payment through a gateway is refunded there (202); ' +
       'any other refund is recorded, which for an exchange needs `manual`',
@@ -253,12 +261,13 @@ export const orderChangeRoutes = [
   administrator('finances:read').post('/api/admin/orders/{id}/refunds/preview', {
     summary: 'Compute a refund without recording it. Send the ETag as If-Match of the refund',
     body: previewBody,
+    findCurrency: findOrderCurrency,
     responses: { 200: previewResponse },
     problems: ['not-found', 'conflict', 'no-primary'],
     handler: async ({ shop, context, body }) => {
       const change = toChange('refunded', { ...body, reference: '' })
       const { order } = await shop.node.orders.get(pathOrder(context))
-      const currency = shop.node.catalog.currency()
+      const currency = shop.node.currency.resolve(order.currency)
       const plan = body.manual ? planTransition(change, order) : planGatewayRefund(change, order, currency)
       if ('problem' in plan) throw new SoukError('conflict', plan.problem, toErrorData(plan, order.status))
       const { paid, refunded } = getExpectedLedger(order)
@@ -268,7 +277,7 @@ export const orderChangeRoutes = [
     },
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/credits', {
-    ...orderChangeSpec,
+    ...amountSpec,
     summary: 'Lower what is owed without a refund, as for the return of an unpaid order',
     body: creditBody,
     handler: (request) => commit(request, toChange('credited', request.body)),

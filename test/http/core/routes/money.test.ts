@@ -19,7 +19,7 @@ test('an amount with the wrong currency or number of decimals is reported as an 
     { amount: 1, currency: 'JPY', digits: 2 },
   ]
   expect(inCurrency(yen, () => body.safeParse({ fees })).error?.issues).toMatchObject([
-    { path: ['fees', 0, 'currency'], message: 'the shop’s currency is JPY' },
+    { path: ['fees', 0, 'currency'], message: 'must be JPY' },
     { path: ['fees', 1, 'digits'], message: 'amounts in this shop have 0 digits, not 2' },
   ])
   expect(() => inCurrency(yen, () => check(body, { fees }, 'body'))).toThrow(/^fees\.0\.currency: /)

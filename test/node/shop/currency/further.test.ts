@@ -1,0 +1,103 @@
+/** Adding, changing and deleting further currencies. */
+
+import { describe, expect, test } from 'vitest'
+import { pastRulesMax } from '#node/shop/currency/further.ts'
+import { francs, zloty } from '#test/fixtures/currencies.ts'
+import { CurrencyShop } from '#test/fixtures/currency-shop.ts'
+import { startCluster } from '#test/fixtures/simulated-cluster.ts'
+import type { Host } from '#test/sim/machines/host.ts'
+import { ReadSet } from '#util/read-set.ts'
+
+const find = ({ voter }: CurrencyShop, code = 'PLN') => voter.shop.currency.findFurther(code)
+
+describe('a change', () => {
+  test.for([
+    [{ code: 'PLN', rate: '5.29' }, 'rate: differs from 4.4 by more than a fifth'],
+    [{ code: 'PLN', bookRate: '3.39' }, 'bookRate: differs from 4.25 by more than a fifth'],
+    [{ ...zloty, code: 'SEK', rate: '11', bookRate: '0.09' }, 'bookRate: differs from 11'],
+    [{ code: 'PLN', less: 100 }, 'less: must be less than the step'],
+    [{ ...zloty, code: 'KWD' }, 'less: must end in 0'],
+    [{ ...zloty, code: 'USD' }, 'code: must be a current ISO 4217 currency'],
+    [{ ...zloty, code: 'XYZ' }, 'code: must be a current ISO 4217 currency'],
+    [{ code: 'SEK', rate: '11' }, 'step: '],
+  ] as const)('%o is refused', ([change, message]) => {
+    const shop = new CurrencyShop()
+    const before = shop.voter.shop.currency.listFurther()
+    expect(() => shop.putCurrency(change)).toThrow(message)
+    expect(shop.voter.shop.currency.listFurther()).toEqual(before)
+  })
+
+  test('of exactly a fifth needs no confirmation, and a larger one is accepted with one', () => {
+    const shop = new CurrencyShop()
+    shop.putCurrency({ code: 'PLN', rate: '5.28' })
+    shop.putCurrency({ code: 'PLN', rate: '44' }, true)
+    expect(find(shop)?.rate).toBe('44')
+  })
+
+  test('keeps the bank account, unless it names null', () => {
+    const shop = new CurrencyShop()
+    const account = { holder: 'Shop', iban: 'PL61109010140000071219812874', bic: '', bank: '' }
+    shop.putCurrency({ code: 'PLN', account })
+    shop.putCurrency({ code: 'PLN', rate: '4.5' })
+    expect(find(shop)?.account).toEqual(account)
+    shop.putCurrency({ code: 'PLN', account: null })
+    expect(find(shop)).not.toHaveProperty('account')
+  })
+
+  test('takes a language from the currency that had it', () => {
+    const shop = new CurrencyShop()
+    shop.putCurrency({ code: 'CHF', languages: ['fr', 'pl'] })
+    shop.putCurrency({ code: 'PLN', languages: ['pl'] })
+    expect(find(shop, 'CHF')?.languages).toEqual(['fr'])
+  })
+
+  test('can’t add an eleventh currency', () => {
+    const shop = new CurrencyShop()
+    for (const code of ['SEK', 'NOK', 'DKK', 'GBP', 'CZK', 'RON', 'EUR']) shop.putCurrency({ ...zloty, code })
+    expect(() => shop.putCurrency({ ...zloty, code: 'JPY' })).toThrow('at most 10')
+  })
+
+  test('can’t switch off a currency that another module still needs', () => {
+    const shop = new CurrencyShop()
+    shop.voter.shop.currency.guardSwitchOff((code) => (code === 'PLN' ? 'cards are open' : null))
+    expect(() => shop.putCurrency({ code: 'PLN', isEnabled: false })).toThrow('cards are open')
+    shop.putCurrency({ code: 'CHF', isEnabled: false })
+    expect(find(shop, 'CHF')?.isEnabled).toBe(false)
+  })
+})
+
+test('only a currency without orders can be deleted', () => {
+  const shop = new CurrencyShop()
+  shop.buy({ sock: 1 })
+  expect(() => shop.run({ kind: 'currency.delete', code: 'PLN' })).toThrow('can only be switched off')
+  shop.run({ kind: 'currency.delete', code: 'CHF' })
+  expect(find(shop, 'CHF')).toBeNull()
+})
+
+test('only the earlier rules that can decide a prior price are kept, and the lowest survives the limit', () => {
+  const shop = new CurrencyShop()
+  for (const rate of ['4.5', '4.6', '4.45']) shop.putCurrency({ code: 'PLN', rate })
+  expect(find(shop)?.pastRules).toMatchObject([{ rate: '4.4' }])
+  for (let count = 1; count < 100; count += 1) shop.putCurrency({ code: 'PLN', rate: `4.5${1_000 + count}1` })
+  expect(find(shop)?.pastRules).toHaveLength(pastRulesMax)
+  expect(find(shop)?.pastRules[0]?.rate).toBe('4.4')
+})
+
+test('a rate reaches non-voters, changes no product, and outdates only what has read that currency', async () => {
+  const cluster = await startCluster({ nodes: 3, eligible: 2 })
+  const [voter, , nonVoter] = cluster.hosts as [Host, Host, Host]
+  const { currency, catalog, clusterTime } = nonVoter.api
+  for (const added of [zloty, francs]) await cluster.run(currency.put(added))
+  const version = catalog.version()
+  const [inZloty, inFrancs] = ['PLN', 'CHF'].map((code) => {
+    const reads = new ReadSet()
+    reads.record(() => currency.findOffered(code))
+    return reads
+  })
+  await cluster.run(voter.api.currency.put({ code: 'PLN', rate: '4.5' }))
+  await cluster.waitFor('the rate', () => currency.resolve('PLN').rate === '4.5')
+  expect({ zloty: inZloty!.verify(), francs: inFrancs!.verify() }).toEqual({ zloty: false, francs: true })
+  expect(catalog.version()).toBe(version)
+  expect(currency.convertPriorPrice(15_000, 'PLN', 0)).toBe(66_099)
+  expect(currency.convertPriorPrice(15_000, 'PLN', clusterTime.calendarMs() + 60_000)).toBe(67_599)
+})

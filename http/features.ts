@@ -9,6 +9,7 @@ import { catalogFeature } from '#http/shop/catalog/feature.ts'
 import { checkoutFeature } from '#http/shop/checkout/feature.ts'
 import { collectionsFeature } from '#http/shop/collections/feature.ts'
 import { contentFeature } from '#http/shop/content/feature.ts'
+import { currencyFeature } from '#http/shop/currency/feature.ts'
 import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
 import { discountsFeature } from '#http/shop/discounts/feature.ts'
 import { erasureFeature } from '#http/shop/erasure/feature.ts'
@@ -50,6 +51,7 @@ export const essentialFeatures = [
   contentFeature,
   themeFeature,
   quotesFeature,
+  currencyFeature,
   discountsFeature,
   auditFeature,
   dashboardFeature,

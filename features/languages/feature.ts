@@ -15,14 +15,14 @@ import { languageRoutes } from './api.ts'
 import { translateJson } from './catalog-json.ts'
 import { translationCopies } from './copies.ts'
 import { listPublished, loadSearches, select, splitPath } from './language.ts'
-import { switcher, switcherStyles } from './switcher.ts'
+import { switcher } from './switcher.ts'
 
 /** The feature that serves the storefront in several languages, each below its own prefix, such as `/fr`. */
 export const languagesFeature = defineFeature({
   needs: [catalogFeature, contentFeature, dashboardFeature, themeFeature],
   routes: [languageRoutes, languagePages, textPages, importPages, [keepPage]],
   menu: [{ section: 'store', position: 55, href: listPath, label: msg('Languages') }],
-  assets: [switcherStyles, appendTo('admin.css', new URL('./admin/admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', new URL('./admin/admin.css', import.meta.url))],
   fills: [
     languageProviders.fill({ splitPath, listPublished, translateJson, select }),
     switcher,

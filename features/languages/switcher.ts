@@ -1,12 +1,8 @@
 /** The links to the same page in the shop's other languages, for shoppers and for search engines. */
 
 import { html } from 'hono/html'
-import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
 import { listPublished, toPrefix } from './language.ts'
-
-/** The styles of the switcher. They have their own file, which a shop with one language never loads. */
-export const switcherStyles = defineAsset('languages.css', new URL('./storefront.css', import.meta.url))
 
 const names = new Map<string, string>()
 
@@ -49,9 +45,8 @@ export const switcher = storefrontNavigation.fill({
         html`<link rel="alternate" hreflang="${locale}" href="${publicUrl}${prefix}${canonical}" />`,
     )
     return {
-      top: html`<nav class="languages container" aria-label="${i18n.t('frame.language')}">${links}</nav>`,
-      head: html`<link rel="stylesheet" href="${shop.assets.url(switcherStyles)}" />
-        ${canonical && alternates}`,
+      top: html`<nav class="languages" aria-label="${i18n.t('frame.language')}">${links}</nav>`,
+      head: html`${canonical && alternates}`,
     }
   },
 })

@@ -111,6 +111,8 @@ export type AppContext = Services & {
   readonly i18n: I18n
   /** The context of the shop's own language. It is set only in the context of another language. */
   readonly inOwnLanguage?: AppContext
+  /** The further currency in which this context shows prices (`currencies.ts`). Unset for the shop's own. */
+  readonly currencyCode?: string | undefined
   /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */
   readonly openApiDocument: () => object
 }
@@ -120,7 +122,10 @@ export type AppContext = Services & {
  * wrapped in `trackReads` (`util/read-set.ts`), which tells the response cache what data a response depends
  * on. Wrap a method in `trackReads` before you add it here, or the cache will serve outdated responses.
  */
-export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'fills' | 'inOwnLanguage'> & {
+export type SharedContext = Pick<
+  AppContext,
+  'assets' | 'i18n' | 'publicUrl' | 'fills' | 'inOwnLanguage' | 'currencyCode'
+> & {
   readonly branding: Look
   readonly oldUrls: Pick<OldUrls, 'hasRedirect'> | undefined
   readonly node: {

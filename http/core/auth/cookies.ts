@@ -6,6 +6,18 @@ import type { ClientIpResolver } from '#http/core/server/client-ip.ts'
 
 const hostPrefix = '__Host-'
 
+/** The cookie with the currency that a visitor has chosen. */
+export const currencyCookie = 'souk_currency'
+
+/**
+ * Returns the code in the `currencyCookie` of a Cookie header. Pages and the keys of the response cache must
+ * both use this function, or a header that they read differently would poison the cache. The cookie also
+ * counts without its prefix, because any link can choose a currency anyway.
+ */
+export function readCurrencyCookie(header = ''): string | undefined {
+  return (/__Host-souk_currency=([A-Z]{3})/.exec(header) ?? /souk_currency=([A-Z]{3})/.exec(header))?.[1]
+}
+
 /**
  * Reads and creates all cookies. Callers pass names without a prefix. Over HTTPS, this class adds the prefix
  * `__Host-`, and ignores cookies that lack it. Browsers accept a `__Host-` cookie only from this exact host

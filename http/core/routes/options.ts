@@ -38,8 +38,8 @@ export type RouteOptions = {
   readonly isSensitive?: boolean
   /**
    * Whether an endpoint or a file exists in each of the shop's languages, as every storefront page does. An
-   * endpoint then takes the query parameter `language`, and a file is also served below each language's
-   * prefix.
+   * endpoint then takes the query parameters `language` and `currency`, and a file is also served below
+   * each language's prefix.
    */
   readonly isTranslated?: boolean
   /** Whether an admin page belongs to no menu item. */

@@ -6,6 +6,7 @@ import type { Context } from 'hono'
 import { html } from 'hono/html'
 import type { Shopper } from '#http/core/auth/auth.ts'
 import type { AppContext } from '#http/core/context.ts'
+import { inVisitorCurrency } from '#http/core/currencies.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { adminLayout } from '#http/core/ui/layouts/admin-layout.ts'
@@ -59,12 +60,15 @@ export function publicFile(path: string, options: PublicRouteOptions, respond: P
 export type Visit = { readonly shop: AppContext; readonly context: Context; readonly shopper: Shopper | null }
 
 /** Calls a storefront page's handler after the CSRF check, and applies the layout. */
-export async function serveVisitor(shop: AppContext, context: Context, handler: PageHandler<Visit>) {
+export async function serveVisitor(base: AppContext, context: Context, handler: PageHandler<Visit>) {
+  const { shop, headers } = inVisitorCurrency(base, context)
   shop.auth.requireSameOrigin(context)
   const credentials = shop.auth.authenticate(context)
   const shopper = credentials.kind === 'session' ? credentials : null
   const visit = { shop, context, shopper }
-  return await renderStorefront(visit, await handler(visit))
+  const response = await renderStorefront(visit, await handler(visit))
+  for (const [name, value] of Object.entries(headers)) response.headers.append(name, value)
+  return response
 }
 
 /** Defines storefront pages, with an optional session. */
@@ -239,7 +243,8 @@ async function toShopperView(shop: AppContext, context: Context, problem: Proble
 }
 
 /** Renders a problem as an error page, in the admin or the storefront layout. */
-export async function problemPage(shop: AppContext, context: Context, problem: Problem): Promise<Response> {
+export async function problemPage(base: AppContext, context: Context, problem: Problem): Promise<Response> {
+  const { shop } = inVisitorCurrency(base, context)
   const isForStaff = shop.audience === 'everybody' && isForOperators(context.req.path)
   const response = isForStaff
     ? await render({ shop, context }, staffProblemView(problem), adminLayout(shop))

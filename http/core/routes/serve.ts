@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Context } from 'hono'
 import { type AppContext, withI18n } from '#http/core/context.ts'
+import { inQueryCurrency } from '#http/core/currencies.ts'
 import { inRequestLanguage, type LanguageEnv, useQueryLanguage } from '#http/core/languages.ts'
 import type { Cost } from '#http/core/server/rate-limits/costs.ts'
 import { metered, admit, type Handler } from '#http/core/server/rate-limits/metering.ts'
@@ -54,7 +55,11 @@ function serve(shop: AppContext, spec: Route): void {
     cacheControl === undefined
       ? shop
       : withI18n({ ...shop, responses: new ResponseFactory(shop.node, cacheControl) })
-  const handler: Handler = (context) => spec.respond(inRequestLanguage(own, context), context)
+  const isLocalizedEndpoint = spec.isTranslated === true && 'tag' in spec
+  const handler: Handler = (context) => {
+    const translated = inRequestLanguage(own, context)
+    return spec.respond(isLocalizedEndpoint ? inQueryCurrency(translated, context) : translated, context)
+  }
   const charged = cost === 'free' ? handler : metered(shop, cost, handler)
   // Admin routes and routes on the `search` rate limit might list products. Make them wait until the node has
   // loaded its product lists into memory.
@@ -68,7 +73,7 @@ function serve(shop: AppContext, spec: Route): void {
   shop.routes.push(route)
   shop.app.on(recorder.method, toRouterPath(path), (context: Context<{ Bindings: RequestEnv }>) => {
     context.env.route = route
-    if (spec.isTranslated === true && 'tag' in spec) useQueryLanguage(shop, context)
+    if (isLocalizedEndpoint) useQueryLanguage(shop, context)
     return respond(context)
   })
 }

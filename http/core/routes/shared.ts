@@ -1,5 +1,5 @@
 /**
- * Defines shared routes: those whose response is the same for every visitor. The node caches their responses,
+ * Defines shared routes: those whose response is the same for every visitor in one currency. The node caches their responses,
  * and a CDN may too. Their handlers can't see the request's cookies or headers, and can read only data whose
  * changes the cache tracks.
  */
@@ -7,6 +7,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { inVisitorCurrency } from '#http/core/currencies.ts'
 import { languageProviders } from '#http/core/languages.ts'
 import type { Encoding } from '#http/core/server/compression.ts'
 import type { Representation } from '#http/core/server/response-cache.ts'
@@ -81,22 +82,27 @@ export type SharedPage = Page & Pick<SharedPageOptions, 'prepare'> & { readonly 
  */
 export function sharedPage(path: string, options: SharedPageOptions, handler: SharedHandler): SharedPage {
   const { prepare } = options
-  const serve: Page['respond'] = async (shop, context) => {
-    const preparing = prepare?.(toVisit(shop, context)) ?? null
+  const serve: Page['respond'] = async (base, context) => {
+    const preparing = prepare?.(toVisit(base, context)) ?? null
     if (preparing !== null) await preparing
     const represent = (): Representation => {
+      const { shop, headers } = inVisitorCurrency(base, context)
       if (shop.oldUrls?.isOld(shop, context) === true)
         throw new SoukError('not-found', 'there is no such page')
       const result = handler(toVisit(shop, context))
-      if ('type' in result) return withHeaders(remoteImageHeaders, result)
+      if ('type' in result) return withHeaders({ ...remoteImageHeaders, ...headers }, result)
       const view = sharedViews
         .list(shop)
         .reduce((extended, { extend }) => ({ ...extended, ...extend(shop, extended) }), result)
       const layout = storefrontLayout(shop, undefined, { ...view, href: getPageHref(shop, context) })
-      return toHtmlRepresentation(shop, pageHtml(shop, view, layout), { ...pageHeaders, ...view.headers })
+      return toHtmlRepresentation(shop, pageHtml(shop, view, layout), {
+        ...pageHeaders,
+        ...headers,
+        ...view.headers,
+      })
     }
-    if (shop.auth.hasOutdatedName(context)) return respondWithoutName(shop, context, represent())
-    return await shop.cache.respond(context, represent)
+    if (base.auth.hasOutdatedName(context)) return respondWithoutName(base, context, represent())
+    return await base.cache.respond(context, represent)
   }
   return {
     method: 'get',
@@ -114,12 +120,14 @@ export function sharedPage(path: string, options: SharedPageOptions, handler: Sh
  */
 function respondWithoutName(shop: AppContext, context: Context, { type, body, headers }: Representation) {
   const { 'X-Accel-Expires': _expires, ...others } = headers ?? {}
-  const cookie = shop.auth.createNameCookie(context, null, null)
-  const own = { 'Content-Type': type, 'Cache-Control': 'no-store', 'Set-Cookie': cookie }
-  return shop.responses.html(typeof body === 'string' ? body : Buffer.from(body).toString(), 200, {
+  const text = typeof body === 'string' ? body : Buffer.from(body).toString()
+  const response = shop.responses.html(text, 200, {
     ...others,
-    ...own,
+    'Content-Type': type,
+    'Cache-Control': 'no-store',
   })
+  response.headers.append('Set-Cookie', shop.auth.createNameCookie(context, null, null))
+  return response
 }
 
 /**
@@ -221,9 +229,9 @@ export function sharedEndpoint<Query extends z.ZodObject = z.ZodObject<{}>>(
         const translated =
           shop.inOwnLanguage &&
           (needsTranslation ? languageProviders.list(shop)[0]?.translateJson(shop, text, path) : text)
-        // A translated response gets the hash of its text as its ETag, because it also depends on the
-        // dictionary.
-        const headers = etag === undefined || translated !== undefined ? {} : { ETag: etag }
+        // A translated or converted response gets the hash of its text as its ETag, because it also depends
+        // on the dictionary or the rate.
+        const headers = etag === undefined || (translated ?? shop.currencyCode) ? {} : { ETag: etag }
         return { type: 'application/json', body: translated ?? text, headers }
       }),
   })

@@ -6,7 +6,8 @@
 import { hash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Context } from 'hono'
-import { matchesEtag, readHeader } from '#http/core/routes/input.ts'
+import { readCurrencyCookie } from '#http/core/auth/cookies.ts'
+import { getIncoming, matchesEtag, readHeader, type Incoming } from '#http/core/routes/input.ts'
 import { type ServedRoute, getServedRoute } from '#http/core/routes/options.ts'
 import type { HeaderList } from '#http/core/routes/responses.ts'
 import type { NodeApi } from '#node/api.ts'
@@ -38,7 +39,7 @@ const refusedMax = 8_192
 
 /**
  * A successful response that can be cached (a "representation" in RFC 9110, section 3.2). It must depend only
- * on its URL, and on data whose reads the cache tracks.
+ * on its URL, on the visitor's currency cookie, and on data whose reads the cache tracks.
  */
 export type Representation = {
   readonly type: string
@@ -87,12 +88,17 @@ function toEntry(
   const headers: HeaderList = { ...given.headers }
   headers['Cache-Control'] ??= route.spec.cacheControl ?? 'no-store'
   let { body, encoding = null } = given
+  const vary = headers['Vary']
   if (typeof body === 'string' && headers['ETag'] === undefined) {
     // Use a hash of the uncompressed text as a weak ETag, so that it is the same on every node and for every
     // encoding (RFC 9110, section 8.8.1).
-    headers['ETag'] = `W/"${hash('sha256', body, 'base64url').slice(0, 22)}"`
+    const tag = hash('sha256', body, 'base64url').slice(0, 22)
+    headers['ETag'] = `W/"${tag}"`
+    // Tell shop.js the ETag of a page that varies by cookie. After Back, the browser's cache can't tell it,
+    // because the stored page is hidden or replaced once a cookie has changed.
+    if (vary !== undefined) headers['Server-Timing'] = `etag;desc=${tag}`
     if (isWorthCompressing(body)) {
-      headers['Vary'] = 'Accept-Encoding'
+      headers['Vary'] = vary === undefined ? 'Accept-Encoding' : `Accept-Encoding, ${vary}`
       encoding = accepted
     }
     if (encoding !== null) body = compressFast(body, encoding, 'cached')
@@ -134,7 +140,8 @@ export class ResponseCache {
     const { node, clientIps, limiter } = this.#deps
     const { method, url = '', headers } = request
     if (method !== 'GET') return null
-    const entry = this.#find(toKey(url, negotiateEncoding(headers['accept-encoding'])))
+    const key = toKey(url, negotiateEncoding(headers['accept-encoding']))
+    const entry = this.#find(key, this.#toVisitorKey(key, headers.cookie, request))
     if (entry === undefined || !entry.reads.isUnchanged()) return null
     if (headers['expect'] !== undefined || (headers['content-length'] ?? '0') !== '0') return null
     const wanted = headers['souk-catalog-version']
@@ -164,20 +171,22 @@ export class ResponseCache {
       const { body, ...init } = this.#toReply(entry, readHeader(context, 'if-none-match'))
       return new Response(body, init)
     }
-    const cached = this.#find(key)
+    const visitorKey = this.#toVisitorKey(key, readHeader(context, 'cookie'), getIncoming(context))
+    const cached = this.#find(key, visitorKey)
     if (cached?.reads.verify() === true) {
       this.counts.hits += 1
       return send(cached)
     }
     this.counts.misses += 1
-    this.#rendered.delete(key)
+    this.#rendered.delete(visitorKey)
     this.#files.delete(key)
     const reads = new ReadSet()
     const store = (representation: Representation): Response => {
       const entry = toEntry(getServedRoute(context), reads, representation, encoding)
       const { cost } = entry.route.spec
-      const entries = cost !== 'free' && cost.budget === 'files' ? this.#files : this.#rendered
-      if (url.length <= urlLengthMax) this.#admit(entries, key, entry)
+      const isFile = cost !== 'free' && cost.budget === 'files'
+      if (url.length <= urlLengthMax)
+        this.#admit(isFile ? this.#files : this.#rendered, isFile ? key : visitorKey, entry)
       return send(entry)
     }
     const result = reads.record(() => render(encoding))
@@ -185,8 +194,17 @@ export class ResponseCache {
     return result instanceof Promise ? result.then(store) : store(result)
   }
 
-  #find(key: string): Entry | undefined {
-    return this.#files.get(key) ?? this.#rendered.get(key)
+  #find(key: string, visitorKey: string): Entry | undefined {
+    return this.#files.get(key) ?? this.#rendered.get(visitorKey)
+  }
+
+  /**
+   * Returns the key of a response that is not a file, which includes the visitor's currency. A page whose URL
+   * names a currency sets the cookie, whose attributes depend on whether the request is secure.
+   */
+  #toVisitorKey(key: string, cookies: string | undefined, incoming: Incoming | undefined): string {
+    const isSecure = key.includes('currency=') && this.#deps.clientIps.isSecure(incoming)
+    return `${readCurrencyCookie(cookies) ?? ''}${isSecure ? '!' : ''}${key}`
   }
 
   /**

@@ -1,10 +1,12 @@
 import { hash } from 'node:crypto'
 import type { LineKey } from '#crdt/lines.ts'
-import type { AppRequest } from '#http/core/context.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
-import type { CartChange } from '#node/shop/carts/cart.ts'
+import type { CartChange, CartView } from '#node/shop/carts/cart.ts'
+import { convertCart } from '#node/shop/carts/pricing.ts'
 import { invalidField } from '#util/field-errors.ts'
-import type { Sku, VariantId } from '#util/ids.ts'
+import type { Sku, UserId, VariantId } from '#util/ids.ts'
 
 /** Names a variant by its id or its SKU. */
 export type VariantSelector = { readonly variant: VariantId } | { readonly sku: Sku }
@@ -24,6 +26,16 @@ export function toSelector({ variant, sku }: SelectorFields): VariantSelector {
 /** Returns the change that sets an item's quantity. Zero removes the item. */
 export function quantityChange(selector: LineKey | { item: string }, quantity: number): CartChange {
   return quantity === 0 ? { kind: 'remove', ...selector } : { kind: 'set', ...selector, quantity }
+}
+
+/** Returns a user's cart, in the currency of the context. */
+export async function readCart(shop: AppContext, user: UserId): Promise<CartView> {
+  return convertCart(await shop.node.carts.view(user), getCurrency(shop))
+}
+
+/** Changes a user's cart, once per `key`, and returns it in the currency of the context. */
+export async function changeCart(shop: AppContext, user: UserId, change: CartChange, key?: string) {
+  return convertCart((await shop.node.carts.change(user, change, key)).cart, getCurrency(shop))
 }
 
 /** Derives a stable idempotency key for one of several changes that share a form's key. */

@@ -1,20 +1,23 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { withMetadata } from '#crdt/lines.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { shopper, JsonResult, type ShopperRequest } from '#http/core/routes/endpoint.ts'
 import { idempotencyKey } from '#http/core/routes/input.ts'
+import { encode } from '#http/core/routes/money.ts'
 import { keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
 import { quantityMax, type CartChange } from '#node/shop/carts/cart.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
 import { orderRecordSchema } from '#node/shop/orders/order.ts'
 import { hasErrorCode, SoukError } from '#util/errors.ts'
 import { parseSku } from '#util/ids.ts'
 import { toSelector, quantityChange } from './actions.ts'
 import { checkChange, requireFields } from './fields.ts'
 import { chargeMetadata, newMetadataField } from './metadata.ts'
-import { cartResponse } from './schemas.ts'
-import { serializeCart, serializePriceChanges } from './serializers.ts'
+import { cartResponse, priceChangesResponse } from './schemas.ts'
+import { serializeCart } from './serializers.ts'
 
 const addItemBody = requestObject('AddItem', {
   variant: variantField.optional(),
@@ -45,8 +48,10 @@ async function respondToChange({ shop, context, user }: ShopperRequest, change: 
     return new JsonResult(serializeCart(shop, cart), { 'Souk-Cart-Acks': `${acks}/${wanted}` })
   } catch (error) {
     if (!hasErrorCode(error, 'not-for-sale')) throw error
-    const { data } = orderRecordSchema.shape.changes.safeParse(error.data['changes'])
-    const changes = serializePriceChanges(shop, data)
+    const { data = [] } = orderRecordSchema.shape.changes.safeParse(error.data['changes'])
+    const currency = getCurrency(shop)
+    const converted = data.map((one) => ({ ...one, old: convertPrice(one.old, currency) }))
+    const changes = encode(priceChangesResponse, converted, currency)
     throw new SoukError(error.code, error.source.message, { ...error.source.data, changes }, { cause: error })
   }
 }

@@ -1,25 +1,27 @@
 import type { z } from 'zod'
 import { toLineId } from '#crdt/lines.ts'
 import type { AppContext } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { toVisibleAddress } from '#http/core/routes/audience.ts'
-import { serializeMoney, encode } from '#http/core/routes/money.ts'
+import { serializeMoney } from '#http/core/routes/money.ts'
 import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { serializePricePerUnit } from '#http/shop/catalog/unit-price.ts'
 import { serializeCartQuote } from '#http/shop/quotes/serializers.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { convertCart } from '#node/shop/carts/pricing.ts'
 import { findBackorder, omitDelayedDelivery } from './backorders.ts'
 import { listGifts, translatePromotions } from './promotions.ts'
-import { type cartResponse, priceChangesResponse } from './schemas.ts'
+import type { cartResponse } from './schemas.ts'
 
 /** Returns whether a cart item is for sale and not sold out. */
 export function isAvailable({ node }: AppContext, { variant, forSale }: CartItemView): boolean {
   return forSale && !node.stock.isSoldOut(variant)
 }
 
-/** Serializes a cart for the API, with its estimated totals. */
-export function serializeCart(shop: AppContext, cart: CartView): z.input<typeof cartResponse> {
-  const currency = shop.node.catalog.currency()
+/** Serializes a cart for the API, with its estimated totals, in the currency of the context. */
+export function serializeCart(shop: AppContext, given: CartView): z.input<typeof cartResponse> {
+  const currency = getCurrency(shop)
+  const cart = convertCart(given, currency)
   const items = cart.items.map((item) => ({
     id: toLineId(item),
     variant: item.variant,
@@ -53,9 +55,4 @@ export function serializeCart(shop: AppContext, cart: CartView): z.input<typeof 
     home,
     catalogVersion,
   }
-}
-
-/** Serializes the price changes for which an order or a cart change was refused. */
-export function serializePriceChanges({ node }: AppContext, changes: OrderRecord['changes'] = []): object[] {
-  return encode(priceChangesResponse, changes, node.catalog.currency())
 }

@@ -3,7 +3,9 @@ import type { AppRequest } from '#http/core/context.ts'
 import { getLocaleToStore } from '#http/core/languages.ts'
 import { serializeMoney, encode } from '#http/core/routes/money.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
-import { serializeCart, serializePriceChanges } from '#http/shop/carts/serializers.ts'
+import { readCart } from '#http/shop/carts/actions.ts'
+import { priceChangesResponse } from '#http/shop/carts/schemas.ts'
+import { serializeCart } from '#http/shop/carts/serializers.ts'
 import { requireBillingAddress, requireRecipient, type Attempt } from '#http/shop/orders/order-contact.ts'
 import type { OrderBody } from '#http/shop/orders/schemas.ts'
 import { getShopperSerializer } from '#http/shop/orders/serializers.ts'
@@ -53,12 +55,12 @@ async function toRefusalError(
 ) {
   const { shop, user } = attempt
   const { reason = 'conflict', total, newTotal = total, discountRefusal = { reason: 'unknown' } } = order
-  const currency = shop.node.catalog.currency()
-  const changes = serializePriceChanges(shop, order.changes)
+  const currency = shop.node.currency.resolve(order.currency)
+  const changes = encode(priceChangesResponse, order.changes ?? [], currency)
   const explain: Record<Refusal, () => ErrorData | Promise<ErrorData>> = {
     'price-changed': () => ({ changes }),
     'not-for-sale': () => ({ changes }),
-    'cart-changed': async () => ({ cart: serializeCart(shop, cart ?? (await shop.node.carts.view(user))) }),
+    'cart-changed': async () => ({ cart: serializeCart(shop, cart ?? (await readCart(shop, user))) }),
     'already-sold': () => ({ order: order.soldTo ?? Object.values(order.soldTags ?? {})[0] ?? null }),
     'empty-cart': () => ({}),
     'too-large': () => ({}),
@@ -69,8 +71,8 @@ async function toRefusalError(
       new: serializeMoney(newTotal, currency),
     }),
     'discount-invalid': () => encode(discountRefusalResponse, discountRefusal, currency),
-    'not-shippable': async () => await explainNotShippable(attempt, await shop.node.carts.view(user), body),
-    conflict: () => ({ order: getShopperSerializer(shop)(order, currency) }),
+    'not-shippable': async () => await explainNotShippable(attempt, await readCart(shop, user), body),
+    conflict: () => ({ order: getShopperSerializer(shop)(order, shop.node.catalog.currency()) }),
   }
   return new SoukError(reason, refusalMessages[reason], await explain[reason]())
 }
@@ -90,10 +92,14 @@ export async function placeOrder(
   const address = shop.clientIps.of(context)
   await requireBillingAddress(attempt, body.contact)
   const isExtended = isCheckoutExtended(shop)
-  const cart = known ?? (isExtended ? await shop.node.carts.view(user) : undefined)
+  const cart = known ?? (isExtended ? await readCart(shop, user) : undefined)
   const extended = isExtended && (await consultExtensions(attempt, body, cart!))
   const defaultPaymentMethod = await requireOfferedMethod(attempt, body, cart)
-  const defaults = omitUndefined({ defaultPaymentMethod, locale: getLocaleToStore(shop) })
+  const defaults = omitUndefined({
+    defaultPaymentMethod,
+    locale: getLocaleToStore(shop),
+    currency: shop.currencyCode,
+  })
   if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
     await requireRecipient(attempt, body.contact)
   // A node of the previous release can't store the gifts that the shopper saw.

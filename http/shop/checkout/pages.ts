@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { pickAddress, type Contact } from '#crdt/order-details.ts'
+import { withCurrency } from '#http/core/currencies.ts'
 import { check, parseJson } from '#http/core/routes/input.ts'
 import { bestEffort, loadProfile, readForm, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
@@ -15,7 +16,7 @@ import { hasErrors } from '#http/core/ui/forms/fields.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { withProblemStatus, type ErrorMessages } from '#http/core/ui/problem-view.ts'
 import { savedAddresses } from '#http/shop/accounts/storefront/prefill.ts'
-import { quantityChange } from '#http/shop/carts/actions.ts'
+import { changeCart, quantityChange, readCart } from '#http/shop/carts/actions.ts'
 import { checkLine } from '#http/shop/carts/fields.ts'
 import { saveDelivery } from '#http/shop/carts/saved-delivery.ts'
 import { cartItemTitle, itemCountCookie } from '#http/shop/carts/storefront/components.ts'
@@ -125,7 +126,7 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
   const { shop, key } = before
   const { user } = before.cart
   const isFinal = error.code in finalErrors
-  const checkout = { ...before, cart: await shop.node.carts.view(user), key: isFinal ? randomUUID() : key }
+  const checkout = { ...before, cart: await readCart(shop, user), key: isFinal ? randomUUID() : key }
   const priced = await priceAfterRefusal(checkout, error)
   const limit = unpaidLimitSchema.safeParse(error.data).data
   // The error `key-reused` means that this form was submitted before with other values, so look up the order
@@ -138,7 +139,10 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
   const isForReview =
     earlier?.status === 'refused' || (error.code === 'cart-changed' && isForCart(hash, checkout.cart))
   const code = (await isOlderOrder(checkout, error)) ? 'cart-changed' : error.code
-  const name = isForReview ? 'checkout.review' : (checkoutErrors[code] ?? 'checkout.later')
+  // If the form's currency has been switched off, the order is refused like a changed cart too.
+  const { currency = priced.cart.currency } = readShown(before.typed) ?? {}
+  const reason = code === 'cart-changed' && currency !== priced.cart.currency ? 'total-changed' : code
+  const name = isForReview ? 'checkout.review' : (checkoutErrors[reason] ?? 'checkout.later')
   const message = shop.i18n.write(name, {
     link: textLink(href, shop.i18n.t('checkout.orderedLink')),
     total: formatTotal(priced),
@@ -296,7 +300,7 @@ async function adjustCart(before: Checkout, json: string): Promise<View | Respon
   let { cart } = before
   for (const { kept, ...line } of short) {
     const change = quantityChange(line, Math.min(kept, quantityMax))
-    cart = (await shop.node.carts.change(user, change)).cart
+    cart = await changeCart(shop, user, change)
   }
   const cookie = itemCountCookie(shop, context, cart)
   if (cart.items.length === 0) return seeOther(shop, '/cart', cookie)
@@ -304,12 +308,14 @@ async function adjustCart(before: Checkout, json: string): Promise<View | Respon
   return { ...view, cookies: [cookie, ...(view.cookies ?? [])] }
 }
 
-async function submit({ shop, context, shopper }: Visit): Promise<View | Response> {
-  if (shopper === null) return seeOther(shop, '/cart')
+/** Handles the form in the currency that it showed, even if another tab has since chosen another. */
+async function submit({ shop: visited, context, shopper }: Visit): Promise<View | Response> {
+  if (shopper === null) return seeOther(visited, '/cart')
   const typed = await readForm(context)
+  const shop = withCurrency(visited, readShown(typed)?.currency)
   const { key, hash, step, adjust } = check(controlFields, typed, 'form')
   const [cart, saved] = await Promise.all([
-    shop.node.carts.view(shopper.claims.user),
+    readCart(shop, shopper.claims.user),
     savedAddresses(shop, shopper),
   ])
   const checkout = { shop, context, cart, saved, typed, key }
@@ -328,7 +334,7 @@ async function submit({ shop, context, shopper }: Visit): Promise<View | Respons
 async function show({ shop, context, shopper }: Visit): Promise<View | Response> {
   if (shopper === null) return seeOther(shop, '/cart')
   const [cart, profile, saved] = await Promise.all([
-    shop.node.carts.view(shopper.claims.user),
+    readCart(shop, shopper.claims.user),
     loadProfile(shop, shopper),
     savedAddresses(shop, shopper),
   ])

@@ -2,6 +2,7 @@
 
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
+import { readCart } from '#http/shop/carts/actions.ts'
 import { findOrderByKey, type Attempt } from '#http/shop/orders/order-contact.ts'
 import type { OrderBody } from '#http/shop/orders/schemas.ts'
 import { askHooks } from '#http/shop/quotes/hooks.ts'
@@ -60,13 +61,13 @@ async function readPurchase(
   known?: CartView,
 ): Promise<Purchase> {
   const { shop, user } = attempt
-  const { payments, gateways, carts } = shop.node
+  const { payments, gateways } = shop.node
   const wanted = body.paymentMethod ?? payments.listMethods()[0]
   const total = readShownTotal(body.hash)
   const mayExceedLimits =
     gateways.list().length > 0 && (total === null || payments.listMethods({ total })[0] !== 'online')
   if (wanted !== 'on-delivery' && !(wanted === 'online' && mayExceedLimits)) return {}
-  const cart = known ?? (await carts.view(user))
+  const cart = known ?? (await readCart(shop, user))
   // Don't restrict the payment methods for an empty cart. Placing the order reports `empty-cart`, which is
   // the more useful error.
   if (cart.items.length === 0) return {}

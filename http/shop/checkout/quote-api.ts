@@ -1,10 +1,12 @@
 import { z } from '@hono/zod-openapi'
+import { getCurrency } from '#http/core/currencies.ts'
 import { anybody, shopper } from '#http/core/routes/endpoint.ts'
 import { encode } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { invalidAddress } from '#http/shop/addresses/api-input.ts'
 import { isVatIdSuspect } from '#http/shop/addresses/vat-id.ts'
+import { readCart } from '#http/shop/carts/actions.ts'
 import { listGifts } from '#http/shop/carts/promotions.ts'
 import { listShortages } from '#http/shop/carts/shortages.ts'
 import { readContact } from '#http/shop/orders/order-contact.ts'
@@ -83,11 +85,11 @@ export const quoteRoutes = [
     handler: async ({ shop, context, user, body }) => {
       const { address: contact, errors } = readContact(shop, body.contact ?? {}, { isForQuote: true })
       if (errors.length > 0) throw invalidAddress(errors)
-      const cart = await shop.node.carts.view(user)
+      const cart = await readCart(shop, user)
       const quoted = await quoteCart(shop, context, cart, { ...body, contact })
       const choices = { destination: contact, shippingMethod: body.shippingMethod, offer: quoted.offer }
       const purchase = toPurchase(shop, cart, quoted.quote.total, choices)
-      const currency = shop.node.catalog.currency()
+      const currency = getCurrency(shop)
       const { shippingOptions, discountRefusal } = quoted
       // Leave the names as they are, because the order sends one of them back.
       const texts = shippingOptions.flatMap(({ name, pickup }) =>

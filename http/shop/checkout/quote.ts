@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { omitDelayedDelivery } from '#http/shop/carts/backorders.ts'
 import { translatePromotions } from '#http/shop/carts/promotions.ts'
@@ -68,7 +69,7 @@ export function findShippingRefusal(
 export async function explainNotShippable(request: AppRequest, cart: CartView, body: QuoteBody) {
   const { shop } = request
   const { offer } = await askHooks(request, cart, body)
-  const currency = shop.node.catalog.currency()
+  const currency = getCurrency(shop)
   // Quote directly, without the rate limit on guessing discount codes. The order was refused for its
   // shipping, so its code has already been accepted.
   const quoted = await shop.node.quotes.quote(cart, { ...toQuoteRequest(body), offer })

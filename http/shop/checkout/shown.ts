@@ -15,6 +15,8 @@ const shownSchema = z.object({
   gifts: giftsSchema,
   /** The code in the shopper's cookie. It differs in a later request if another tab has changed the code. */
   savedCode: z.string().optional(),
+  /** The currency of the form's amounts. A form from the previous release has none. */
+  currency: z.string().optional(),
   /** When the form was priced, in Unix milliseconds. */
   atMs: z.number(),
 })

@@ -211,7 +211,12 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   const { hash, quote, shippingProblem } = checkout.quoted
   const { lostGifts, savedCode } = checkout
   const gifts = [...lostGifts, ...listGiftVariants(quote)].slice(0, automaticDiscountsMax)
-  const shown: Shown = { gifts, savedCode, atMs: Math.floor(shop.node.clusterTime.calendarMs()) }
+  const shown: Shown = {
+    gifts,
+    savedCode,
+    currency: cart.currency,
+    atMs: Math.floor(shop.node.clusterTime.calendarMs()),
+  }
   const remark = (text: string): Html => html`<p class="total-remark muted">${text}</p>`
   const homeCountry = (): string => countryName(i18n, shop.node.quotes.settings().value.country ?? '')
   // For a tax-free sale within the EU, show its reason instead of the usual remark about the deducted tax.

@@ -5,6 +5,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { bestEffort, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { buttonLink, narrowView } from '#http/core/ui/components.ts'
@@ -69,18 +70,14 @@ function toTarget(link: URL): string {
 async function checkCode(visit: Visit, code: string) {
   const user = visit.shopper?.claims.user
   return await limitGuesses(visit, user, async () => {
-    const found = await visit.shop.node.discounts.check(code, 0, user ?? newGuest)
+    const found = await visit.shop.node.discounts.check(code, 0, user ?? newGuest, getCurrency(visit.shop))
     return { discountRefusal: 'reason' in found ? found : null }
   })
 }
 
-function codeView(
-  { i18n, node }: AppContext,
-  code: string,
-  refusal: DiscountRefusal | null,
-  next: string,
-): View {
-  const reason = refusal === null ? '' : discountRefusalText(i18n, refusal, node.catalog.currency().code)
+function codeView(shop: AppContext, code: string, refusal: DiscountRefusal | null, next: string): View {
+  const { i18n } = shop
+  const reason = refusal === null ? '' : discountRefusalText(i18n, refusal, getCurrency(shop).code)
   const text = isFinalRefusal(refusal) ? reason : i18n.t('discount.kept', { code, reason })
   const content = html`<p class="breakable">${text}</p>
     <p>${buttonLink(next, i18n.t('cart.look'))}</p>`

@@ -1,6 +1,7 @@
 /** Shows an order to its customer in the language in which it was placed. */
 
 import type { AppContext } from '#http/core/context.ts'
+import { inVisitorCurrency } from '#http/core/currencies.ts'
 import { inLanguage } from '#http/core/languages.ts'
 import { type PageResult, renderStorefront, type Visit } from '#http/core/routes/page.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -41,7 +42,8 @@ export async function renderInOrderLanguage(
   { locale }: OrderRecord,
   respond: (visit: Visit) => PageResult,
 ): Promise<Response> {
-  const localized = { ...visit, shop: inLanguage(visit.shop, locale) }
+  const { shop } = inVisitorCurrency(inLanguage(visit.shop, locale), visit.context)
+  const localized = { ...visit, shop }
   const result = await respond(localized)
   return await renderStorefront(
     localized,

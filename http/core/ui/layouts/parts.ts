@@ -78,7 +78,7 @@ export type PageLocation = {
 
 /** What a feature shows on every page of the storefront. */
 export type StorefrontParts = Pick<ViewParts, 'head' | 'end' | 'scripts' | 'styles'> & {
-  /** HTML shown at the top of the header. */
+  /** A `nav` of links, shown in a row at the top of the header. */
   readonly top?: ReturnType<typeof html>
   /** The header's menu. */
   readonly menu?: readonly NavigationItem[]

@@ -105,18 +105,23 @@ addEventListener('pageshow', ({ persisted }) => persisted && showAccount())
 // changed since, for example because of a new price.
 /** @param {PageTransitionEvent} event */
 async function revalidate({ persisted }) {
-  const isStored = persisted || performance.getEntriesByType('navigation')[0]?.type === 'back_forward'
+  const [loaded] = performance.getEntriesByType('navigation')
+  const isStored = persisted || loaded?.type === 'back_forward'
   if (!isStored || loginLink === undefined) return
   // On a network error, `read` returns null, and the page is not reloaded.
   /** @param {RequestCache} cache */
-  const read = (cache) =>
-    fetch(location.href, { cache }).then(
+  const read = (cache, url = location.href) =>
+    fetch(url, { cache }).then(
       ({ headers }) => headers.get('etag'),
       () => null,
     )
   const stored = await read('force-cache')
   const current = await read('no-cache')
-  if (current !== null && current !== stored) location.reload()
+  if (current !== null && current !== stored) return location.reload()
+  // In a shop with several currencies, the cache may already have the page for other cookies. Such a page
+  // knows its own ETag.
+  const shown = loaded?.serverTiming?.find(({ name }) => name === 'etag')?.description
+  if (shown && (await read('no-cache', loaded.name))?.includes(shown) === false) location.reload()
 }
 addEventListener('pageshow', (event) => void revalidate(event))
 

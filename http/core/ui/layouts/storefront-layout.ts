@@ -82,7 +82,8 @@ function header(shop: SharedContext, view: Shown, accountName: AccountName, part
   const cart = menuLink('/cart', 'bag', i18n.t('frame.cart'), html` <span id="cart-number" hidden></span>`)
   const tools = (links: Html): Html =>
     html`<nav class="site-tools" aria-label="${i18n.t('frame.menu')}">${links}</nav>`
-  const top = parts.map((part) => part.top)
+  const switches = parts.flatMap((part) => part.top ?? [])
+  const top = switches.length > 0 && html`<div class="site-top container">${switches}</div>`
   if (view.isCheckout === true)
     return html`<header class="site-header">
       ${top}

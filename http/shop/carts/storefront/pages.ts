@@ -24,7 +24,14 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { privateThumbnail } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { ErrorMessages } from '#http/core/ui/problem-view.ts'
-import { createGuest, deriveIdempotencyKey, quantityChange, toSelector } from '#http/shop/carts/actions.ts'
+import {
+  changeCart,
+  readCart,
+  createGuest,
+  deriveIdempotencyKey,
+  quantityChange,
+  toSelector,
+} from '#http/shop/carts/actions.ts'
 import { checkChange } from '#http/shop/carts/fields.ts'
 import {
   chargeMetadata,
@@ -308,7 +315,7 @@ async function cartErrorResult(
   if (key === undefined) throw error
   const text =
     ((error as SoukError).data['text'] as string | undefined) ?? shop.i18n.t(key, { max: quantityMax })
-  const cart = await shop.node.carts.view(shopper.claims.user)
+  const cart = await readCart(shop, shopper.claims.user)
   const view = cartView(shop, cart, await estimateCart({ shop, context }, cart), { error: text })
   if (wantsFragment(context)) return { cart, response: (await errorFragment?.(shop, text)) ?? view }
   const status = hasErrorCode(error, 'invalid-request') ? 400 : 409
@@ -372,7 +379,8 @@ async function add({ shop, context, shopper, form }: CartFormRequest<z.output<ty
   const selector = readLine(shop.i18n, form)
   const change = { kind: 'add', ...selector, quantity: count } as const
   requireValidFields(shop, change)
-  const { cart } = await shop.node.carts.change(
+  const cart = await changeCart(
+    shop,
     shopper.claims.user,
     change,
     form.key ?? deriveAdditionKey({ shop, context }, shopper, change),
@@ -416,7 +424,7 @@ async function change({ shop, context, shopper, form }: CartFormRequest<z.output
   const selector = readLine(shop.i18n, form)
   const wanted = quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count))
   requireValidFields(shop, wanted)
-  const { cart } = await shop.node.carts.change(shopper.claims.user, wanted, idempotencyKey)
+  const cart = await changeCart(shop, shopper.claims.user, wanted, idempotencyKey)
   chargeMetadata({ shop, context }, shopper.claims.user, cart, wanted)
   if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart') }
   const estimate = await estimateCart({ shop, context }, cart)
@@ -434,7 +442,7 @@ async function changeCode(visit: Visit): Promise<View | Response> {
   const { step, code: typed } = check(codeForm, await readForm(context), 'form')
   if (shopper === null || step === 'remove') return seeOther(shop, '/cart', ...saveCode(visit, undefined))
   const code = normalizeCode(typed)
-  const cart = await shop.node.carts.view(shopper.claims.user)
+  const cart = await readCart(shop, shopper.claims.user)
   const text = await findCodeProblem(visit, cart, code)
   if (text === null) return seeOther(shop, '/cart', ...saveCode(visit, code))
   return {
@@ -453,7 +461,7 @@ export const cartPages = [
         body: html`<h1>${i18n.t('cart.title')}</h1>
           ${emptyCart(i18n)}`,
       }
-    const cart = await shop.node.carts.view(shopper.claims.user)
+    const cart = await readCart(shop, shopper.claims.user)
     const leftOut = context.req.query('missing') === 'true'
     const estimate = await estimateCart({ shop, context }, cart)
     const view = cartView(shop, cart, estimate, leftOut ? { error: i18n.t('cart.leftOut') } : {})

@@ -99,11 +99,10 @@ test.each(pagePaths)(
   },
 )
 
-test('there are only five stylesheets, so navigating within the storefront or the admin loads no new one', () => {
+test('there are only four stylesheets, so navigating within the storefront or the admin loads no new one', () => {
   // An invoice is a document to print. The styles of snippets are on every page at which a visitor lands.
-  // The styles of the language switcher are on every storefront page of a shop with several languages.
   const names = definedAssets.map(({ name }) => name).filter((name) => name.endsWith('.css'))
-  expect(names.toSorted()).toEqual(['admin.css', 'invoice.css', 'languages.css', 'shop.css', 'snippets.css'])
+  expect(names.toSorted()).toEqual(['admin.css', 'invoice.css', 'shop.css', 'snippets.css'])
 })
 
 test('each client gets an encoding that it accepts', async () => {

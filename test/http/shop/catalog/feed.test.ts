@@ -139,7 +139,7 @@ test('concurrent feed downloads together do a bounded amount of work per event l
   ])
   const { catalog } = app.node
   const currency = catalog.currency()
-  const all = catalog.allProducts.bind(catalog)
+  const all = catalog.allProductJson.bind(catalog)
   let work = 0
   let workMax = 0
   let isRunning = true

@@ -133,6 +133,9 @@ function formatVariant(variant: Variant, digits: number): Cells {
     cost: formatMoney(variant.cost),
     currentSaleEnd: variant.saleEndsAt ?? '',
     variantMetadata: formatJson(variant.metadata),
+    customsCode: escapeText(variant.customsCode ?? ''),
+    originCountry: variant.originCountry ?? '',
+    releaseDate: variant.releaseDate ?? '',
     ...(sale && {
       salePrice: formatMoney(sale.price),
       saleStart: sale.startsAt,

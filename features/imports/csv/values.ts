@@ -13,7 +13,7 @@ import {
   type Measure,
   type Measurement,
 } from '#node/shop/catalog/unit-price.ts'
-import { taxClassSchema, weightGramsMax } from '#node/shop/catalog/variant.ts'
+import { taxClassSchema, weightGramsMax, deliveryFields } from '#node/shop/catalog/variant.ts'
 import { stockQuantityMax } from '#node/shop/stock/stock.ts'
 import type { Currency } from '#util/currencies.ts'
 import { parseSku, type Sku } from '#util/ids.ts'
@@ -290,6 +290,27 @@ export class ValueReader {
     const text = row.text(column)
     if (!text) return text === '' ? null : undefined
     return taxClassSchema.safeParse(text).data ?? this.skip(column, 'at most 60 characters long')
+  }
+
+  /** Reads a variant's customs code and its country of origin. */
+  customs(row: Row, columns: Readonly<Record<'customsCode' | 'originCountry', Column>>) {
+    const read = (name: keyof typeof columns, expected: string) => {
+      const code = this.code(row, columns[name])
+      return code && (deliveryFields[name].safeParse(code).data ?? this.skip(columns[name], expected))
+    }
+    return {
+      customsCode: read('customsCode', 'a code of 6 digits, or of 8 to 14'),
+      originCountry: read('originCountry', 'a two-letter country code'),
+    }
+  }
+
+  /** Reads a date as `YYYY-MM-DD`. */
+  day(row: Row, column: Column): string | null | undefined {
+    const text = row.text(column)
+    if (!text) return text === '' ? null : undefined
+    const date = this.#file.table.dates.read(row, column)
+    if (date === null) return this.skip(column, 'a date such as 2027-01-31')
+    return 'day' in date ? date.day : this.skipAmbiguous(column, date.ambiguity)
   }
 
   /** Reads a SKU or a barcode. */

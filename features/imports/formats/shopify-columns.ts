@@ -72,6 +72,11 @@ export const shopifyTitles = {
   focalPoint: ['Image Focal Point'],
   metadata: ['Product Metadata'],
   variantMetadata: ['Variant Metadata'],
+  /** Shopify itself has these two columns only in its inventory export. */
+  customsCode: ['Variant HS Code', 'HS Code', 'Customs code'],
+  originCountry: ['Variant Country of Origin', 'Country of origin', 'COO'],
+  /** A column that only Souk has. */
+  releaseDate: ['Variant Release Date', 'Release date'],
 } as const
 
 /** The name of a field that Souk's export writes and its import reads. */
@@ -118,6 +123,8 @@ export const shopifyFields: ColumnFields = {
   stock: { label: msg('Stock'), titles: shopifyTitles.quantity },
   grams: { label: msg('Weight in grams'), titles: shopifyTitles.grams },
   taxClass: { label: msg('Tax class'), titles: shopifyTitles.taxClass },
+  customsCode: { label: msg('Customs code'), titles: shopifyTitles.customsCode },
+  originCountry: { label: msg('Country of origin'), titles: shopifyTitles.originCountry },
   category: { label: msg('Category'), titles: [...shopifyTitles.type, ...categoryTitles] },
   tags: { label: msg('Tags'), titles: shopifyTitles.tags },
   vendor: { label: msg('Vendor'), titles: shopifyTitles.vendor },

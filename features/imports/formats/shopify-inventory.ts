@@ -1,6 +1,6 @@
 /**
  * Reads Shopify's inventory export: a row for each variant and location, or a column for each location. It
- * changes only stock.
+ * changes only the stock and the customs data.
  */
 
 import type { ValueReader } from '#features/imports/csv/values.ts'
@@ -20,7 +20,7 @@ import { getOptionTitles } from './shopify-columns.ts'
  * One layout of the export has a column per location, titled with the location's name. This matches the
  * titles in that layout that are not locations.
  */
-const otherTitles = /^(?:hscode|coo|binname|incoming.*|variant.*|option\d.*|barcode|)$/
+const otherTitles = /^(?:binname|incoming.*|variant.*|option\d.*|barcode|)$/
 
 function findColumns(header: Header) {
   const state = (title: string) => header.keep(`${title} (not editable)`, title)
@@ -29,6 +29,8 @@ function findColumns(header: Header) {
     handle: header.keep('Handle'),
     sku: header.keep('SKU'),
     optionValues: [0, 1, 2].map((index) => getOptionTitles(index).map((title) => header.keep(title))[1]),
+    customsCode: header.keep('HS Code'),
+    originCountry: header.keep('COO'),
     location: header.keep('Location'),
     available: state('Available'),
     committed: state('Committed'),
@@ -144,7 +146,14 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
     const quantity = sum(units)
     if (Math.abs(quantity) > stockQuantityMax) throw new LineError(own[0]!.line, 'the quantity is too large')
     const stock = units.length === 0 || Number.isNaN(quantity) ? null : { quantity }
-    return { line: (own[0] ?? rows[0]).line, patch: { id: variant.id }, stock }
+    // Keep the customs data that the file leaves empty, because a count of the stock should not erase any.
+    const { customsCode, originCountry } = own[0] ? values.customs(own[0], columns) : {}
+    const patch = {
+      id: variant.id,
+      customsCode: customsCode ?? undefined,
+      originCountry: originCountry ?? undefined,
+    }
+    return { line: (own[0] ?? rows[0]).line, patch, stock }
   })
   return { fields: {}, images: [], optionNames: [], variants, isContinuation: true }
 }

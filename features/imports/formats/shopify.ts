@@ -11,7 +11,7 @@ import { LineError, type Row } from '#http/core/csv/table.ts'
 import { toPropertyKey } from '#http/shop/catalog/properties.ts'
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
-import { singleVariantTitle, type VariantPatch } from '#node/shop/catalog/variant.ts'
+import { singleVariantTitle, type VariantPatch, deliveryNames } from '#node/shop/catalog/variant.ts'
 import type { ImportedStock } from '#node/shop/stock/stock.ts'
 import { focalPointSchema } from '#util/image.ts'
 import { tryParseJson } from '#util/json.ts'
@@ -63,6 +63,7 @@ const attributeColumns = [
   'baseMeasure',
   'baseMeasureUnit',
   'variantMetadata',
+  ...deliveryNames,
 ] as const
 
 const numberFields = [
@@ -335,6 +336,8 @@ function readVariant(reading: Reading, row: Row): VariantPatch {
     taxClass: values.taxClass(row, columns.taxClass),
     unitPriceMeasurement: values.measurement(row, columns),
     metadata: readJson(reading, row, 'variantMetadata', metadataPatchSchema),
+    ...values.customs(row, columns),
+    releaseDate: values.day(row, columns.releaseDate),
   }
 }
 
@@ -431,7 +434,7 @@ export const shopify: CsvFormat = (header, context) => {
   const columns = findShopifyColumns(header, context.metafields)
   return {
     numberColumns: numberFields.map((field) => columns[field]),
-    dateColumns: [columns.saleStart, columns.saleEnd, columns.currentSaleEnd],
+    dateColumns: [columns.saleStart, columns.saleEnd, columns.currentSaleEnd, columns.releaseDate],
     identify: createIdentifier(columns, context),
     read: (rows, values, before) =>
       fitToList({ columns, values }, rows, readProduct({ columns, values }, rows, before), before),

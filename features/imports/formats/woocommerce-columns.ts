@@ -58,6 +58,9 @@ const translations = {
     'Reguliere prijs|Базовая цена',
   /** WooCommerce's own cost of goods sold, and the columns of two plugins. */
   cost: 'Cost of goods|cogs_value|Meta: _wc_cog_cost|Meta: _alg_wc_cog_cost',
+  /** WooCommerce itself has no customs data. These are the columns of plugins, such as Germanized. */
+  customsCode: 'Meta: _hs_code|HS Code',
+  originCountry: 'Meta: _manufacture_country|Meta: _country_of_origin|Country of origin',
   categories: 'Categories|Kategorien|Categorías|Categorie|Categorieën|Категории|category_ids',
   tags: 'Tags|Schlagwörter|Étiquettes|Etiquetas|Tag|Etichette|Метки|tag_ids',
   images: 'Images|Bilder|Imágenes|Immagini|Immagine|Imagens|Afbeeldingen|Изображения',
@@ -192,6 +195,8 @@ const labels = {
   cost: msg('Cost'),
   stock: msg('Stock'),
   taxClass: msg('Tax class'),
+  customsCode: msg('Customs code'),
+  originCountry: msg('Country of origin'),
   categories: msg('Category'),
   tags: msg('Tags'),
   brands: msg('Vendor'),

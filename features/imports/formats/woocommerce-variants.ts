@@ -113,7 +113,7 @@ function pickValues({ values = {} }: Row, isPicked: (column: number) => boolean)
 
 /**
  * Reads what a simple product and a variation have in common. A variation inherits its weight, its cost, its
- * tax status and the measures of its unit price.
+ * tax status, its customs data and the measures of its unit price.
  */
 export function readVariant(reading: WooReading, row: Row, parent = row): VariantPatch {
   const { columns, values } = reading
@@ -138,6 +138,7 @@ export function readVariant(reading: WooReading, row: Row, parent = row): Varian
     taxable: taxStatus ? !/^(none|shipping)$/i.test(taxStatus) : undefined,
     requiresShipping: type ? !/virtual/i.test(type) : undefined,
     taxClass: readTaxClass(reading, row, parent),
+    ...values.customs(inherited, columns),
     unitPriceMeasurement: values.measurement(inherited, {
       ...columns,
       baseMeasureUnit: columns.totalMeasureUnit,

@@ -60,6 +60,9 @@ export const variantResponse = z.object({
       'The lowest price in the 30 days before the reduction. ' +
         'Absent if it is not reduced, or was not offered then',
     ),
+  customsCode: z.string().optional().describe('Staff only. The HS code, with any national digits'),
+  originCountry: z.string().optional().describe('The country of origin, such as PT'),
+  releaseDate: z.iso.date().optional().describe('Before this day, it is sold as a pre-order'),
 } satisfies ShapeOf<ApiVariant>)
 
 /** The response schema of a product. Responses have exactly these fields, in this order. */

@@ -6,7 +6,13 @@ import { priceBody } from '#http/core/routes/money.ts'
 import { pageQuery, flagSchema, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { attributeSchema, attributesMax, valuesMax } from '#node/shop/catalog/attributes.ts'
 import { productFieldsSchema, productStatusSchema, type Product } from '#node/shop/catalog/product.ts'
-import { taxClassSchema, variantSchema, variantsMax, type Variant } from '#node/shop/catalog/variant.ts'
+import {
+  taxClassSchema,
+  variantSchema,
+  variantsMax,
+  type Variant,
+  variantPatchSchema,
+} from '#node/shop/catalog/variant.ts'
 import { optionValuesMax, type OptionValue } from '#node/shop/search/product-query.ts'
 import { idSchema } from '#util/id-schemas.ts'
 import { parseHandle, parseSku, type Handle, type Sku, parseVariantId, type VariantId } from '#util/ids.ts'
@@ -169,6 +175,7 @@ export const variantPatchBody = z.strictObject({
   taxClass: taxClassField.optional(),
   unitPriceMeasurement: measurementField.optional(),
   pricePerUnit: readOnlyField,
+  ...variantPatchSchema.pick({ customsCode: true, originCountry: true, releaseDate: true }).shape,
   metadata: metadataField,
 } satisfies ShapeOf<ApiVariant>)
 /** A validated variant of a product body or patch. */

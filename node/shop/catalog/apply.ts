@@ -32,7 +32,13 @@ import type {
 import type { CatalogRows } from './rows.ts'
 import { applySaleRules } from './sales.ts'
 import { validateFields, type Rejection } from './validation.ts'
-import { exceedsPriorPrice, formatVariantId, listReplacedCosts, type Variant } from './variant.ts'
+import {
+  exceedsPriorPrice,
+  formatVariantId,
+  listReplacedCosts,
+  type Variant,
+  deliveryNames,
+} from './variant.ts'
 
 /**
  * Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large
@@ -126,12 +132,17 @@ function checkKnownFields({ product, stored }: Row): Rejection | null {
 }
 
 /**
- * Refuses to replace a cost below feature level 4, where the reports can't store it for the earlier orders.
- * `after` is null if the product is deleted.
+ * Refuses what needs feature level 4: to set one of the `deliveryFields`, or to replace a cost, which the
+ * reports can't store for the earlier orders until then. `after` is null if the product is deleted.
  */
-function checkCosts({ tables }: Batch, before: Row | null, after: ProductFields | null): Rejection | null {
-  if (tables.supports({ level: 4 }) || listReplacedCosts(before?.product ?? null, after).length === 0)
-    return null
+function checkLevel({ tables }: Batch, before: Row | null, after: ProductFields | null): Rejection | null {
+  if (tables.supports({ level: 4 })) return null
+  if (after?.variants.some((variant) => deliveryNames.some((name) => variant[name])))
+    return {
+      code: 'conflict',
+      reason: 'customs data and release dates can be set once the upgrade is finalized',
+    }
+  if (listReplacedCosts(before?.product ?? null, after).length === 0) return null
   return { code: 'conflict', reason: 'a cost can be changed or deleted once the upgrade is finalized' }
 }
 
@@ -235,7 +246,7 @@ function put(
     const owner = created.has(id) ? null : variants.findOwner(id)
     return owner === previousHandle ? null : owner
   })
-  const refusal = rejection ?? checkCosts(batch, before, fields)
+  const refusal = rejection ?? checkLevel(batch, before, fields)
   if (refusal !== null) return rejected(handle, refusal)
   const earlier = before && { product: before.product, histories: readPriceHistories(before.stored) }
   const trustsCompareAtPrices = change.op === 'merge' && change.trustsCompareAtPrices === true
@@ -294,7 +305,7 @@ function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
       reason: withValues('another product has the handle {handle}', { handle }),
     })
   if (change.op !== 'delete') return put(batch, change, before ?? current)
-  const refusal = checkCosts(batch, before, null)
+  const refusal = checkLevel(batch, before, null)
   return refusal === null ? remove(batch, handle, before) : rejected(handle, refusal)
 }
 

@@ -11,6 +11,7 @@ import type { CommandId, Handle, Sku, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
 import { writeCatalog } from './commands.ts'
+import { omitRemovedDelivery } from './merge.ts'
 import {
   catalogHistoryEntrySchema,
   type CatalogHistoryEntry,
@@ -220,7 +221,7 @@ export class CatalogService {
   ): Promise<CatalogChangeResult> {
     const { log, nodeConfig } = this.#options
     const body = {
-      changes: [...changes],
+      changes: log.supports({ level: 4 }) ? [...changes] : changes.map(omitRemovedDelivery),
       ...(options.copiesImages === true ? { copiesImages: true as const } : {}),
       by,
       node: nodeConfig.node,

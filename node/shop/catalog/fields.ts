@@ -74,6 +74,9 @@ export const variantRules: Rules<Variant> = {
   cost: 'private',
   metadata: 'private',
   priorPrice: untranslated,
+  customsCode: 'private',
+  originCountry: untranslated,
+  releaseDate: untranslated,
 }
 
 /** The rules of a product or a variant, for code that treats all fields alike. */

@@ -15,6 +15,7 @@ import {
   type Variant,
   type VariantPatch,
   variantTitle,
+  deliveryNames,
 } from './variant.ts'
 
 type Options = ProductFields['options']
@@ -131,6 +132,9 @@ function mergeVariants(
     // Keep the cost in the same way. A client that got the product without its cost, as from an event, must
     // not erase the cost by sending the product back.
     const { cost = match?.cost } = patch
+    const delivery = deliveryNames.map(
+      (name) => [name, patch[name] === null ? undefined : (patch[name] ?? match?.[name])] as const,
+    )
     // The other fields come from the patch, or else keep their values.
     named.push({
       ...selectFields<Variant>(variantNames, patch, base ?? newVariant),
@@ -139,6 +143,7 @@ function mergeVariants(
       saleEndsAt,
       scheduledSale: scheduledSale ?? undefined,
       cost: cost ?? undefined,
+      ...Object.fromEntries(delivery),
       metadata: mergeMetadata(base?.metadata, patch.metadata),
     })
   }
@@ -186,4 +191,18 @@ export function mergeFields(
     metadata: mergeMetadata(inherited?.metadata, patch.metadata),
   }
   return { fields, named, othersCount: others.length }
+}
+
+/**
+ * Returns a change without the `deliveryFields` that it removes. Below feature level 4, no variant has those
+ * fields, and an older primary would refuse a change that names them.
+ */
+export function omitRemovedDelivery<Change extends ProductChange>(change: Change): Change {
+  if (change.op === 'delete') return change
+  const variants = change.fields.variants?.map((variant) => {
+    const kept = { ...variant }
+    for (const name of deliveryNames) if (!kept[name]) delete kept[name]
+    return kept
+  })
+  return variants ? { ...change, fields: { ...change.fields, variants } } : change
 }

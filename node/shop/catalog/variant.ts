@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { isCountry } from '#util/countries.ts'
 import { skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { metadataPatchSchema, metadataSchema } from '#util/metadata.ts'
@@ -36,6 +37,22 @@ const scheduledSaleSchema = z.object({
 })
 
 /**
+ * The fields that say how and when a variant can be delivered. They need feature level 4. A variant lacks them
+ * until they are set, null removes them, and a change that does not name them keeps them.
+ */
+export const deliveryFields = {
+  /** The Harmonized System's six digits, with any national digits. Dots and spaces are removed. */
+  customsCode: text()
+    .overwrite((code) => code.replace(/[.\s]/g, ''))
+    .regex(/^(?:\d{6}|\d{8,14})$/, 'must have 6 digits, or 8 to 14, such as 610910'),
+  originCountry: text().toUpperCase().refine(isCountry, 'must be a two-letter country code, such as DE'),
+  /** Before this day, the variant is sold as a pre-order. See `findRelease`. */
+  releaseDate: z.iso.date(),
+}
+/** The names of the `deliveryFields`. */
+export const deliveryNames = Object.keys(deliveryFields) as (keyof typeof deliveryFields)[]
+
+/**
  * A variant's fields, in the order in which they are stored and hashed. CONTRIBUTING.md has the recipe for a
  * new field.
  */
@@ -68,6 +85,7 @@ export const variantSchema = z.object({
    * had a price then.
    */
   priorPrice: priceSchema.optional(),
+  ...z.object(deliveryFields).partial().shape,
 })
 /** A purchasable variant of a product. Carts and orders refer to its `id`. */
 export type Variant = z.infer<typeof variantSchema>
@@ -78,6 +96,9 @@ export const variantPatchSchema = variantSchema
     metadata: metadataPatchSchema,
     scheduledSale: scheduledSaleSchema.nullable(),
     cost: priceSchema.nullable(),
+    customsCode: deliveryFields.customsCode.nullable(),
+    originCountry: deliveryFields.originCountry.nullable(),
+    releaseDate: deliveryFields.releaseDate.nullable(),
   })
   .partial()
 /** A variant in a product change. Without an `id`, `matchVariants` decides which variant it is. */
@@ -93,6 +114,7 @@ type WithoutDefault =
   | 'cost'
   | 'metadata'
   | 'priorPrice'
+  | keyof typeof deliveryFields
 /**
  * The defaults of a variant's fields. A default never changes, because stored variants omit the fields that
  * have their defaults.

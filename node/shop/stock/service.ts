@@ -3,6 +3,7 @@ import type { Core } from '#node/core/core.ts'
 import type { QueryOptions } from '#node/core/log/reads.ts'
 import { query } from '#node/core/module.ts'
 import { changeTimeoutMs, type CatalogService } from '#node/shop/catalog/catalog.ts'
+import { omitRemovedDelivery } from '#node/shop/catalog/merge.ts'
 import type { CatalogChangeResult } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { dayMs } from '#util/durations.ts'
@@ -61,14 +62,14 @@ type ImportOptions = {
   readonly ownVersion?: number
 }
 
-/** Removes the rounds of a product's stock, which a node below feature level 4 doesn't know. */
-function omitRounds(product: ImportedProduct): ImportedProduct {
+/** Removes what a node below feature level 4 doesn't know, such as the rounds of a product's stock. */
+function omitUnsupported(product: ImportedProduct): ImportedProduct {
   const stock = product.stock?.map((one) =>
     one === null || typeof one === 'string'
       ? one
       : { quantity: one.quantity, allowsOversell: one.allowsOversell },
   )
-  return stock ? { ...product, stock } : product
+  return { ...product, change: omitRemovedDelivery(product.change), ...(stock && { stock }) }
 }
 
 /**
@@ -227,7 +228,7 @@ export class StockService {
         'a preview that sets stock can be confirmed once the upgrade is finalized',
       )
     const body = {
-      products: log.supports({ level: 4 }) ? [...products] : products.map(omitRounds),
+      products: log.supports({ level: 4 }) ? [...products] : products.map(omitUnsupported),
       importId,
       by,
       node: nodeConfig.node,

@@ -78,3 +78,19 @@ test('an inventory file never creates or deletes products or variants, and its u
     { line: 3 },
   ])
 })
+
+test('Shopify’s inventory export sets the customs data, and an empty cell keeps what a variant has', async () => {
+  const { load, product } = await begin()
+  const toRows = (...cells: string[]) =>
+    `${start},Available\n${cells.map((one, at) => `cord-cap,Cap,Size,${'SML'[at]},,${one},1\n`).join('')}`
+  const report = await load(toRows('6505.00,pt', '650500,CN', '65050,Portugal'))
+  expect(listWarnings(report)).toMatch(/HS Code.*6 digits.*COO.*country code/s)
+  await load(toRows(',', ',VN', ','))
+  expect(
+    product('cord-cap').variants.map(({ customsCode, originCountry }) => [customsCode, originCountry]),
+  ).toEqual([
+    ['650500', 'PT'],
+    ['650500', 'VN'],
+    [undefined, undefined],
+  ])
+})

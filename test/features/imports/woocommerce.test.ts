@@ -279,3 +279,26 @@ test.each([
     endsAt: `${endsAt}:00.000Z`,
   })
 })
+
+test('a WooCommerce variation has its own customs data, or else its parent’s', async () => {
+  const { load, product } = await startImportingShop()
+  const customs = { 'Meta: _hs_code': '61091000', 'Meta: _manufacture_country': 'PT' }
+  await load(
+    toCsv(
+      {
+        ID: 7,
+        Type: 'variable',
+        Name: 'Tee',
+        ...attribute(1, 'Color', 'Red'),
+        ...attribute(2, 'Size', 'S, M'),
+        ...customs,
+      },
+      variation('Red', 'S', { 'Regular price': 10 }),
+      variation('Red', 'M', { 'Regular price': 10, 'Meta: _manufacture_country': 'TR' }),
+    ),
+  )
+  expect(product('tee').variants).toMatchObject([
+    { customsCode: '61091000', originCountry: 'PT' },
+    { customsCode: '61091000', originCountry: 'TR' },
+  ])
+})

@@ -125,6 +125,9 @@ const variantFields: { readonly [field: string]: FieldFormat } = {
   stock: { label: msg('Stock') },
   taxClass: { label: msg('Tax class'), absent: msg('Standard') },
   unitPriceMeasurement: { label: msg('Total quantity') },
+  customsCode: { label: msg('Customs code') },
+  originCountry: { label: msg('Country of origin') },
+  releaseDate: { label: msg('Release date') },
 } satisfies Record<Exclude<keyof VariantPatch, 'id' | 'metadata'> | 'stock', FieldFormat>
 const variantPattern = new RegExp(`^variants\\.(.+?)(?:\\.(${Object.keys(variantFields).join('|')}))?$`)
 

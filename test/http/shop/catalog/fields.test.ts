@@ -49,6 +49,9 @@ const variantExample: Required<Omit<Variant, 'id' | 'priorPrice'>> = {
   scheduledSale: { price: usd(700), startsAt: '2091-01-01T00:00:00.000Z', endsAt: null },
   cost: usd(450),
   metadata: { shelf: 'Aisle nine' },
+  customsCode: '09021000',
+  originCountry: 'JP',
+  releaseDate: '2090-01-15',
 }
 
 /** Values by path, such as `title` or `variant.title`. */
@@ -119,6 +122,27 @@ describe('a change', () => {
     await write(app, 'PATCH', { variants: [{ sku: variantExample.sku }] })
     await write(app, 'PATCH', {})
     expect(await read(app)).toEqual(examples)
+  })
+
+  test('that replaces the product keeps the customs data and the release date, which only null removes', async () => {
+    const app = await startFullShop()
+    const { customsCode, originCountry, releaseDate, ...older } = variantExample
+    await write(app, 'PUT', { ...productExample, variants: [older] })
+    expect(await read(app)).toEqual(examples)
+    const removed = { customsCode: null, originCountry: null, releaseDate: null }
+    await write(app, 'PATCH', { variants: [{ sku: older.sku, ...removed }] })
+    const left = JSON.stringify(await read(app))
+    for (const value of [customsCode, originCountry, releaseDate]) expect(left).not.toContain(value)
+  })
+
+  test('takes customs data as people write it, and refuses what is none', async () => {
+    const app = await startFullShop()
+    const set = (fields: object) => send(app, 'PATCH', { variants: [{ sku: variantExample.sku, ...fields }] })
+    const { json } = await set({ customsCode: '6109.10 00', originCountry: 'pt' })
+    expect(json['variants']).toMatchObject([{ customsCode: '61091000', originCountry: 'PT' }])
+    // Seven digits are eight whose leading zero a spreadsheet has dropped.
+    const wrong = [{ customsCode: '9021000' }, { originCountry: 'UK' }, { releaseDate: '2090-02-30' }]
+    for (const fields of wrong) expect((await set(fields)).status).toBe(400)
   })
 
   test('sets any single field, and lists that field in the change history', async () => {

@@ -87,16 +87,22 @@ function checkOptions(options: readonly OptionDraft[], locale: string): Errors {
 }
 
 /**
- * Returns a new variant with the prices, cost, weight, tax and shipping settings of `template`. Its SKU,
+ * Returns a new variant with the prices, cost, weight, tax, customs data and release date of `template`. Its SKU,
  * barcode, image and quantity are left empty. If staff have entered the template's stock, the new variant is
  * tracked too.
  */
 export function createVariant(template: VariantDraft, values: VariantDraft['values']): VariantDraft {
-  const { price, compareAtPrice, saleLastDay, weightGrams, taxable, requiresShipping, taxClass } = template
-  const { scheduledPrice, scheduledFirstDay, scheduledLastDay, cost } = template
-  const prices = { price, compareAtPrice, saleLastDay, scheduledPrice, scheduledFirstDay, scheduledLastDay }
-  const stock = template.stock && '0'
-  return { ...blankVariant, ...prices, stock, cost, weightGrams, taxable, requiresShipping, taxClass, values }
+  const own = {
+    name: '',
+    sku: '',
+    barcode: '',
+    image: '',
+    quantity: '',
+    reference: '',
+    metadata: '',
+    remove: '',
+  }
+  return { ...template, ...own, id: null, stock: template.stock && '0', values }
 }
 
 /**

@@ -4,10 +4,10 @@ import type { Errors } from '#http/core/ui/forms/fields.ts'
 import type { Draft, VariantDraft } from './draft.ts'
 
 /**
- * The most variants on one page of the form. With about 20 inputs for each, they have fewer than 1,000. This
+ * The most variants on one page of the form. With about 23 inputs for each, they have fewer than 1,000. This
  * keeps the page small. The server limits the size of a form, but not the number of its inputs.
  */
-export const pageLength = 45
+export const pageLength = 40
 
 /**
  * A variant with its index in `draft.variants`. The names of the variant's inputs end in that index, as in

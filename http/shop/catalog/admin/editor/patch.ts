@@ -23,11 +23,12 @@ import { productPatchBody } from '#http/shop/catalog/schemas.ts'
 import { mergeFields } from '#node/shop/catalog/merge.ts'
 import type { ProductFields, ProductPatch } from '#node/shop/catalog/product.ts'
 import {
-  variantSchema,
+  variantPatchSchema,
   variantTitle,
   variantsMax,
   type Variant,
   type VariantPatch,
+  deliveryNames,
 } from '#node/shop/catalog/variant.ts'
 import { stockQuantityMax, type ImportedStock } from '#node/shop/stock/stock.ts'
 import { invalidRequest } from '#util/field-errors.ts'
@@ -122,11 +123,13 @@ function convertVariantFields({ currency, errors, storedById }: Conversion, [ind
     else if (amount <= priceAmountMax) patch[name] = { amount, currency: code }
     else errors[input] = describeExcess(formatAmount(priceAmountMax, locale, digits))
   }
-  for (const name of (['sku', 'barcode', 'image', 'weightGrams', 'taxClass'] as const).filter(isEdited)) {
+  for (const name of (
+    ['sku', 'barcode', 'image', 'weightGrams', 'taxClass', ...deliveryNames] as const
+  ).filter(isEdited)) {
     const text = name === 'weightGrams' ? readDecimal(variant[name], locale) : variant[name]
     const value = name === 'weightGrams' && /^\d{1,15}$/.test(text) ? Number(text) : text || null
-    const { error } = variantSchema.shape[name].safeParse(value)
-    if (error === undefined) patch[name] = value
+    const { data, error } = variantPatchSchema.shape[name].safeParse(value)
+    if (error === undefined) patch[name] = data
     else errors[`${name}.${index}`] = describeIssue(name, error.issues[0])
   }
   for (const name of (['taxable', 'requiresShipping'] as const).filter(isEdited))
@@ -224,7 +227,7 @@ function convertVariant(conversion: Conversion, row: Row): VariantPatch {
     errors[`value.${index}.0`] = t('Enter a value.')
   const options = Object.fromEntries(entries)
   const title = variant.name || variantTitle(options)
-  const { error } = variantSchema.shape.title.safeParse(title)
+  const { error } = variantPatchSchema.shape.title.safeParse(title)
   if (error !== undefined) errors[`name.${index}`] = describeIssue('name', error.issues[0])
   return { ...patch, options, title }
 }

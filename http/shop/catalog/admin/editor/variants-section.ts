@@ -9,7 +9,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listTaxClassChoices } from '#http/shop/catalog/admin/tax-classes.ts'
 import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
 import { formatUnitPrice } from '#http/shop/catalog/storefront/price-notes.ts'
-import { exceedsPriorPrice, variantsMax } from '#node/shop/catalog/variant.ts'
+import { exceedsPriorPrice, variantsMax, deliveryNames } from '#node/shop/catalog/variant.ts'
 import { findTaxClass } from '#node/shop/quotes/tax-rate.ts'
 import { priceAmountMax } from '#util/money.ts'
 import { checked, nameVariant, type Draft, type VariantDraft, type VariantTexts } from './draft.ts'
@@ -152,6 +152,12 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
         }),
     text('barcode', t('Barcode')),
     text('weightGrams', t('Weight in grams'), { inputMode: 'numeric' }),
+    text('customsCode', t('Customs code'), { hint: t('The HS code, such as 6109 10.') }),
+    text('originCountry', t('Country of origin'), { hint: t('Its two-letter code, such as PT.') }),
+    text('releaseDate', t('Release date'), {
+      type: 'date',
+      hint: t('Until then, it is sold as a pre-order.'),
+    }),
     text('quantity', t('Total quantity'), {
       hint: t('Shows a unit price. For example 250 g, 750 ml or 6 items.'),
     }),
@@ -177,9 +183,17 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
 
 function needsDetails({ errors, draft }: List, [index, variant]: Row): boolean {
   const { id, values, remove, saleLastDay } = variant
-  const inputs = ['name', 'image', 'cost', 'barcode', 'weightGrams', 'quantity', 'reference', 'taxClass'].map(
-    (name) => `${name}.${index}`,
-  )
+  const inputs = [
+    'name',
+    'image',
+    'cost',
+    'barcode',
+    'weightGrams',
+    'quantity',
+    'reference',
+    'taxClass',
+    ...deliveryNames,
+  ].map((name) => `${name}.${index}`)
   const valueInputs = draft.options.map((_, column) => `value.${index}.${column}`)
   const isBlank = id === null && values.every((value) => value === null)
   return (

@@ -7,7 +7,6 @@ import { toCanonicalPath, urlLengthMax } from '#features/redirects/node/redirect
 import type { AppContext } from '#http/core/context.ts'
 import { importProductsMax } from '#http/core/csv/limits.ts'
 import type { Table } from '#http/core/csv/open.ts'
-import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { listFieldErrors, parseJson } from '#http/core/routes/input.ts'
 import { parseInput } from '#http/core/routes/parse-input.ts'
 import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
@@ -43,7 +42,7 @@ export type ImportSource = Readonly<{ file: Spool; csv: Table | null; deletesVar
 /** Yield to the event loop after this many products. */
 const productsPerTick = 100
 /** The length limit of a line in a JSON Lines import. It is well above the size limit of a product. */
-const lineLengthMax = 4 * largeJsonSizeBytesMax
+const lineLengthMax = 8 * 1024 * 1024
 
 const exportedStockField = z
   .string()

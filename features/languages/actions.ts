@@ -111,10 +111,15 @@ export function checkPermission(staff: Staff, { permission }: Change): Message |
     : 'only an owner or a manager may translate this text'
 }
 
+/** A translation may be this many times as long as its original, which is enough for any language. */
+const translationLengthFactor = 5
+/** A translation of any original may have this many characters. */
+const translationLengthAllowed = 500
+
 /** Returns why a translation is invalid, or null. */
 export function checkTranslation({ source, place, context, isHtml, translation }: Change): Message | null {
-  // Allow five times the original's length, which is enough for any language, and at least 500 characters.
-  const count = Math.min(descriptionLengthMax, isHtml ? Infinity : Math.max(500, 5 * source.length))
+  const allowed = Math.max(translationLengthAllowed, translationLengthFactor * source.length)
+  const count = Math.min(descriptionLengthMax, isHtml ? Infinity : allowed)
   if (translation.length > count)
     return withValues('the translation has more than {count} characters', { count })
   if (/(?![\t\n\r])[\p{Cc}\p{Cs}]/u.test(translation)) return 'contains invalid characters'

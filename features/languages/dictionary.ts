@@ -14,6 +14,8 @@ import type { editsKind } from './node/entries.ts'
 import { toKindName } from './node/entry-ids.ts'
 import { languagesModule } from './node/module.ts'
 
+/** The most entries of a dictionary. */
+const entriesMax = 500_000
 /** The size of the cache of each dictionary, in characters. */
 const cacheLengthMax = 4_000_000
 /**
@@ -87,7 +89,7 @@ export class Dictionary {
       plural: 'translations',
       schema: entrySchema,
       idField: 'id',
-      countMax: 500_000,
+      countMax: entriesMax,
       detailFields: ['source', 'translation', 'isDeleted'],
       secretFields: [],
       // Keep the cache of parsed records small, because `find` caches the translations more compactly.

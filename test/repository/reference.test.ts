@@ -1,5 +1,5 @@
 /**
- * Tests that docs/reference/ is current. To renew it:
+ * Tests that docs/reference/ and the API's page of limits are current. To renew them:
  * `npm run -s vitest -- test/repository/reference.test.ts --update`.
  */
 
@@ -7,8 +7,11 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { flags as launcherFlags } from '#cli/local/options.ts'
+import { computeBudgets } from '#http/core/server/rate-limits/budgets.ts'
+import { computeIpLimits } from '#http/core/server/rate-limits/ip-limits.ts'
+import { readTemplate, renderLimits } from './limits/render.ts'
 import { referencePages } from './reference.ts'
-import { root } from './sources.ts'
+import { listProductFiles, root } from './sources.ts'
 
 test.each(Object.entries(referencePages))(
   'docs/reference/%s matches what the code generates',
@@ -16,6 +19,36 @@ test.each(Object.entries(referencePages))(
     await expect(await render()).toMatchFileSnapshot(join(root, 'docs/reference', name))
   },
 )
+
+test('docs/extending/api/limits.md matches what the code generates', async () => {
+  await expect(await renderLimits('api')).toMatchFileSnapshot(join(root, 'docs/extending/api/limits.md'))
+})
+
+test('the API’s page of limits has every rate limit', () => {
+  const budgets = Object.entries(computeBudgets(1_000)).flatMap(([name, { slowRequests: _slow, ...rates }]) =>
+    Object.keys(rates).map((rate) => `{budget ${name}.${rate}}`),
+  )
+  const others = Object.keys(computeIpLimits(1_000)).map((name) => `{address ${name}}`)
+  const template = readTemplate('api')
+  expect([...budgets, ...others].filter((placeholder) => !template.includes(placeholder))).toEqual([])
+})
+
+test('each constant that a message names as a limit is on a page of limits', () => {
+  /** These refuse nothing, or the pages give them under another name. */
+  const unlisted = new Set(
+    'examinedOrdersMax previewRowsMax listLengthMax listedMax sizeBytesMax titlesMax editableRatesMax lowQuantityMax paidMax'.split(
+      ' ',
+    ),
+  )
+  const sources = listProductFiles().map((path) => readFileSync(join(root, path), 'utf8'))
+  const findAll = (pattern: RegExp) =>
+    new Set(sources.flatMap((source) => Array.from(source.matchAll(pattern), ([, name]) => name!)))
+  const constants = findAll(/^(?:export )?const (\w+Max) =/gm)
+  const named = findAll(/\b(?:count|max): (\w+Max)\b(?!\.)/g).intersection(constants)
+  expect(named).toContain('attributesMax')
+  const templates = readTemplate('api') + readTemplate('reference')
+  expect([...named.difference(unlisted)].filter((name) => !templates.includes(` ${name}}`))).toEqual([])
+})
 
 test('the launcher’s reference page names every command and option', () => {
   const page = referencePages['launcher.md']()

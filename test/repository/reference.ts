@@ -6,28 +6,14 @@ import { parse } from 'yaml'
 import { clusterFlags } from '#cli/client.ts'
 import { loadCommands } from '#cli/commands.ts'
 import { readUsage } from '#cli/local/options.ts'
-import { attributeCellsMax, attributeColumnsMax } from '#features/imports/limits.ts'
-import { redirectsMax } from '#features/redirects/node/redirect.ts'
-import { sheetCellsMax, unpackedSizeBytesMax, workbookSizeBytesMax } from '#http/core/csv/limits.ts'
-import { connectionsMax } from '#http/core/server/connection-limiter.ts'
-import { requestsInFlightMax } from '#http/core/server/load-shedder.ts'
-import { imageUploadSizeBytesMax } from '#http/shop/images/uploads.ts'
-import { retainedEntriesMax, retainedSizeBytesMax } from '#node/core/log/compaction.ts'
 import { coreCounters } from '#node/core/metrics.ts'
 import type { Module } from '#node/core/module.ts'
-import { extraAddressesMax } from '#node/ops/alerts/settings.ts'
-import { segmentsMax } from '#node/ops/backup/bucket/backup-plan.ts'
-import { aliasesMax } from '#node/ops/certificates/state.ts'
-import { eventsMax } from '#node/ops/monitoring/event.ts'
-import { collectionsMax } from '#node/shop/collections/collection.ts'
-import { shippingRatesMax } from '#node/shop/quotes/shipping.ts'
-import { webhooksMax } from '#node/shop/webhooks/webhook.ts'
 import { type FlagTable } from '#server/flags/command-line.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { application } from '#server/modules.ts'
-import { imageSizeBytesMax } from '#util/image.ts'
 import { Metrics } from '#util/metrics.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
+import { renderLimits } from './limits/render.ts'
 import { listProductFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -187,42 +173,13 @@ function renderMetrics(): string {
   ])
 }
 
-function renderLimits(): string {
-  const count = (value: number): string => value.toLocaleString('en-US')
-  const size = (sizeBytes: number): string => `${sizeBytes / 2 ** 20} MiB`
-  const limits = {
-    'HTTP connections of a node': count(connectionsMax),
-    'requests in flight at a node': count(requestsInFlightMax),
-    'aliases of the domain': count(aliasesMax),
-    'recipients of alerts, besides the owners': count(extraAddressesMax),
-    'recent cluster events': count(eventsMax),
-    'log that waits for the bucket': `${count(retainedEntriesMax)} entries or ${size(retainedSizeBytesMax)}`,
-    'log segments after the newest full backup': count(segmentsMax),
-    'an uploaded image': size(imageUploadSizeBytesMax),
-    'a stored image': size(imageSizeBytesMax),
-    'an imported workbook': `${size(workbookSizeBytesMax)}, and ${size(unpackedSizeBytesMax)} unpacked`,
-    'cells of an imported sheet': count(sheetCellsMax),
-    'attribute columns of a CSV export': count(attributeColumnsMax),
-    'attribute cells of a CSV export': count(attributeCellsMax),
-    collections: count(collectionsMax),
-    redirects: count(redirectsMax),
-    'shipping rates': count(shippingRatesMax),
-    webhooks: count(webhooksMax),
-  }
-  const rows = Object.entries(limits).map(([what, limit]) => `| ${what} | ${limit} |`)
-  return formatPage('Limits', [
-    ['| | at most |', '|---|--:|', ...rows].join('\n'),
-    'See also the limits of [requests](../extending/api/limits.md) and [hosts](../operating/capacity.md).',
-  ])
-}
-
 /** The renderer of each page, by its file name. */
 export const referencePages = {
   'alerts.md': renderAlerts,
   'commands.md': renderCommands,
   'flags.md': renderFlags,
   'launcher.md': renderLauncher,
-  'limits.md': renderLimits,
+  'limits.md': () => renderLimits('reference'),
   'metrics.md': renderMetrics,
   'troubles.md': renderTroubles,
 }

@@ -103,7 +103,7 @@ export function isHeld({ status, status_details: details }: Capture): boolean {
 }
 
 /**
- * Returns an amount in the shop's minor units.
+ * Returns an amount in minor units of the host's currency.
  * @throws `rejected` if it is in another currency
  */
 export function readAmount(host: GatewayHost, { currency_code: code, value }: Money): number {
@@ -128,6 +128,7 @@ export function toRefund(host: GatewayHost, remote: Refund): GatewayRefund {
     id: remote.id,
     token: findToken(remote),
     amount: readAmount(host, remote.amount),
+    currency: host.currency.code,
     status,
     failure: status === 'failed' ? toWords(reason ?? remote.status) : null,
     ...(status === 'pending' && reason !== undefined && { turn: 'provider', reason: toWords(reason) }),

@@ -234,20 +234,22 @@ class PayPalGateway implements PaymentGateway {
     throw this.#host.error(isPassing ? 'server-error' : failure, describe(response))
   }
 
-  #toMoney(amount: number): Money | null {
-    const { currency, toDecimal } = this.#host
-    const value = toDecimal(amount, wholeCurrencies.has(currency.code) ? 0 : 2)
-    return value === null || !currencies.has(currency.code) ? null : { currency_code: currency.code, value }
+  #toMoney(amount: number, currency: string): Money | null {
+    const value = this.#host.withCurrency(currency).toDecimal(amount, wholeCurrencies.has(currency) ? 0 : 2)
+    return value === null || !currencies.has(currency) ? null : { currency_code: currency, value }
   }
 
   #toSession({ id, status, links = [], purchase_units: [unit] }: Order): GatewaySession {
     const owner = parseOwner(unit!.custom_id)
     const captures = unit!.payments?.captures ?? []
     const capture = captures.find((one) => captureStatuses[one.status] !== 'failed') ?? captures[0]
+    const { amount } = capture ?? unit!
+    const currency = amount?.currency_code
     return {
       id,
       ...owner,
-      amount: owner.shop === '' ? 0 : readAmount(this.#host, (capture ?? unit!).amount),
+      amount: owner.shop === '' ? 0 : readAmount(this.#host.withCurrency(currency), amount),
+      currency,
       ...(capture ? readCapture(capture) : { status: orderStatuses[status] ?? 'open' }),
       url: links.find(({ rel }) => rel === 'payer-action' || rel === 'approve')?.href ?? null,
       payment: capture?.id ?? null,
@@ -270,12 +272,12 @@ class PayPalGateway implements PaymentGateway {
     this.#read(await this.#send('/v2/checkout/orders', JSON.stringify(body)))
   }
 
-  canCharge(amount: number): boolean {
-    return this.#toMoney(amount) !== null
+  canCharge(amount: number, currency: string): boolean {
+    return this.#toMoney(amount, currency) !== null
   }
 
   async createSession(session: NewSession, key: string): Promise<GatewaySession> {
-    const amount = this.#toMoney(session.amount)
+    const amount = this.#toMoney(session.amount, session.currency)
     if (amount === null) throw this.#host.error('amount', 'PayPal can’t charge this amount')
     // Separate the parts with dots instead of colons. Refunds inherit this `custom_id`, and PayPal allows no
     // colon in a refund's `custom_id`.
@@ -323,9 +325,9 @@ class PayPalGateway implements PaymentGateway {
     return { ...session, status: 'failed', url: null, reason }
   }
 
-  async createRefund({ payment, amount, token }: NewRefund, key: string): Promise<GatewayRefund> {
+  async createRefund({ payment, amount, currency, token }: NewRefund, key: string): Promise<GatewayRefund> {
     const refused = (failure: string) => ({ id: null, token, amount, status: 'failed', failure }) as const
-    const money = this.#toMoney(amount)
+    const money = this.#toMoney(amount, currency)
     if (money === null) return refused('PayPal can’t refund this fraction of the currency')
     const mark = `souk-refund.${payment}.${token}`
     // Put the refund's token into `invoice_id` too. PayPal refuses a second refund with the same
@@ -333,7 +335,10 @@ class PayPalGateway implements PaymentGateway {
     const body = { amount: money, custom_id: mark, invoice_id: mark }
     const response = await this.#send(`/v2/payments/captures/${payment}/refund`, JSON.stringify(body), key)
     if (isRefusal(response)) return refused(describe(response))
-    return toRefund(this.#host, { ...body, ...this.#read<Pick<Refund, 'id' | 'status'>>(response) })
+    return toRefund(this.#host.withCurrency(currency), {
+      ...body,
+      ...this.#read<Pick<Refund, 'id' | 'status'>>(response),
+    })
   }
 
   async #fetchUnit({ session }: GatewayPayment): Promise<Order['purchase_units'][number]> {
@@ -384,7 +389,7 @@ class PayPalGateway implements PaymentGateway {
       this.#fetchDisputes(payment),
       this.#fetchReversals(payment),
     ])
-    return readStatement(this.#host, payment, { unit, disputes, reversals })
+    return readStatement(this.#host.withCurrency(payment.currency), payment, { unit, disputes, reversals })
   }
 
   async listRefunds(payment: GatewayPayment): Promise<GatewayRefund[]> {
@@ -393,11 +398,12 @@ class PayPalGateway implements PaymentGateway {
     const known = listed.filter((one) => isKnownRefund(one, payment))
     const isComplete = listed.every((one) => known.includes(one) || isHold(one, payment))
     const refunds = isComplete ? known : (await this.#fetchStatement(payment, unit)).refunds
-    return refunds.map((refund) => toRefund(this.#host, refund))
+    return refunds.map((refund) => toRefund(this.#host.withCurrency(payment.currency), refund))
   }
 
   async listDisputes(payment: GatewayPayment): Promise<GatewayDispute[]> {
-    return (await this.#fetchStatement(payment, await this.#fetchUnit(payment))).disputes
+    const { disputes } = await this.#fetchStatement(payment, await this.#fetchUnit(payment))
+    return disputes.map((dispute) => ({ ...dispute, currency: payment.currency }))
   }
 
   /**
@@ -469,6 +475,7 @@ export function definePayPal(credentialsFile: string, apiUrl: string | null = nu
     id: 'paypal',
     name: 'PayPal',
     brands: ['PayPal'],
+    currencies: [...currencies.difference(domesticCurrencies)],
     secretFiles: { 'paypal-credentials-file': credentialsFile },
     webhookEvents: [
       'CHECKOUT.ORDER.APPROVED',

@@ -1,11 +1,22 @@
 /**
- * Converts between the shop's minor units and Stripe's, which differ from ISO 4217. See
+ * Converts between Souk's minor units and Stripe's, which differ from ISO 4217. See
  * docs.stripe.com/currencies.
  */
 
 import type { GatewayHost } from '#node/shop/payments/gateway.ts'
 
 type Currency = GatewayHost['currency']
+
+/**
+ * The currencies in which Stripe charges. Those with three decimals depend on the account's country, which
+ * shows only when Stripe refuses a session.
+ */
+export const stripeCurrencies = `AED AFN ALL AMD AOA ARS AUD AWG AZN BAM BBD BDT BHD BIF BMD BND BOB BRL BSD
+  BWP BYN BZD CAD CDF CHF CLP CNY COP CRC CVE CZK DJF DKK DOP DZD EGP ETB EUR FJD FKP GBP GEL GIP GMD GNF GTQ
+  GYD HKD HNL HTG HUF IDR ILS INR ISK JMD JOD JPY KES KGS KHR KMF KRW KWD KYD KZT LAK LBP LKR LRD LSL MAD MDL
+  MGA MKD MMK MNT MOP MUR MVR MWK MXN MYR MZN NAD NGN NIO NOK NPR NZD OMR PAB PEN PGK PHP PKR PLN PYG QAR RON
+  RSD RUB RWF SAR SBD SCR SEK SGD SHP SLE SOS SRD SZL THB TJS TND TOP TRY TTD TWD TZS UAH UGX USD UYU UZS VND
+  VUV WST XAF XCD XCG XOF XPF YER ZAR ZMW`.split(/\s+/)
 
 const zeroDecimal = new Set('BIF CLP DJF GNF JPY KMF KRW MGA PYG RWF VND VUV XAF XOF XPF'.split(' '))
 const threeDecimal = new Set('BHD JOD KWD OMR TND'.split(' '))

@@ -40,17 +40,20 @@ function sumTaken({ amount: disputed, currency, balance_transactions: all }: Str
  * Returns the state of a dispute. It is `unclear` if Souk doesn't know its status, or if its balance
  * transactions contradict the status.
  */
-export function toDispute(
-  remote: Stripe.Dispute,
-  payment: string,
-  currency: GatewayHost['currency'],
-): GatewayDispute {
+export function toDispute(remote: Stripe.Dispute, payment: string, host: GatewayHost): GatewayDispute {
+  const { currency } = host.withCurrency(remote.currency.toUpperCase())
   const { id, status, is_charge_refundable: isRefundable } = remote
   const reason = remote.reason.replaceAll('_', ' ')
-  const dispute = { id, payment, amount: fromStripeAmount(remote.amount, currency), reason }
+  const dispute = {
+    id,
+    payment,
+    amount: fromStripeAmount(remote.amount, currency),
+    currency: currency.code,
+    reason,
+  }
   const unclear = { ...dispute, status: 'unclear', reason: `${reason}, ${status}` } as const
   const taken = fromStripeAmount(sumTaken(remote), currency)
-  if (!(taken >= 0) || remote.currency !== currency.code.toLowerCase()) return unclear
+  if (!(taken >= 0)) return unclear
   const turn = turns[status]
   if (turn !== undefined) {
     // Count the money as charged back only during an appeal. Stripe withdraws the money as soon as a dispute

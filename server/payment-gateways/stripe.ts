@@ -17,10 +17,8 @@ import type {
   Recipient,
   Webhook,
 } from '#node/shop/payments/gateway.ts'
-import { canChargeAtStripe, fromStripeAmount, toStripeAmount } from './stripe-amounts.ts'
+import { canChargeAtStripe, fromStripeAmount, stripeCurrencies, toStripeAmount } from './stripe-amounts.ts'
 import { toDispute } from './stripe-disputes.ts'
-
-type Currency = GatewayHost['currency']
 
 /** The timeout of a request. Stripe normally responds within a second, and a shopper may be waiting. */
 const timeoutMs = 6_000
@@ -51,7 +49,7 @@ const listedEvents = [
   'charge.dispute.funds_reinstated',
 ]
 /** The languages of the storefront that Checkout also has. For any other, it follows the browser. */
-const languages = new Set(['de', 'en', 'es', 'fr', 'it', 'nl', 'pl', 'pt'])
+const languages = new Set(['de', 'en', 'es', 'fr', 'it', 'nl', 'pl', 'pt', 'sv'])
 
 /**
  * Parses the API key and the webhook's signing secrets. There are two signing secrets while the secret is
@@ -89,12 +87,13 @@ export function toServerConfig(url: string | null): Stripe.StripeConfig {
   return { host: hostname, port: port || (isSecure ? 443 : 80), protocol: isSecure ? 'https' : 'http' }
 }
 
-function classify({ statusCode = 0, code = '' }: Stripe.errors.StripeError): Failure {
+function classify({ statusCode = 0, code = '', message }: Stripe.errors.StripeError): Failure {
   if (statusCode >= 500) return 'server-error'
   if (statusCode === 401) return 'unauthorized'
   if (statusCode === 403) return 'forbidden'
   if (code === 'resource_missing') return 'missing'
   if (code === 'amount_too_small' || code === 'amount_too_large') return 'amount'
+  if (message.startsWith('Invalid currency')) return 'currency'
   // Don't report a lock timeout as rate limiting. Stripe also responds with 429 while another request has
   // locked the object.
   if (code === 'lock_timeout') return 'unreachable'
@@ -136,20 +135,26 @@ function explain({ status, next_action: action, last_payment_error: error }: Str
   return { turn: 'shopper', reason, url: url as string | null } as const
 }
 
-function toSession(session: Stripe.Checkout.Session, currency: Currency): GatewaySession {
+/** Converts an amount that Stripe reports. A session that takes no payment has neither a sum nor a currency. */
+function toMoney(host: GatewayHost, units: number | null, code: string | null) {
+  const { currency } = code ? host.withCurrency(code.toUpperCase()) : host
+  return { amount: fromStripeAmount(units ?? 0, currency), currency: currency.code }
+}
+
+function toSession(session: Stripe.Checkout.Session, host: GatewayHost): GatewaySession {
   const { id, url, amount_total: total, payment_intent: intent } = session
   const { souk_shop: shop = '', souk_order: order = '' } = session.metadata ?? {}
-  const amount = fromStripeAmount(total ?? 0, currency)
+  const money = toMoney(host, total, session.currency)
   const status = toSessionStatus(session)
   const isUnpaid = status === 'processing' || status === 'failed'
   const details = isUnpaid && typeof intent === 'object' && intent !== null ? explain(intent) : {}
-  return { id, shop, order, url, amount, status, payment: toId(intent), ...details }
+  return { id, shop, order, url, ...money, status, payment: toId(intent), ...details }
 }
 
-function toRefund(remote: Stripe.Refund, currency: Currency): GatewayRefund {
+function toRefund(remote: Stripe.Refund, host: GatewayHost): GatewayRefund {
   const { id, status, metadata, failure_reason: reason } = remote
-  const amount = fromStripeAmount(remote.amount, currency)
-  const refund = { id, amount, token: metadata?.['souk_request']?.slice(0, 100) ?? null }
+  const money = toMoney(host, remote.amount, remote.currency)
+  const refund = { id, ...money, token: metadata?.['souk_request']?.slice(0, 100) ?? null }
   if (status === 'succeeded') return { ...refund, status: 'succeeded', failure: null }
   if (status === 'failed' || status === 'canceled')
     return { ...refund, status: 'failed', failure: (reason ?? status).replaceAll('_', ' ') }
@@ -161,7 +166,7 @@ function toRefund(remote: Stripe.Refund, currency: Currency): GatewayRefund {
   return { ...pending, turn, reason: remote.pending_reason.replaceAll('_', ' ') }
 }
 
-function toNotices({ id: version, data }: Stripe.Event, currency: Currency): Notice[] {
+function toNotices({ id: version, data }: Stripe.Event, host: GatewayHost): Notice[] {
   const object = data.object as Stripe.Checkout.Session | Stripe.Refund | Stripe.Dispute | { object: 'other' }
   if (object.object === 'checkout.session') {
     const { souk_shop: shop = '', souk_order: order = '' } = object.metadata ?? {}
@@ -171,7 +176,7 @@ function toNotices({ id: version, data }: Stripe.Event, currency: Currency): Not
   const payment = toId(object.payment_intent)
   if (payment === null) return []
   if (object.object === 'dispute') return [{ kind: 'dispute', id: object.id, payment, version }]
-  return [{ kind: 'payment', payment, change: { id: object.id, status: toRefund(object, currency).status } }]
+  return [{ kind: 'payment', payment, change: { id: object.id, status: toRefund(object, host).status } }]
 }
 
 function toShipping({ name, line1, line2, postalCode, city, region, country }: Recipient) {
@@ -179,12 +184,8 @@ function toShipping({ name, line1, line2, postalCode, city, region, country }: R
   return { name, address: { line1, country, ...Object.fromEntries(parts.filter(([, part]) => part !== '')) } }
 }
 
-function toSessionParams(
-  session: NewSession,
-  amount: number,
-  currency: string,
-): Stripe.Checkout.SessionCreateParams {
-  const { shop, order, title, email, recipient, locale, paidUrl, unpaidUrl } = session
+function toSessionParams(session: NewSession, amount: number): Stripe.Checkout.SessionCreateParams {
+  const { shop, order, currency, title, email, recipient, locale, paidUrl, unpaidUrl } = session
   const metadata = { souk_shop: shop, souk_order: order }
   const [language = ''] = locale.toLowerCase().split('-')
   // Send the whole amount as one line item, so that Stripe computes no tax, discount or rounding of its own.
@@ -233,14 +234,12 @@ class StripeGateway implements PaymentGateway {
   readonly listsAllPayments = true
   readonly verifiesWebhooksLocally = true
   readonly #host: GatewayHost
-  readonly #currency: Currency
   readonly #config: Stripe.StripeConfig
   readonly #secrets: ReturnType<typeof parseSecrets>
   #sdk: Stripe | null = null
 
   constructor(host: GatewayHost, config: Stripe.StripeConfig) {
     this.#host = host
-    this.#currency = host.currency
     this.#secrets = parseSecrets(host)
     this.#config = { timeout: timeoutMs, maxNetworkRetries: 0, telemetry: false, ...config }
     this.isLive = this.#secrets.key.startsWith('k_live_', 1)
@@ -284,17 +283,17 @@ class StripeGateway implements PaymentGateway {
     await this.#send((sdk) => sdk.disputes.list({ limit: 1 }))
   }
 
-  canCharge(amount: number): boolean {
-    return canChargeAtStripe(amount, this.#currency)
+  canCharge(amount: number, currency: string): boolean {
+    return canChargeAtStripe(amount, this.#host.withCurrency(currency).currency)
   }
 
   async createSession(session: NewSession, key: string): Promise<GatewaySession> {
-    const { error, nowMs } = this.#host
-    const amount = toStripeAmount(session.amount, this.#currency)
+    const { error, nowMs, currency } = this.#host.withCurrency(session.currency)
+    const amount = toStripeAmount(session.amount, currency)
     if (amount === null) throw error('amount', 'Stripe can’t charge this fraction of the currency')
     const create = async (expiry: number | undefined, suffix = '') => {
       const send = (fields: NewSession, idempotencyKey: string) => {
-        const params = toSessionParams(fields, amount, this.#currency.code)
+        const params = toSessionParams(fields, amount)
         if (expiry !== undefined) params.expires_at = expiry
         return this.#try((sdk) => sdk.checkout.sessions.create(params, { idempotencyKey }))
       }
@@ -316,31 +315,31 @@ class StripeGateway implements PaymentGateway {
     // After a server error, retry with a new idempotency key, because Stripe would replay the 500 for a day.
     // If the first request did create a session, that is harmless: nobody gets its URL.
     if (failure === 'server-error') result = await create(expiry, `-${Math.floor(nowMs() / 1_000)}`)
-    return toSession(this.#require(result), this.#currency)
+    return toSession(this.#require(result), this.#host)
   }
 
   async getSession(id: string): Promise<GatewaySession> {
-    return toSession(
-      await this.#send((sdk) => sdk.checkout.sessions.retrieve(id, withPayment)),
-      this.#currency,
-    )
+    return toSession(await this.#send((sdk) => sdk.checkout.sessions.retrieve(id, withPayment)), this.#host)
   }
 
   async expireSession(id: string): Promise<GatewaySession> {
     const result = await this.#try((sdk) => sdk.checkout.sessions.expire(id))
     if ('failure' in result && result.failure === 'rejected') return await this.getSession(id)
-    return toSession(this.#require(result), this.#currency)
+    return toSession(this.#require(result), this.#host)
   }
 
-  async createRefund({ payment, amount, token }: NewRefund, idempotencyKey: string): Promise<GatewayRefund> {
+  async createRefund(
+    { payment, amount, currency, token }: NewRefund,
+    idempotencyKey: string,
+  ): Promise<GatewayRefund> {
     const refused = (failure: string) => ({ id: null, token, amount, status: 'failed', failure }) as const
-    const units = toStripeAmount(amount, this.#currency)
+    const units = toStripeAmount(amount, this.#host.withCurrency(currency).currency)
     if (units === null) return refused('Stripe can’t refund this fraction of the currency')
     const params = { payment_intent: payment, amount: units, metadata: { souk_request: token } }
     const result = await this.#try((sdk) => sdk.refunds.create(params, { idempotencyKey }))
     if ('failure' in result && (result.failure === 'rejected' || result.failure === 'amount'))
       return refused(result.message)
-    return toRefund(this.#require(result), this.#currency)
+    return toRefund(this.#require(result), this.#host)
   }
 
   async listRefunds({ id }: GatewayPayment): Promise<GatewayRefund[]> {
@@ -348,12 +347,12 @@ class StripeGateway implements PaymentGateway {
       const pages = sdk.refunds.list({ payment_intent: id, limit: pageSize })
       return { object: 'list', data: await pages.autoPagingToArray({ limit: refundsMax }) }
     })
-    return data.map((refund) => toRefund(refund, this.#currency)).toReversed()
+    return data.map((refund) => toRefund(refund, this.#host)).toReversed()
   }
 
   async listDisputes({ id }: GatewayPayment): Promise<Dispute[]> {
     const { data } = await this.#send((sdk) => sdk.disputes.list({ payment_intent: id, limit: pageSize }))
-    return data.map((dispute) => toDispute(dispute, id, this.#currency)).toReversed()
+    return data.map((dispute) => toDispute(dispute, id, this.#host)).toReversed()
   }
 
   async listNotices(sinceMs: number, cursor: string | null): Promise<NoticePage> {
@@ -366,7 +365,7 @@ class StripeGateway implements PaymentGateway {
       }),
     )
     return {
-      notices: data.flatMap((event) => toNotices(event, this.#currency)),
+      notices: data.flatMap((event) => toNotices(event, this.#host)),
       newestMs: 1_000 * (data[0]?.created ?? 0),
       next: hasMore ? (data.at(-1)?.id ?? null) : null,
     }
@@ -388,9 +387,7 @@ class StripeGateway implements PaymentGateway {
       const event = JSON.parse(body) as Stripe.Event
       // Ignore events of the other mode (live or test), and Stripe's "thin" events, which don't include their
       // object.
-      return event.object === 'event' && event.livemode === this.isLive
-        ? toNotices(event, this.#currency)
-        : []
+      return event.object === 'event' && event.livemode === this.isLive ? toNotices(event, this.#host) : []
     }
     const reason = this.acceptsWebhooks
       ? 'the signature is wrong or too old'
@@ -408,6 +405,7 @@ export function defineStripe(
     id: 'stripe',
     name: 'Stripe',
     brands: ['Visa', 'Mastercard', 'American Express'],
+    currencies: stripeCurrencies,
     secretFiles,
     webhookEvents: [...listedEvents, 'checkout.session.expired'].toSorted(),
     refundIdPattern: /^(re|pyr)_\w+$/,

@@ -14,6 +14,7 @@ import {
   getChargedBack,
   nodeGatewaysSchema,
   turnSchema,
+  type Backlog,
   type PaymentRecord,
 } from '#node/shop/payments/payment.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
@@ -27,9 +28,23 @@ const wait = {
   turn: z.enum(turnSchema.options).optional().describe('Who must act next, if the provider says so'),
   reason: z.string().optional().describe('As the provider gives it'),
 }
-const ordersField = z.array(
-  z.object({ ...source, ...wait, order: z.string(), number: z.string(), amount: moneyResponse }),
-)
+const orderField = z.object({
+  ...source,
+  ...wait,
+  order: z.string(),
+  number: z.string(),
+  amount: moneyResponse,
+})
+const ordersField = z.array(orderField)
+
+const unmatchedField = z.object({
+  ...source,
+  payment: z.string(),
+  session: z.string(),
+  order: z.string(),
+  amount: moneyResponse,
+  isConfirmed: z.boolean().describe('False if the shop could not ask whether it was paid'),
+})
 
 const backlogField = z
   .object({
@@ -43,16 +58,7 @@ const backlogField = z
     waitingPayments: ordersField.describe('Payments that the merchant must accept or review at the provider'),
     testPayments: ordersField.describe('Payments in test mode that are not refunded'),
     unmatchedPayments: z
-      .array(
-        z.object({
-          ...source,
-          payment: z.string(),
-          session: z.string(),
-          order: z.string(),
-          amount: moneyResponse,
-          isConfirmed: z.boolean().describe('False if the shop could not ask whether it was paid'),
-        }),
-      )
+      .array(unmatchedField)
       .describe('The oldest 100 payments whose order or gateway is gone, until they are settled'),
   })
   .nullable()
@@ -126,18 +132,23 @@ async function readStatus({ node }: AppContext, only?: string) {
   const { nodes, backlog: all } = await node.gateways.status()
   const keep = <Item extends { gateway: string }>(items: Item[]): Item[] =>
     items.filter(({ gateway }) => gateway === (only ?? gateway))
+  const resolve = (code = node.currency.own().code) => node.currency.resolve(code)
+  const toOrders = (items: Backlog['openDisputes']) =>
+    keep(items).map((item) => encode(orderField, item, resolve(item.currency)))
   const backlog = all && {
     openOrders: sumBy(keep(all.openOrders), ({ count }) => count),
-    pendingRefunds: keep(all.pendingRefunds),
-    failedRefunds: keep(all.failedRefunds),
-    openDisputes: keep(all.openDisputes),
-    unclearPayments: keep(all.unclearPayments),
-    waitingPayments: keep(all.waitingPayments),
-    testPayments: keep(all.testPayments),
-    unmatchedPayments: keep(all.unmatchedPayments),
+    pendingRefunds: toOrders(all.pendingRefunds),
+    failedRefunds: toOrders(all.failedRefunds),
+    openDisputes: toOrders(all.openDisputes),
+    unclearPayments: toOrders(all.unclearPayments),
+    waitingPayments: toOrders(all.waitingPayments),
+    testPayments: toOrders(all.testPayments),
+    unmatchedPayments: keep(all.unmatchedPayments).map((item) =>
+      encode(unmatchedField, item, resolve(item.currency)),
+    ),
   }
   const unmatchedPayments = backlog?.unmatchedPayments.map(({ payment }) => payment) ?? []
-  return { nodes, unmatchedPayments, backlog: encode(backlogField, backlog, node.catalog.currency()) }
+  return { nodes, unmatchedPayments, backlog }
 }
 
 /** Returns an order's payment sessions, refunds and disputes. `only` limits them to one gateway. */
@@ -149,7 +160,7 @@ async function readRecord({ node }: AppContext, id: OrderId, only?: string) {
   const refunds = record.refunds?.filter(isOwn).map((one) => ({ ...one, isRecorded: one.recorded !== null }))
   const disputes = record.disputes?.filter(isOwn).map((one) => ({ ...one, chargedBack: getChargedBack(one) }))
   const body = { sessions, refunds: refunds ?? [], disputes: disputes ?? [] }
-  return encode(recordResponse, body, node.catalog.currency())
+  return encode(recordResponse, body, node.currency.resolve(order.currency))
 }
 
 /** The admin endpoints about payment gateways. None of them makes a request to a payment provider. */

@@ -81,7 +81,7 @@ export const payPages = [
     const isPayable = listWaysToPay(shop, order).some(({ method }) => method === 'online')
     if (!isPayable) return seeOther(shop, orderPath(access, '', { new: 'true' }))
     const { gateways } = shop.node
-    const offered = gateways.listOffered(getAmountToPay(order))
+    const offered = gateways.listOffered({ total: getAmountToPay(order), currency: order.currency })
     const wanted = context.req.query('gateway') ?? (offered.length === 1 ? offered[0]!.id : null)
     // Choose the gateway. If a payment has already been started and waits for the shopper, such as a voucher
     // to pay in a store, any gateway will do: `startPayment` then returns the URL of that payment, whichever

@@ -80,3 +80,6 @@ export function createCurrencyService(
     },
   }
 }
+
+/** The shop's currencies. */
+export type CurrencyService = ReturnType<typeof createCurrencyService>

@@ -1,6 +1,7 @@
 /** The ways to pay for an order, and the merchant's setting for those that need no provider. */
 
 import { z } from 'zod'
+import type { FurtherCurrency } from '#node/shop/currency/further.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { bankAccountSchema, type BankAccount } from '#util/bank-account.ts'
@@ -61,14 +62,19 @@ export function getTimeToPayMs(
 
 /**
  * Returns the merchant's instructions for a payment method, and the bank account for a transfer. The method
- * `online` has neither.
+ * `online` has neither. `further` is the order's currency, unless that is the shop's own. A transfer then goes
+ * only to that currency's account.
  */
 export function getInstructions(
   { bankTransfer, onDelivery }: PaymentSettings,
   method: PaymentMethod,
+  further: FurtherCurrency | null,
 ): Pick<WayToPay, 'instructions' | 'account'> {
   if (method !== 'bank-transfer') return { instructions: method === 'online' ? '' : onDelivery.instructions }
-  const { instructions, account } = bankTransfer
+  const { account } = further ?? bankTransfer
+  // Without a main account, the instructions have the bank details for the shop's own currency.
+  const hasInstructions = further === null || (account !== undefined && bankTransfer.account !== undefined)
+  const instructions = hasInstructions ? bankTransfer.instructions : ''
   return account === undefined ? { instructions } : { instructions, account }
 }
 
@@ -77,8 +83,10 @@ export function getInstructions(
  * method.
  */
 export type Purchase = {
-  /** In minor units. */
+  /** In minor units of `currency`. */
   readonly total?: number | undefined
+  /** The currency's code. The default is the shop's own. */
+  readonly currency?: string | undefined
   readonly requiresShipping?: boolean
   /** The delivery country. Null if neither the order nor the shop's settings have a country. */
   readonly country?: string | null

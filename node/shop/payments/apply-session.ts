@@ -112,7 +112,7 @@ function recordPayment(
 ) {
   const { gateway, amount, payment } = session
   const due = getAmountDue(order)
-  const isRounded = amount < due && amount === roundPayment(due, tables.currency.get()!)
+  const isRounded = amount < due && amount === roundPayment(due, tables.currency.resolve(order.currency))
   const plan = isRounded && planTransition({ to: 'credited', amount: due - amount }, order)
   let credited = order
   if (plan && 'credit' in plan) {
@@ -138,7 +138,12 @@ export function applySession(
   const record = mergeSession(stored, session, nowMs)
   const isUnwanted =
     session.status === 'open' &&
-    !isWanted(session, before, tables.deadlines.hasPassed(id, tables.calendarMs()), tables.currency.get()!)
+    !isWanted(
+      session,
+      before,
+      tables.deadlines.hasPassed(id, tables.calendarMs()),
+      tables.currency.resolve(before.currency),
+    )
   if (record === null || isUnwanted) return succeeded(false)
   const { isPaymentProcessing, isShopperActionNeeded, ...order } = before
   const processing = record.sessions.findLast(({ status }) => status === 'processing')

@@ -66,7 +66,7 @@ export function readBacklog({ payments, orders, unmatched }: PaymentRows): Backl
         order: id,
         number: order.number!,
         amount,
-        ...omitUndefined({ turn, reason }),
+        ...omitUndefined({ currency: order.conversion?.code, turn, reason }),
       }
     })
   const pendingRefunds = list(payments.listByRefund('pending', listedMax), findPendingRefund)

@@ -64,7 +64,15 @@ export function openTrialSession(
   amount = chooseAmount(gateway),
 ): Promise<RemoteSession> {
   const urls = { paidUrl: `${url}/?paid`, unpaidUrl: `${url}/?unpaid` }
-  const fields = { shop, order, amount, title: 'Souk check', locale, recipient: null }
+  const fields = {
+    shop,
+    order,
+    amount,
+    currency: gateway.currency.code,
+    title: 'Souk check',
+    locale,
+    recipient: null,
+  }
   return gateway.createSession({ ...fields, ...urls, email: null, payByMs: null }, toKey(order))
 }
 
@@ -167,6 +175,7 @@ class GatewayCheck {
       await waitWhile('processing')
       expectThat(session.status === 'paid', `the session is ${session.status}`)
       expectThat(session.amount === amount, 'the payment has another amount')
+      expectThat(session.currency === gateway.currency.code, 'the payment has another currency')
       expectThat(
         session.shop === shop && session.order === order,
         'the session does not return the shop and order that it was created with',
@@ -174,14 +183,26 @@ class GatewayCheck {
       return session.payment!
     })
     return isPaid
-      ? { id: session.payment!, session: session.id, recorded: [], disputes: [], reversals: [] }
+      ? {
+          id: session.payment!,
+          session: session.id,
+          currency: gateway.currency.code,
+          recorded: [],
+          disputes: [],
+          reversals: [],
+        }
       : null
   }
 
   async #refund(payment: GatewayPayment): Promise<void> {
     const gateway = this.#gateway
     const { amount, waitMs } = this.#options
-    const request = { payment: payment.id, amount: Math.ceil(amount / 2), token: 'check' }
+    const request = {
+      payment: payment.id,
+      currency: payment.currency,
+      amount: Math.ceil(amount / 2),
+      token: 'check',
+    }
     const create = () => gateway.createRefund(request, toKey('refund', payment.id))
     let id: string | null = null
     const isMade = await this.#step('refund half', async () => {

@@ -1,5 +1,6 @@
 import { formatInstant } from '#node/core/log/outcome.ts'
-import type { Currency } from '#util/currencies.ts'
+import type { CurrencyService } from '#node/shop/currency/currencies.ts'
+import type { Purchase } from '#node/shop/orders/payment-methods.ts'
 import { dayMs } from '#util/durations.ts'
 import { isSoukError } from '#util/errors.ts'
 import { ThrottledLog } from '#util/throttled-log.ts'
@@ -10,7 +11,7 @@ import type { GatewayDefinition, NewSession, Webhook } from './gateway.ts'
 import { GuardedGateway, toKey, type Notice } from './guard.ts'
 import type { Connection, Failure } from './payment.ts'
 import type { PaymentContext } from './payments-table.ts'
-import { getFailure, type GatewayPort } from './port.ts'
+import { gatewayError, getFailure, type GatewayPort } from './port.ts'
 import { roundPayment } from './rounding.ts'
 
 type Problem = { readonly failure: Failure; readonly message: string; readonly atMs: number }
@@ -62,6 +63,8 @@ type Instance = {
   verifiedAtMs: number
   /** Why the provider has refused the secrets or the currency, until a check passes. */
   refusal: Failure | null
+  /** Until when each further currency is not offered, because the provider has refused a session in it. */
+  readonly refusedUntilMs: Map<string, number>
   /**
    * When the next trial session is due. A trial session tests whether the checkout works, after a shopper's
    * session has failed. Null while sessions work.
@@ -81,9 +84,9 @@ function endTrials(instance: Instance): void {
 /** Makes this node's calls of one gateway, and remembers what fails. */
 export class GatewayClient {
   readonly definition: GatewayDefinition
+  readonly currencies: CurrencyService
   readonly #context: PaymentContext
   readonly #port: GatewayPort
-  readonly #currency: () => Currency
   readonly #log: ThrottledLog
   #instance: Instance | null = null
   #requests = 0
@@ -93,12 +96,12 @@ export class GatewayClient {
   #backoff = { durationMs: 0, untilMs: -Infinity }
   #storefront: Storefront
 
-  constructor(context: PaymentContext, port: GatewayPort, currency: () => Currency) {
+  constructor(context: PaymentContext, port: GatewayPort, currencies: CurrencyService) {
     this.definition = port.definition
     this.#context = context
     this.#port = port
     this.#storefront = guessStorefront(port)
-    this.#currency = currency
+    this.currencies = currencies
     this.#log = new ThrottledLog(context.logger, logIntervalMs, () => context.clock.monotonicMs())
   }
 
@@ -113,16 +116,22 @@ export class GatewayClient {
   get #current(): Instance {
     const { clock, clusterTime } = this.#context
     const known = this.#instance?.gateway
-    const currency = this.#currency()
+    const currency = this.currencies.own()
     if (known?.secrets === this.#port.secrets() && known.currency.code === currency.code)
       return this.#instance!
-    const gateway = new GuardedGateway(this.#port, { clock, currency, nowMs: () => clusterTime.calendarMs() })
+    const gateway = new GuardedGateway(this.#port, {
+      clock,
+      currency,
+      resolveCurrency: (code) => this.currencies.resolve(code),
+      nowMs: () => clusterTime.calendarMs(),
+    })
     return (this.#instance = {
       gateway,
       problems: new Map(),
       verifyAtMs: 0,
       verifiedAtMs: 0,
       refusal: null,
+      refusedUntilMs: new Map(),
       trialAtMs: null,
       failedTrials: 0,
       streaks: new FailureStreaks(),
@@ -135,19 +144,20 @@ export class GatewayClient {
     return this.#current.gateway
   }
 
-  /** Returns whether shoppers are offered the gateway, for an amount if one is given. */
-  isOffered(amount?: number): boolean {
-    const instance = this.#current
-    if (instance.refusal !== null || instance.gateway.creationError !== null) return false
-    return amount === undefined || this.findChargeable(amount) !== undefined
+  /** Returns whether shoppers are offered the gateway, for a total and a currency if they are given. */
+  isOffered({ total, currency = this.gateway.currency.code }: Purchase = {}): boolean {
+    const { gateway, refusal, refusedUntilMs } = this.#current
+    if (refusal !== null || gateway.creationError !== null || !gateway.takes(currency)) return false
+    if (this.#context.clock.monotonicMs() < (refusedUntilMs.get(currency) ?? -Infinity)) return false
+    return total === undefined || this.findChargeable(total, currency) !== undefined
   }
 
   /** Returns an amount if the provider takes it, or else the rounded amount if the provider takes that. */
-  findChargeable(amount: number): number | undefined {
+  findChargeable(amount: number, currency: string): number | undefined {
     const instance = this.#current
-    const { gateway } = instance
+    const rounded = roundPayment(amount, this.currencies.resolve(currency)) || amount
     try {
-      return [amount, roundPayment(amount, gateway.currency) || amount].find((one) => gateway.canCharge(one))
+      return [amount, rounded].find((one) => instance.gateway.canCharge(one, currency))
     } catch (error) {
       this.#remember(instance, 'amount', error)
       return undefined
@@ -272,11 +282,15 @@ export class GatewayClient {
    * errors as `request`.
    */
   async createSession(session: NewSession, key: string) {
+    const { currency } = session
+    if (!this.gateway.takes(currency)) throw gatewayError('currency', `the gateway does not take ${currency}`)
     this.#storefront = { url: new URL(session.paidUrl).origin, locale: session.locale }
     return await this.request('create-session', async (gateway) => {
       try {
         return { remote: await gateway.createSession(session, key), hasAddress: session.recipient !== null }
       } catch (error) {
+        if (getFailure(error) === 'currency' && currency !== gateway.currency.code)
+          this.#current.refusedUntilMs.set(currency, this.#context.clock.monotonicMs() + dayMs)
         if (session.recipient === null || getFailure(error) !== 'rejected') throw error
         const remote = await gateway.createSession({ ...session, recipient: null }, toKey(key, 'no address'))
         return { remote, hasAddress: false }

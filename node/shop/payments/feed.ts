@@ -11,7 +11,7 @@ import { repeatingTask } from '#util/timing.ts'
 import type { GatewayClient } from './client.ts'
 import { endCatchUp } from './commands.ts'
 import type { GuardedGateway, Notice } from './guard.ts'
-import { isActive, listedMax } from './payment.ts'
+import { isActive, listedMax, type UnmatchedPayment } from './payment.ts'
 import type { PaymentContext } from './payments-table.ts'
 import { computeWaitMs, type EventFeed } from './poller.ts'
 import { getFailure } from './port.ts'
@@ -176,9 +176,14 @@ class Feed implements EventFeed {
    */
   #listUnmatched(): Notice[] {
     const { shopId: shop } = this.#reconciler
-    const payments = this.#context.shop.unmatched.list(listedMax)
-    return payments
-      .filter(({ gateway }) => gateway === this.#client.id)
+    const { orders, unmatched } = this.#context.shop
+    const mayMatch = ({ order, currency }: UnmatchedPayment): boolean => {
+      const placed = orders.get(order)
+      return placed === null || placed.conversion?.code === currency
+    }
+    return unmatched
+      .list(listedMax)
+      .filter((payment) => payment.gateway === this.#client.id && mayMatch(payment))
       .map(({ session: id, order }) => ({ kind: 'session', id, shop, order }))
   }
 

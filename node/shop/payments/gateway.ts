@@ -1,9 +1,9 @@
 /**
  * The contract between Souk and a payment gateway. See docs/extending/gateways.md.
  *
- * Amounts are integers in the shop's minor units. Ids match `/^[\w-]{1,200}$/`, and must not collide with
- * another provider's. A gateway must not depend on state between calls: any node may make any call, and
- * repeat it.
+ * Amounts are integers in the minor units of their `currency`, which is an ISO 4217 code in capitals. A result
+ * without a `currency` is in the shop's own. Ids match `/^[\w-]{1,200}$/`, and must not collide with another
+ * provider's. A gateway must not depend on state between calls: any node may make any call, and repeat it.
  */
 
 /** Why a call failed. Only after the first three may the same call succeed if it is retried. */
@@ -38,6 +38,8 @@ export type GatewayHost = {
   readonly secrets: { readonly [name: string]: string }
   /** The shop's ISO 4217 code, and the decimal places of its minor unit, which may be fewer than ISO's. */
   readonly currency: { readonly code: string; readonly digits: number }
+  /** Returns a host whose `currency`, `toDecimal` and `fromDecimal` are those of any currency. */
+  readonly withCurrency: (code: string) => GatewayHost
   /** The URL whose requests `readWebhook` gets. Null if the shop has no public HTTPS URL. */
   readonly webhookUrl: string | null
   /**
@@ -84,6 +86,8 @@ export type NewSession = {
   /** The order's id. Store it with the session. */
   readonly order: string
   readonly amount: number
+  /** The order's currency. It is the shop's own, or one of the definition's `currencies`. */
+  readonly currency: string
   /** What the shopper pays for, such as "Order 1001". */
   readonly title: string
   readonly email: string | null
@@ -110,6 +114,8 @@ export type GatewaySession = {
   readonly shop: string
   readonly order: string
   readonly amount: number
+  /** As the provider reports it. Souk books no payment whose currency differs from its order's. */
+  readonly currency?: string
   /** `approved` awaits `captureSession`. `processing` is a payment that takes time, such as a debit. */
   readonly status: 'open' | 'approved' | 'processing' | 'paid' | 'failed' | 'expired'
   /** The provider's page, while the session is `open` or it is the shopper's turn, as with a voucher. */
@@ -129,6 +135,7 @@ export type GatewaySession = {
 export type GatewayPayment = {
   readonly id: string
   readonly session: string
+  readonly currency: string
   /** The ids of its refunds and disputes that the shop has recorded. */
   readonly recorded: readonly string[]
   /**
@@ -141,7 +148,12 @@ export type GatewayPayment = {
 }
 
 /** What a refund is created from. Store `token` with it, so that `listRefunds` returns it. */
-export type NewRefund = { readonly payment: string; readonly amount: number; readonly token: string }
+export type NewRefund = {
+  readonly payment: string
+  readonly amount: number
+  readonly currency: string
+  readonly token: string
+}
 
 /** A refund of a payment. */
 export type GatewayRefund = {
@@ -150,6 +162,8 @@ export type GatewayRefund = {
   /** Null for a refund that Souk did not create. */
   readonly token: string | null
   readonly amount: number
+  /** As the provider reports it. A refund in another currency than its payment's is a defect. */
+  readonly currency?: string
   readonly status: 'pending' | 'succeeded' | 'failed'
   /** Why it has failed. */
   readonly failure: string | null
@@ -164,6 +178,8 @@ export type GatewayDispute = {
   readonly payment: string
   /** What the shopper has disputed. */
   readonly amount: number
+  /** As the provider reports it. A dispute in another currency than its payment's counts as `unclear`. */
+  readonly currency?: string
   /**
    * `refunded` means that the merchant has agreed to a refund, which `listRefunds` returns.
    *
@@ -235,7 +251,9 @@ export type GatewayNotice =
  * Souk uses the state in this hint only if `listDisputes` lacks the dispute. The status can then only
  * advance, from `open` to `lost` to `won`.
  */
-type DisputeNotice = Partial<Pick<GatewayDispute, 'amount' | 'status' | 'reason' | 'reversals'>> & {
+type DisputeNotice = Partial<
+  Pick<GatewayDispute, 'amount' | 'currency' | 'status' | 'reason' | 'reversals'>
+> & {
   readonly kind: 'dispute'
   readonly id: string
   readonly payment: string
@@ -278,7 +296,8 @@ export interface PaymentGateway {
    */
   verify?(): Promise<void>
   /** Returns whether the provider takes an amount. The default is any. */
-  canCharge?(amount: number): boolean
+  canCharge?(amount: number, currency: string): boolean
+  /** After `currency` for a further currency, the node does not offer the gateway in it for a day. */
   createSession(session: NewSession, key: string): Promise<GatewaySession>
   /** Returns null if the provider has no such session, as when it has discarded an unpaid one. */
   getSession(id: string): Promise<GatewaySession | null>
@@ -332,6 +351,8 @@ export type GatewayDefinition = {
   readonly name: string
   /** What shoppers pay with, such as `PayPal`, or `Visa` and `Mastercard`. From 1 to 8 names. */
   readonly brands: readonly string[]
+  /** The currencies in which the gateway is offered besides the shop's own. The default is none. */
+  readonly currencies?: readonly string[]
   /** The paths of files with secrets, by any names. A node reads them at its start, and on SIGHUP. */
   readonly secretFiles?: { readonly [name: string]: string }
   /** The events to which the merchant should subscribe the webhook. */

@@ -5,10 +5,11 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import type { Clock } from '#util/clock.ts'
-import { findIsoCurrency, type Currency } from '#util/currencies.ts'
+import { findIsoCurrency, initialCurrency, type Currency } from '#util/currencies.ts'
 import type { SoukError } from '#util/errors.ts'
 import { nonNegativeInt, text } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
+import { currencySchema } from '#util/money.ts'
 import { withTimeout } from '#util/timing.ts'
 import type {
   GatewayDefinition,
@@ -53,6 +54,7 @@ const definitionSchema = z.object({
     .array(providerNameSchema.regex(/^[^\p{Cc}]+$/u))
     .min(1)
     .max(8),
+  currencies: z.array(currencySchema).optional(),
   secretFiles: z.record(text(), text().min(1)).optional(),
   webhookEvents: z.array(text().max(100)).max(50).optional(),
   refundIdPattern: z.instanceof(RegExp).optional(),
@@ -103,8 +105,12 @@ function fromDecimal(decimal: string, digits: number): number {
   return Number(whole + fraction.slice(0, digits).padEnd(digits, '0')) + Number(isRoundedUp)
 }
 
-/** Returns the schemas of a gateway's results. They pass any free text from the provider through `redact`. */
-function createSchemas(redact: (message: string) => string) {
+/**
+ * Returns the schemas of a gateway's results. They pass any free text from the provider through `redact`.
+ * `own` is the code of the shop's currency.
+ */
+function createSchemas(redact: (message: string) => string, own: string) {
+  const currency = currencySchema.default(own)
   const remark = z.custom<string>((value) => typeof value === 'string').transform(redact)
   const session = z
     .object({
@@ -112,6 +118,7 @@ function createSchemas(redact: (message: string) => string) {
       shop: text().max(200),
       order: text().max(200),
       amount: nonNegativeInt,
+      currency,
       status: z.enum(['open', 'approved', 'processing', 'paid', 'failed', 'expired']),
       url: urlSchema.nullable(),
       payment: id.nullable(),
@@ -121,9 +128,9 @@ function createSchemas(redact: (message: string) => string) {
     .refine(({ status, payment }) => status !== 'paid' || payment !== null, 'a paid session has a payment')
     .refine(({ shop, amount }) => shop === '' || amount > 0, 'a session of a shop has an amount')
   const refund = refundReportSchema
-    .extend({ failure: remark.nullable(), reason: remark.optional() })
+    .extend({ currency, failure: remark.nullable(), reason: remark.optional() })
     .refine((one) => one.id !== null || one.status === 'failed', 'only a refused refund has no id')
-  const dispute = disputeSchema.extend({ amount: nonNegativeInt, reason: remark })
+  const dispute = disputeSchema.extend({ amount: nonNegativeInt, currency, reason: remark })
   // Drop a `change` that has no refund status, such as that of a dispute. Without it, Souk asks the provider
   // about the payment.
   const change = z.object({ id, status: refundReportSchema.shape.status }).optional().catch(undefined)
@@ -131,12 +138,11 @@ function createSchemas(redact: (message: string) => string) {
   const notice = z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('session'), id, shop: hint, order: hint, version: hint }),
     z.object({ kind: z.literal('payment'), payment: id, change, version: hint }),
-    dispute.partial().extend({ kind: z.literal('dispute'), id, payment: id, version: hint }),
+    dispute.partial().extend({ kind: z.literal('dispute'), id, payment: id, currency, version: hint }),
   ])
   return {
     session,
     refund,
-    refunds: z.array(refund).max(refundsMax),
     disputes: z.array(dispute).max(disputesMax),
     webhook: z.array(notice).max(10),
     page: z.object({
@@ -149,6 +155,8 @@ function createSchemas(redact: (message: string) => string) {
 
 /** A validated `GatewaySession`. */
 export type RemoteSession = z.infer<ReturnType<typeof createSchemas>['session']>
+/** A validated `GatewayDispute`. */
+export type RemoteDispute = Dispute & { currency: string }
 /** A validated `GatewayNotice`. */
 export type Notice = z.infer<ReturnType<typeof createSchemas>['webhook']>[number]
 
@@ -156,7 +164,10 @@ export type Notice = z.infer<ReturnType<typeof createSchemas>['webhook']>[number
 export type GatewayEnvironment = {
   readonly clock: Clock
   readonly nowMs: () => number
+  /** The shop's own currency. */
   readonly currency: Currency
+  /** Returns the digits of any currency. By default, they are those that a new shop would get. */
+  readonly resolveCurrency?: (code: string) => Currency
 }
 
 /**
@@ -183,14 +194,18 @@ export class GuardedGateway {
   }
   readonly #clock: Clock
   readonly #gateway: PaymentGateway | null = null
-  readonly #schemas = createSchemas((message) => this.#redact(message))
+  readonly #schemas: ReturnType<typeof createSchemas>
+  readonly #currencies: ReadonlySet<string>
 
-  constructor(port: GatewayPort, { clock, nowMs, currency }: GatewayEnvironment) {
+  constructor(port: GatewayPort, environment: GatewayEnvironment) {
+    const { clock, currency } = environment
     this.secrets = port.secrets()
     this.currency = currency
     this.#clock = clock
+    this.#schemas = createSchemas((message) => this.#redact(message), currency.code)
+    this.#currencies = new Set([currency.code, ...(port.definition.currencies ?? [])])
     try {
-      const gateway = port.definition.create(this.#createHost(port, nowMs))
+      const gateway = port.definition.create(this.#createHost(port, environment, currency))
       const required = ['createSession', 'getSession', 'createRefund', 'listRefunds'] as const
       const lacking = required.find((name) => typeof gateway[name] !== 'function')
       if (lacking !== undefined || typeof gateway.isLive !== 'boolean')
@@ -214,12 +229,14 @@ export class GuardedGateway {
     }
   }
 
-  #createHost(port: GatewayPort, nowMs: () => number): GatewayHost {
-    const { code, digits } = this.currency
+  #createHost(port: GatewayPort, environment: GatewayEnvironment, { code, digits }: Currency): GatewayHost {
+    const { currency: own, nowMs, resolveCurrency = initialCurrency } = environment
     const isoDigits = Math.max(digits, findIsoCurrency(code)?.digits ?? 0)
     return {
       secrets: { ...this.secrets },
       currency: { code, digits },
+      withCurrency: (other) =>
+        this.#createHost(port, environment, other === own.code ? own : resolveCurrency(other)),
       webhookUrl: port.webhookUrl,
       nowMs,
       error: (failure, message) => gatewayError(failure, this.#redact(message)),
@@ -272,6 +289,17 @@ export class GuardedGateway {
     return this.#schemas.session.refine((session) => session.id === wanted, 'it is another session')
   }
 
+  #refundIn(code: string) {
+    return this.#schemas.refund
+      .refine((refund) => refund.id === null || refund.currency === code, 'it has another currency')
+      .transform(({ currency: _currency, ...refund }) => refund)
+  }
+
+  /** Returns whether the gateway may be asked for a payment in a currency. */
+  takes(currency: string): boolean {
+    return this.#currencies.has(currency)
+  }
+
   async verify(): Promise<void> {
     await this.#call(
       z.unknown().transform(() => null),
@@ -283,9 +311,9 @@ export class GuardedGateway {
    * Returns whether the provider takes an amount.
    * @throws `defect`
    */
-  canCharge(amount: number): boolean {
+  canCharge(amount: number, currency = this.currency.code): boolean {
     try {
-      return this.#gateway?.canCharge?.(amount) !== false
+      return this.#gateway?.canCharge?.(amount, currency) !== false
     } catch (error) {
       throw this.#toError(error)
     }
@@ -296,6 +324,7 @@ export class GuardedGateway {
       shop === session.shop && order === session.order && amount === session.amount
     const schema = this.#schemas.session
       .refine(isAsked, 'it has another shop, order or amount')
+      .refine(({ currency }) => currency === session.currency, 'it has another currency')
       .refine(({ status, url }) => status !== 'open' || url !== null, 'an open session has a URL')
     return this.#call(schema, (gateway) => gateway.createSession({ ...session }, key))
   }
@@ -313,16 +342,21 @@ export class GuardedGateway {
   }
 
   async createRefund(refund: NewRefund, key: string): Promise<RefundReport> {
-    const schema = this.#schemas.refund.refine((one) => one.amount === refund.amount, 'it has another amount')
+    const schema = this.#refundIn(refund.currency).refine(
+      (one) => one.amount === refund.amount,
+      'it has another amount',
+    )
     const created = await this.#call(schema, (gateway) => gateway.createRefund({ ...refund }, key))
     return { ...created, token: refund.token }
   }
 
   listRefunds(payment: GatewayPayment): Promise<RefundReport[]> {
-    return this.#call(this.#schemas.refunds, (gateway) => gateway.listRefunds(payment))
+    return this.#call(z.array(this.#refundIn(payment.currency)).max(refundsMax), (gateway) =>
+      gateway.listRefunds(payment),
+    )
   }
 
-  listDisputes(payment: GatewayPayment): Promise<Dispute[]> {
+  listDisputes(payment: GatewayPayment): Promise<RemoteDispute[]> {
     const isOwn = (all: Dispute[]): boolean => all.every((one) => one.payment === payment.id)
     const schema = this.#schemas.disputes.refine(isOwn, 'it is a dispute of another payment')
     return this.#call(schema, (gateway) => gateway.listDisputes?.(payment) ?? [])

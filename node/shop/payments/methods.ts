@@ -1,3 +1,4 @@
+import type { CurrencyService } from '#node/shop/currency/currencies.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
@@ -19,15 +20,17 @@ import type { GatewayDefinition } from './gateway.ts'
 /** The part of `GatewayService` that decides whether an order can be paid online. */
 type Gateways = {
   list(): readonly GatewayDefinition[]
-  listOffered(amount?: number): readonly GatewayDefinition[]
+  listOffered(purchase: Purchase): readonly GatewayDefinition[]
 }
 
 /** The shop's payment methods, and how an order is paid with them. */
 export class PaymentMethodService {
   readonly #settings: SettingsService
   readonly #gateways: Gateways
+  readonly #currencies: CurrencyService
 
-  constructor(settings: SettingsService, gateways: Gateways) {
+  constructor(settings: SettingsService, gateways: Gateways, currencies: CurrencyService) {
+    this.#currencies = currencies
     this.#settings = settings
     this.#gateways = gateways
   }
@@ -59,14 +62,23 @@ export class PaymentMethodService {
     )
   }
 
+  /**
+   * Returns whether a transfer in a currency has somewhere to go. A further currency needs its own account,
+   * because a bank would convert a transfer to the main account at its own rate, or return it.
+   */
+  #hasAccount(currency = ''): boolean {
+    const further = this.#currencies.findFurther(currency)
+    return further === null || further.account !== undefined
+  }
+
   /** Returns the methods that the checkout offers. The first is the default. */
-  listMethods({ total, requiresShipping = true, country }: Purchase = {}): PaymentMethod[] {
+  listMethods({ total, currency, requiresShipping = true, country }: Purchase = {}): PaymentMethod[] {
     const { bankTransfer, onDelivery } = this.settings().value
-    const isCharged = this.#gateways.listOffered(total).length > 0
+    const isCharged = this.#gateways.listOffered({ total, currency }).length > 0
     const isServed = country === undefined || (onDelivery.countries?.includes(country ?? '') ?? true)
     return [
       ...(isCharged ? ['online' as const] : []),
-      ...(bankTransfer.enabled ? ['bank-transfer' as const] : []),
+      ...(bankTransfer.enabled && this.#hasAccount(currency) ? ['bank-transfer' as const] : []),
       ...(onDelivery.enabled && requiresShipping && isServed ? ['on-delivery' as const] : []),
     ]
   }
@@ -110,7 +122,8 @@ export class PaymentMethodService {
     if (getAmountToPay(order) === 0) return []
     const uncollectable = getUncollectable(order)
     const amount = uncollectable || getAmountToPay(order)
-    const offered = this.listMethods({ total: amount })
+    const { currency } = order
+    const offered = this.listMethods({ total: amount, currency })
     // An order that was placed without a method can be paid by transfer, once the shop takes transfers.
     const own = order.isShopperActionNeeded
       ? 'online'
@@ -125,11 +138,12 @@ export class PaymentMethodService {
     const possible = uncollectable > 0 ? offered.filter((method) => method === 'bank-transfer') : methods
     return possible
       .filter((method) => method !== 'online' || this.hasProvider)
+      .filter((method) => method !== 'bank-transfer' || this.#hasAccount(currency))
       .map((method) => ({
         method,
         amount,
         reference: order.number ?? '',
-        ...getInstructions(this.settings().value, method),
+        ...getInstructions(this.settings().value, method, this.#currencies.findFurther(currency)),
         payBy: getDeadline(order),
       }))
   }

@@ -1,6 +1,6 @@
 import { defineModule } from '#node/core/module.ts'
 import { baseline } from '#node/core/sqlite/migrations.ts'
-import { catalogModule } from '#node/shop/catalog/module.ts'
+import { currencyModule } from '#node/shop/currency/module.ts'
 import { ordersModule } from '#node/shop/orders/module.ts'
 import { quotesModule } from '#node/shop/quotes/module.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
@@ -19,7 +19,7 @@ import { UnmatchedTable } from './unmatched-table.ts'
 /** The payment methods, and payments and refunds through gateways. */
 export const paymentsModule = defineModule({
   name: 'payments',
-  needs: [settingsModule, catalogModule, quotesModule, ordersModule],
+  needs: [settingsModule, currencyModule, quotesModule, ordersModule],
   tables: {
     payment_orders: 'voters',
     payment_open: 'voters',
@@ -29,9 +29,10 @@ export const paymentsModule = defineModule({
   meta: { payment_catch_up: 'voters' },
   jsonColumns: [{ table: 'payment_orders', column: 'json', schema: paymentRecordSchema }],
   migrations: {
-    shop: baseline(
-      { version: 3, readableSince: 2 },
-      `CREATE TABLE payment_orders (
+    shop: [
+      ...baseline(
+        { version: 3, readableSince: 2 },
+        `CREATE TABLE payment_orders (
         "order" TEXT PRIMARY KEY,
         has_pending_refund INTEGER NOT NULL,
         has_failed_refund INTEGER NOT NULL,
@@ -77,7 +78,9 @@ export const paymentsModule = defineModule({
         WHERE instr(json, '"turn":"merchant"');
       CREATE INDEX payment_orders_in_test_mode ON payment_orders (changed_ms)
         WHERE instr(json, '"isLive":false');`,
-    ),
+      ),
+      { level: 4, additive: 'ALTER TABLE payment_unmatched ADD COLUMN currency TEXT' },
+    ],
   },
   rows: ({ connection, meta }) => ({
     payments: new PaymentsTable(connection, meta),
@@ -89,12 +92,10 @@ export const paymentsModule = defineModule({
     payment_requests_total: 'Requests that this node made to payment providers.',
     payment_requests_failed_total: 'Requests to payment providers that failed.',
   },
-  create: (core, { settings, catalog, quotes, orders }, ports: PaymentPorts) => {
-    const clients = (ports.gatewayPorts ?? []).map(
-      (gateway) => new GatewayClient(core, gateway, () => catalog.currency()),
-    )
+  create: (core, { settings, currency, quotes, orders }, ports: PaymentPorts) => {
+    const clients = (ports.gatewayPorts ?? []).map((gateway) => new GatewayClient(core, gateway, currency))
     const gateways = new GatewayService(core, clients)
-    const payments = new PaymentMethodService(settings, gateways)
+    const payments = new PaymentMethodService(settings, gateways, currency)
     watchPayments(core, clients, payments)
     quotes.setPayableCheck((purchase) => payments.isPayable(purchase))
     return { payments, gateways, refunds: new RefundService(core, orders, gateways) }

@@ -1,6 +1,6 @@
 /**
  * The payment record: what the shop knows of an order's payments at gateways. A **session** is one attempt to
- * pay on the provider's page. Amounts are in the shop's minor units.
+ * pay on the provider's page. Amounts are in minor units of the order's currency.
  */
 
 import { z } from 'zod'
@@ -16,6 +16,7 @@ import {
   text,
 } from '#util/id-schemas.ts'
 import { sum, sumBy } from '#util/lists.ts'
+import { currencySchema } from '#util/money.ts'
 
 /** The id of an object at the provider. */
 export const providerIdSchema = text().regex(/^[\w-]{1,200}$/)
@@ -332,9 +333,12 @@ export const nodeGatewaysSchema = z.object({
 /** The gateways of one node. */
 export type NodeGateways = z.infer<typeof nodeGatewaysSchema>
 
+/** An amount of an order. `currency` is absent for the shop's own. */
+const moneyFields = { amount: z.int(), currency: currencySchema.optional() }
+
 /**
- * An unmatched payment, which staff must settle by hand. Either the shop does not have its order, as after a
- * restore, or the shop can't ask the provider whether it was made.
+ * An unmatched payment, which staff must settle by hand. Either the shop does not have its order in its
+ * currency, as after a restore, or the shop can't ask the provider whether it was made.
  */
 export const unmatchedPaymentSchema = z.object({
   ...gatewayFields,
@@ -342,7 +346,7 @@ export const unmatchedPaymentSchema = z.object({
   payment: providerIdSchema,
   session: providerIdSchema,
   order: orderIdSchema,
-  amount: z.int(),
+  ...moneyFields,
   /** False if the shop gave up its session without knowing the outcome. */
   isConfirmed: z.boolean(),
 })
@@ -350,7 +354,7 @@ export const unmatchedPaymentSchema = z.object({
 export type UnmatchedPayment = z.infer<typeof unmatchedPaymentSchema>
 
 const orderAmountsSchema = z.array(
-  z.object({ ...gatewayFields, ...waitFields, order: orderIdSchema, number: text(), amount: z.int() }),
+  z.object({ ...gatewayFields, ...waitFields, order: orderIdSchema, number: text(), ...moneyFields }),
 )
 
 /**

@@ -1,5 +1,6 @@
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import { omitPersonalData } from '#node/shop/orders/order.ts'
+import type { Purchase } from '#node/shop/orders/payment-methods.ts'
 import { ignoreExpected, SoukError, isSoukError } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
 import { ascending, sumBy } from '#util/lists.ts'
@@ -143,9 +144,9 @@ export class GatewayService {
     return this.#find(gateway)?.client.definition
   }
 
-  /** Returns the gateways that shoppers are offered, for an amount in minor units if one is given. */
-  listOffered(amount?: number): GatewayDefinition[] {
-    return this.#clients.filter((client) => client.isOffered(amount)).map(({ definition }) => definition)
+  /** Returns the gateways that shoppers are offered, for a total and a currency if they are given. */
+  listOffered(purchase?: Purchase): GatewayDefinition[] {
+    return this.#clients.filter((client) => client.isOffered(purchase)).map(({ definition }) => definition)
   }
 
   /**

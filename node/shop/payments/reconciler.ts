@@ -21,7 +21,7 @@ import {
 } from './commands.ts'
 import { addUnshown, mergeDisputes, type NamedDispute } from './disputes.ts'
 import type { GatewayPayment, NewSession } from './gateway.ts'
-import { toKey, type Notice, type RemoteSession } from './guard.ts'
+import { toKey, type Notice, type RemoteDispute, type RemoteSession } from './guard.ts'
 import { orderStateQuery, type OrderState } from './messages.ts'
 import {
   findSession,
@@ -56,7 +56,9 @@ export type CheckoutPage = Pick<
   readonly isPublic?: boolean
 }
 
-type SessionState = Omit<RemoteSession, 'shop' | 'order'> & Pick<Session, 'addressIndex' | 'isAddressRefused'>
+/** What is known of a session. It has a `currency` if the provider has reported it. */
+type SessionState = Omit<RemoteSession, 'shop' | 'order' | 'currency'> &
+  Pick<Session, 'addressIndex' | 'isAddressRefused'> & { currency?: string }
 
 /** The longest time for which any provider's payment page stays open. */
 export const sessionLifetimeMs = dayMs
@@ -76,6 +78,14 @@ function isUndecided({ status }: SessionState): boolean {
   return status === 'open' || status === 'approved'
 }
 
+/**
+ * Returns whether a provider reports a session in another currency than its order's. That happens if a
+ * restore has lost an order, and its shopper's retry places it again in another currency.
+ */
+function isForeign({ order }: OrderState, { currency = order.currency }: SessionState): boolean {
+  return currency !== order.currency
+}
+
 /** Returns the key that identifies a session in commands. */
 export function toSessionKey({ order }: PaymentRecord, { gateway, id }: Session): SessionKey {
   return { order, gateway, session: id }
@@ -87,23 +97,37 @@ export function isNews({ refunds }: PaymentRecord, notice: Exclude<Notice, { kin
   return refunds.every(({ id, status }) => id !== change?.id || isLater(change.status, status))
 }
 
-function findNamedDispute(notice: Notice, session: Session): NamedDispute | undefined {
+function findNamedDispute(notice: Notice, { order }: OrderState, session: Session): NamedDispute | undefined {
   if (notice.kind !== 'dispute') return undefined
   const { id, payment, amount = session.amount, status, reason, reversals } = notice
+  // Ignore the state of a dispute whose amount is in another currency. It then counts as `unclear`.
+  if (notice.amount !== undefined && notice.currency !== order.currency)
+    return { id, payment, amount: session.amount }
   return { id, payment, amount, ...omitUndefined({ status, reason, reversals }) }
+}
+
+/** Returns a dispute to record. It is `unclear` if its amounts are not in the currency of its payment. */
+function toBookable(
+  { currency, ...dispute }: RemoteDispute,
+  { amount }: Session,
+  paid: GatewayPayment,
+): Dispute {
+  const { id, payment, reason } = dispute
+  return currency === paid.currency ? dispute : { id, payment, amount, status: 'unclear', reason }
 }
 
 /**
  * Returns a payment in the form that a gateway expects. `named` is the id of a dispute that a notice refers
  * to.
  */
-function toGatewayPayment(record: PaymentRecord, session: Session, named?: string): GatewayPayment {
+function toGatewayPayment({ order, record }: OrderState, session: Session, named?: string): GatewayPayment {
   const id = session.payment!
   const disputes = record.disputes.filter(({ payment }) => payment === id)
   const refunds = record.refunds.filter(({ payment }) => payment === id)
   return {
     id,
     session: session.id,
+    currency: order.currency,
     recorded: [...refunds, ...disputes].flatMap((one) => one.id ?? []),
     disputes: [...new Set([...disputes.map((one) => one.id), ...(named === undefined ? [] : [named])])],
     reversals: disputes.flatMap(({ reversals = [] }) => reversals),
@@ -133,7 +157,7 @@ export class Reconciler {
   }
 
   #isWanted({ order, isOverdue }: OrderState, session: Session): boolean {
-    return isWanted(session, order, isOverdue, this.client.gateway.currency)
+    return isWanted(session, order, isOverdue, this.client.currencies.resolve(order.currency))
   }
 
   #isFromTestMode({ isLive }: Session): boolean {
@@ -162,7 +186,7 @@ export class Reconciler {
     const state = await this.#read({ gateway: this.client.id, payment: notice.payment })
     if (state === null || !isNews(state.record, notice)) return
     const session = findSession(state.record, notice.payment)!
-    await this.#pullAll(state, session, findNamedDispute(notice, session))
+    await this.#pullAll(state, session, findNamedDispute(notice, state, session))
   }
 
   /**
@@ -177,7 +201,7 @@ export class Reconciler {
 
   async #handleSession({ id, shop = this.shopId, order: hint }: Extract<Notice, { kind: 'session' }>) {
     if (shop !== this.shopId) return
-    const { id: gateway, definition } = this.client
+    const gateway = this.client.id
     const find = (state: OrderState | null) =>
       state?.record.sessions.find((one) => one.id === id && one.gateway === gateway)
     const hinted = orderIdSchema.safeParse(hint).data
@@ -188,16 +212,23 @@ export class Reconciler {
     const order = orderIdSchema.safeParse(remote?.order).data
     if (remote?.shop !== this.shopId || order === undefined) return
     const state = await this.#read({ order })
-    if (state !== null) {
-      const isApproved = remote.status === 'approved'
-      await this.#record(state, isApproved ? await this.#capture(state, find(state), remote) : remote)
-      return
-    }
-    if (remote.status !== 'paid') return
+    if (state === null) return await this.#recordUnmatched(order, remote)
+    const isApproved = remote.status === 'approved'
+    await this.#record(state, isApproved ? await this.#capture(state, find(state), remote) : remote)
+  }
+
+  /** Lists a session for staff if it is paid, because no order can take its payment. */
+  async #recordUnmatched(
+    order: OrderId,
+    { id, status, payment, amount, currency }: SessionState,
+  ): Promise<void> {
+    if (status !== 'paid') return
     const { log, logger } = this.#context
-    const found = { gateway, payment: remote.payment!, order }
-    const rest = { provider: definition.name, session: id, amount: remote.amount, isConfirmed: true }
-    if (await log.submit(recordUnmatched, { ...found, ...rest }))
+    const { definition, gateway } = this.client
+    const found = { gateway: definition.id, payment: payment!, order }
+    const rest = { provider: definition.name, session: id, amount, isConfirmed: true }
+    const further = currency !== gateway.currency.code && { currency }
+    if (await log.submit(recordUnmatched, { ...found, ...rest, ...further }))
       logger.warn(
         found,
         'a provider has a payment for an order that this shop does not have; settle it at /admin/payments',
@@ -216,8 +247,9 @@ export class Reconciler {
     const payBy = getDeadline(order)
     const payByMs = payBy === null ? null : parseInstant(payBy)
     const due = getAmountDue(order)
-    const amount = this.client.findChargeable(due) ?? due
-    const session = { ...page, shop: this.shopId, order: order.id, amount, payByMs }
+    const { currency } = order
+    const amount = this.client.findChargeable(due, currency) ?? due
+    const session = { ...page, shop: this.shopId, order: order.id, amount, currency, payByMs }
     // Leave out the address if an earlier session failed because of it. A provider may reject an address only
     // when it takes the money, and would reject it again.
     if (record.sessions.some(({ status, reason = '' }) => status === 'failed' && /address/i.test(reason)))
@@ -238,7 +270,7 @@ export class Reconciler {
    */
   async checkSession(state: OrderState, session: Session, isLeft = false): Promise<string | null> {
     let remote = await this.#look(state, session)
-    const isKept = this.#isWanted(state, session)
+    const isKept = this.#isWanted(state, session) && !isForeign(state, remote)
     if (isKept && remote.status === 'approved') remote = await this.#capture(state, session, remote)
     else if (isUndecided(remote) && (!isKept || isLeft)) remote = await this.#end(state, session, remote)
     await this.#record(state, remote)
@@ -276,6 +308,7 @@ export class Reconciler {
   async #capture(state: OrderState, session: Session | undefined, seen: SessionState): Promise<SessionState> {
     const { order, record } = state
     if (session?.status !== 'open' || isInReview(order) || !this.#isWanted(state, session)) return seen
+    if (isForeign(state, seen)) return seen
     if (!(await this.#context.log.submit(permitCapture, toSessionKey(record, session)))) return seen
     const key = toKey('capture', this.shopId, session.id)
     return await this.client.request('capture', (gateway) => gateway.captureSession(session.id, key))
@@ -301,8 +334,17 @@ export class Reconciler {
     return needsCapture && isUndecided(remote) ? toExpired(session) : remote
   }
 
-  /** Commits a session's state if it is new. Returns whether the log accepted it. */
-  async #record({ record }: OrderState, remote: SessionState): Promise<boolean> {
+  /**
+   * Commits a session's state if it is new. Returns whether the log accepted it. A session in another currency
+   * than its order's counts as expired, and its payment as unmatched.
+   */
+  async #record(state: OrderState, remote: SessionState): Promise<boolean> {
+    const { record } = state
+    if (isForeign(state, remote)) {
+      await this.#recordUnmatched(record.order, remote)
+      const known = record.sessions.find((one) => one.id === remote.id)
+      return known !== undefined && (await this.#record(state, toExpired(known)))
+    }
     const { id, amount, status, payment, turn, reason, addressIndex, isAddressRefused } = remote
     const { definition, gateway } = this.client
     const source = { gateway: definition.id, provider: definition.name, isLive: gateway.traits.isLive }
@@ -336,7 +378,7 @@ export class Reconciler {
       if (isSent !== true && !(await log.submit(sendRefund, request))) continue
       const key = toKey('refund', this.shopId, request)
       const created = await this.client.request('create-refund', (gateway) =>
-        gateway.createRefund({ payment, amount, token: request.token }, key),
+        gateway.createRefund({ payment, amount, currency: state.order.currency, token: request.token }, key),
       )
       // If the provider refuses a refund that was sent before, list the refunds again before recording the
       // failure. The earlier attempt may have just succeeded, and be the reason for the refusal.
@@ -371,7 +413,7 @@ export class Reconciler {
 
   /** Records a payment's refunds, and returns them. */
   async #pullRefunds(state: OrderState, session: Session): Promise<RefundReport[]> {
-    const refunds = await this.#listRefunds(session, toGatewayPayment(state.record, session))
+    const refunds = await this.#listRefunds(session, toGatewayPayment(state, session))
     await this.#recordRefunds(state, session.payment!, refunds)
     return refunds
   }
@@ -386,7 +428,7 @@ export class Reconciler {
     for (let count = 0; count < looksMax; count += 1) {
       const { record } = state
       const { order, revision = 0 } = record
-      const payment = toGatewayPayment(record, session, named?.id)
+      const payment = toGatewayPayment(state, session, named?.id)
       const recorded = record.disputes.filter((one) => one.payment === payment.id)
       // If the gateway can't list disputes, the shop learns of them only from webhooks and events. So keep
       // the recorded disputes, except the one that the current event updates (`named`).
@@ -410,7 +452,8 @@ export class Reconciler {
   async #listDisputes(session: Session, payment: GatewayPayment): Promise<Dispute[] | null> {
     if (this.#isFromTestMode(session)) return null
     try {
-      return await this.client.request('disputes', (gateway) => gateway.listDisputes(payment))
+      const disputes = await this.client.request('disputes', (gateway) => gateway.listDisputes(payment))
+      return disputes.map((dispute) => toBookable(dispute, session, payment))
     } catch (error) {
       // Go on without the disputes if the API key lacks the permission. That is reported to operators as a
       // trouble, and must not stop refunds.

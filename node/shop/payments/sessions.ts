@@ -46,7 +46,11 @@ export function applyCapture(tables: PaymentRows, key: SessionKey): ApplyOutcome
   if (session?.status !== 'open') return succeeded(false)
   const order = tables.orders.get(key.order)
   const isOverdue = tables.deadlines.hasPassed(key.order, tables.calendarMs())
-  if (order === null || isInReview(order) || !isWanted(session, order, isOverdue, tables.currency.get()!))
+  if (
+    order === null ||
+    isInReview(order) ||
+    !isWanted(session, order, isOverdue, tables.currency.resolve(order.currency))
+  )
     return succeeded(false)
   const nowMs = tables.clusterTimeMs()
   // Keep `changedMs` on a retry. The poller waits longer the older that time is, so resetting it would
@@ -84,7 +88,17 @@ export function applyGivingUp(
   if (!isActive(session)) return succeeded(false)
   const { id, gateway, provider, amount } = session
   const payment = session.payment ?? id
-  tables.unmatched.add({ gateway, provider, payment, session: id, order, amount, isConfirmed: false })
+  const currency = before.conversion?.code
+  tables.unmatched.add({
+    gateway,
+    provider,
+    payment,
+    session: id,
+    order,
+    amount,
+    currency,
+    isConfirmed: false,
+  })
   const expired = sessionReportSchema
     .omit({ turn: true, reason: true })
     .parse({ ...session, status: 'expired' })

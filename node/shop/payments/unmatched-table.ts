@@ -1,6 +1,11 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { UnmatchedPayment } from './payment.ts'
 
+type Row = Omit<UnmatchedPayment, 'currency' | 'isConfirmed'> & {
+  currency: string | null
+  isConfirmed: number
+}
+
 /**
  * The `payment_unmatched` table: payments that staff must settle by hand, because the shop lacks their order
  * or can't confirm them.
@@ -13,11 +18,23 @@ export class UnmatchedTable {
   }
 
   /** Stores a payment unless it is known, and returns whether it was new. */
-  add({ gateway, provider, payment, session, order, amount, isConfirmed }: UnmatchedPayment): boolean {
+  add(unmatched: UnmatchedPayment): boolean {
+    const { gateway, provider, payment, session, order, amount, currency = null, isConfirmed } = unmatched
     if (this.hasSession(session)) return false
     const sql = `INSERT OR IGNORE INTO payment_unmatched
-      (gateway, provider, payment, session, "order", amount, is_confirmed) VALUES (?, ?, ?, ?, ?, ?, ?)`
-    this.#connection.run(sql, gateway, provider, payment, session, order, amount, Number(isConfirmed))
+      (gateway, provider, payment, session, "order", amount, currency, is_confirmed)
+      VALUES (?, ?, ?, ?, ?, ?, ?, ?)`
+    this.#connection.run(
+      sql,
+      gateway,
+      provider,
+      payment,
+      session,
+      order,
+      amount,
+      currency,
+      Number(isConfirmed),
+    )
     return true
   }
 
@@ -43,13 +60,13 @@ export class UnmatchedTable {
 
   /** Returns the oldest payments that are not settled. */
   list(limit: number): UnmatchedPayment[] {
-    const sql = `SELECT gateway, provider, payment, session, "order", amount, is_confirmed AS isConfirmed
-      FROM payment_unmatched INDEXED BY payment_unsettled
+    const sql = `SELECT gateway, provider, payment, session, "order", amount, currency,
+      is_confirmed AS isConfirmed FROM payment_unmatched INDEXED BY payment_unsettled
       WHERE settled_by IS NULL AND number > 0 ORDER BY number LIMIT ?`
-    const rows = this.#connection.all<Omit<UnmatchedPayment, 'isConfirmed'> & { isConfirmed: number }>(
-      sql,
-      limit,
-    )
-    return rows.map((row) => ({ ...row, isConfirmed: row.isConfirmed === 1 }))
+    return this.#connection.all<Row>(sql, limit).map(({ currency, ...row }) => ({
+      ...row,
+      ...(currency && { currency }),
+      isConfirmed: row.isConfirmed === 1,
+    }))
   }
 }

@@ -11,15 +11,14 @@ const describeSelection = (count) =>
   )
 
 /**
- * Shows the sum of the selected rows' `<data>`, in minor units, if the list has an element for it.
+ * Shows the sum of the selected rows' `<data>` in one currency, whose values are in minor units.
  * @param {HTMLFormElement} list
+ * @param {HTMLOutputElement} output
  */
-function showSum(list) {
-  const output = list.querySelector('[data-sum]')
-  if (output === null) return
+function showSum(list, output) {
   const { locales, currency, digits } = JSON.parse(output.dataset.sum ?? '')
   const amounts = [...list.querySelectorAll('tbody input:checked')].map((box) =>
-    Number(box.closest('tr')?.querySelector('data')?.value),
+    Number(box.closest('tr')?.querySelector(`data[data-currency=${currency}]`)?.getAttribute('value') ?? 0),
   )
   output.textContent = (amounts.reduce((sum, amount) => sum + amount, 0) / 10 ** digits).toLocaleString(
     locales,
@@ -41,7 +40,7 @@ for (const list of document.querySelectorAll('form.selectable')) {
   const updateSelection = () => {
     const selected = boxes.filter(({ checked }) => checked).length
     if (count !== null) count.textContent = selected === 0 ? '' : describeSelection(selected)
-    showSum(list)
+    for (const output of list.querySelectorAll('output')) if (output.dataset.sum) showSum(list, output)
     if (all === null) return
     all.checked = selected > 0 && selected === boxes.length
     all.indeterminate = selected > 0 && selected < boxes.length

@@ -14,7 +14,6 @@ import {
   type FormState,
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
-import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
@@ -309,13 +308,16 @@ export type Failure = { readonly status?: number; readonly message?: string; rea
  * Converts the error of a failed order change to a `Failure`: an error at a form field if that field caused
  * it, and otherwise a message for the whole page. Rethrows anything but a SoukError.
  */
-export function describeFailure(shop: AppContext, error: unknown): Failure {
+export function describeFailure(shop: AppContext, error: unknown, order?: OrderRecord): Failure {
   if (!isSoukError(error)) throw error
   const { errors, max } = error.data as { errors?: FieldError[]; max?: number }
   const path = errors?.[0]?.path
   const status = 409
-  if (path === 'amount' && max !== undefined)
-    return { status, errors: { amount: t('Enter at most {amount}.', { amount: formatMoney(shop, max) }) } }
+  if (path === 'amount' && max !== undefined && order !== undefined)
+    return {
+      status,
+      errors: { amount: t('Enter at most {amount}.', { amount: shop.i18n.money(max, order.currency) }) },
+    }
   const message = describeOrderError(error)
   if (path === 'ignoreLimits') return { status, message, errors: { [path]: message } }
   return path === 'reference' ? { status, errors: { reference: message } } : { status, message }

@@ -69,17 +69,19 @@ const payment: Action = {
     '{count} of {total, plural, one {# order} other {# orders}} marked as paid. See the errors below.',
   ),
   explain({ shop, orders }) {
-    const due = sumBy(
-      orders.filter((order) => findPaymentObstacle(order) === null),
-      getAmountDue,
-    )
-    const { code, digits } = shop.node.catalog.currency()
-    // The `data-sum` attribute makes admin.js update this amount to the sum of the selected rows.
-    const format = JSON.stringify({ locales: shop.i18n.locales, currency: code, digits })
-    const amount = html`<output data-sum="${format}">${shop.i18n.money(due, code)}</output>`
+    const groups = Map.groupBy(orders, ({ currency }) => currency)
+    const amount = [...groups].map(([currency, group], index) => {
+      const due = sumBy(group, (order) => (findPaymentObstacle(order) === null ? getAmountDue(order) : 0))
+      const { digits } = shop.node.currency.resolve(currency)
+      // The `data-sum` attribute makes admin.js update this amount to the sum of the selected rows.
+      const format = JSON.stringify({ locales: shop.i18n.locales, currency, digits })
+      return html`${index > 0 ? ' + ' : ''}<output data-sum="${format}"
+          >${shop.i18n.money(due, currency)}</output
+        >`
+    })
     const text = tHtml(
       'Compare each amount with your bank statement. Together they are {amount}. The customers are told, and invoices are issued. For another amount, open the order.',
-      { amount },
+      { amount: html`${amount}` },
     )
     return paragraph(text)
   },
@@ -175,7 +177,7 @@ function confirmationView(action: Action, selection: OrderSelection, message: st
       customerHtml(order),
       itemsHtml(order),
       html`${statusBadge(shop, order)}${error}`,
-      html`<data value="${amount}">${shop.i18n.money(amount, currency)}</data>`,
+      html`<data value="${amount}" data-currency="${currency}">${shop.i18n.money(amount, currency)}</data>`,
     ]
   })
   const title = t(action.title)

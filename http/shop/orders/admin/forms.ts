@@ -60,10 +60,10 @@ function buttonForm(schema: z.ZodType<Extract<Reading, { fields: unknown }>['fie
 
 const moneySchema = z.object({ amount: z.string().optional(), reference: referenceField })
 
-function readTransfer({ shop, typed }: Submission, ownReference?: string): Reading {
+function readTransfer({ shop, order, typed }: Submission, ownReference?: string): Reading {
   const form = check(moneySchema, typed, 'form')
   const reference = ownReference ?? form.reference
-  const amount = form.amount === undefined ? undefined : readMoney(shop, form.amount, 1)
+  const amount = form.amount === undefined ? undefined : readMoney(shop, order, form.amount, 1)
   if (typeof amount !== 'string' && reference !== undefined)
     return { fields: omitUndefined({ amount, reference }) }
   return {
@@ -187,6 +187,6 @@ export async function submitOrderForm(
     await (form.send?.(submission, change, command) ?? shop.node.orders.change(id, change, command))
     return null
   } catch (error) {
-    return describeFailure(shop, error)
+    return describeFailure(shop, error, order)
   }
 }

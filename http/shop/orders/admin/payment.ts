@@ -54,7 +54,8 @@ export const disputedAdvice = msg(
   'The payment is disputed, and the bank may return it. Send no money until the dispute is decided.',
 )
 
-const methodLabels = {
+/** The names of the payment methods, for staff. */
+export const methodLabels = {
   online: msg('Online'),
   'bank-transfer': msg('Bank transfer'),
   'on-delivery': msg('Payment on delivery'),
@@ -87,14 +88,19 @@ export function referenceField(state: FormState, to: Action): Html {
   })
 }
 
-/** Renders a field for money in the shop's currency. */
+/** Renders a field for money in the order's currency. */
 export function amountField(state: FormState, { currency }: OrderRecord, spec: Field): Html {
   return field(state, { ...spec, label: `${spec.label} (${currency})`, lengthMax: 24, inputMode: 'decimal' })
 }
 
-/** Parses typed money to minor units. Returns an error message if it is invalid or below `min`. */
-export function readMoney({ i18n, node }: AppContext, typed: string, min: 0 | 1): number | string {
-  const { digits } = node.catalog.currency()
+/** Parses typed money to minor units of an order's currency. Returns an error message if it is invalid or below `min`. */
+export function readMoney(
+  { i18n, node }: AppContext,
+  order: OrderRecord,
+  typed: string,
+  min: 0 | 1,
+): number | string {
+  const { digits } = node.currency.resolve(order.currency)
   const amount = readAmount(typed, i18n.locale, digits)
   if (typeof amount === 'number' && Number.isSafeInteger(amount))
     return amount < min ? t('Enter an amount above 0.') : amount
@@ -112,7 +118,8 @@ function moneyForm(
 ): Html {
   const { balance } = getExpectedLedger(order)
   const due = { paid: balance, refunded: -balance, 'charged-back': 0 }[to]
-  const amount = due > 0 ? formatAmount(due, shop.i18n.locale, shop.node.catalog.currency().digits) : ''
+  const amount =
+    due > 0 ? formatAmount(due, shop.i18n.locale, shop.node.currency.resolve(order.currency).digits) : ''
   const state =
     failed.typed['status'] === to
       ? { ...failed, typed: { amount, ...failed.typed } }
@@ -143,7 +150,7 @@ function gatewayRefundForms(
   { amount, provider }: Refundable,
   failed: FormState,
 ): Html {
-  const typed = formatAmount(amount, shop.i18n.locale, shop.node.catalog.currency().digits)
+  const typed = formatAmount(amount, shop.i18n.locale, shop.node.currency.resolve(order.currency).digits)
   const money = shop.i18n.money(amount, order.currency)
   const button = html`<p>
     <button>${t('Refund {amount} through {provider}', { provider, amount: money })}</button>
@@ -204,7 +211,10 @@ function formsHtml(
   }
   const refundable = getRefundable(record)
   const isAtGateway = due > 0 && refundable.amount > 0 && isPaidAtGateway(order)
-  const amount = Math.min(roundRefund(order, shop.node.catalog.currency(), due), refundable.amount)
+  const amount = Math.min(
+    roundRefund(order, shop.node.currency.resolve(order.currency), due),
+    refundable.amount,
+  )
   const refund = isAtGateway
     ? gatewayRefundForms(shop, order, { ...refundable, amount }, failed)
     : moneyForm(shop, order, 'refunded', failed, isNext)

@@ -121,7 +121,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
   const atMost = (text: string, max: number): string =>
     t(text, { amount: shop.i18n.money(max, order.currency) })
   const readOptional = (name: string, max = Infinity, tooMuch = ''): number => {
-    const amount = readMoney(shop, typed[name]?.trim() || '0', 0)
+    const amount = readMoney(shop, order, typed[name]?.trim() || '0', 0)
     if (typeof amount === 'number' && amount <= max) return amount
     errors[name] = typeof amount === 'number' ? atMost(tooMuch, max) : amount
     return 0
@@ -160,7 +160,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
   // moves back to the earlier order, and is refunded there.
   const exact = due < 0 || sumOffset(order) > 0 ? 0 : due + extra
   const refund = isGatewayRefund(order, typed)
-    ? roundRefund(order, shop.node.catalog.currency(), exact)
+    ? roundRefund(order, shop.node.currency.resolve(order.currency), exact)
     : exact
   const restock = readRestock(typed)
   const change: OrderChange = {

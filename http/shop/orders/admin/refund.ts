@@ -375,7 +375,7 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
     if (isAtGateway) await refunds.awaitResponses(id)
     return seeOther(shop, orderHref(id))
   } catch (error) {
-    return refundView(shop, (await orders.get(id)).order, typed, describeFailure(shop, error))
+    return refundView(shop, (await orders.get(id)).order, typed, describeFailure(shop, error, order))
   }
 }
 

@@ -121,9 +121,9 @@ function paymentsHtml(
     ${href === null ? payment : html`<a href="${href}" rel="noreferrer">${payment}</a>`}
     ${isConfirmed ? '' : html`<br /><small>${doubt}</small>`}`
   }
-  const rows = payments.map(({ payment, amount }, index) => [
+  const rows = payments.map(({ payment, amount, currency = node.currency.own().code }, index) => [
     describe(payments[index]!),
-    i18n.money(amount, node.catalog.currency().code),
+    i18n.money(amount, currency),
     !hasPermission(staff, 'payments:write')
       ? ''
       : html`<form method="post" action="${reviewPath}/payments/${payment}">

@@ -21,6 +21,7 @@ export function listOtherMethods({ node }: AppContext, order: OrderRecord): Othe
   const hasRecipient = [name, address].every((text) => /[\p{L}\p{N}]/u.test(text ?? ''))
   const offered = payments.listMethods({
     total: getAmountToPay(order),
+    currency: order.currency,
     requiresShipping: hasParcel(order) && hasRecipient,
     country: (needsDelivery(order) ? country : undefined) ?? quotes.settings().value.country,
   })

@@ -34,10 +34,12 @@ export function payLink(shop: AppContext, order: OrderRecord): Html | '' {
  */
 export function payButtons(shop: AppContext, order: OrderRecord): Html {
   const { gateways } = shop.node
-  const buttons = gateways.listOffered(getAmountToPay(order)).map((gateway) => {
-    const href = createPaymentPath(shop, order, gateway.id)
-    return buttonLink(href, namePayButton(shop.i18n, gateway), 'pay')
-  })
+  const buttons = gateways
+    .listOffered({ total: getAmountToPay(order), currency: order.currency })
+    .map((gateway) => {
+      const href = createPaymentPath(shop, order, gateway.id)
+      return buttonLink(href, namePayButton(shop.i18n, gateway), 'pay')
+    })
   const reason = gateways.listOffered().length === 0 ? 'pay.unavailable' : 'pay.amountRefused'
   if (buttons.length === 0) return html`<span>${shop.i18n.t(reason)}</span>`
   return html`<span class="to-pay row">${buttons}</span>`

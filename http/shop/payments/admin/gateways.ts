@@ -132,8 +132,8 @@ function listOrders({ i18n, node }: AppContext, { backlog }: GatewayStatus): Htm
   const { failedRefunds, pendingRefunds, openDisputes, unclearPayments, waitingPayments } = backlog
   const testing = new Set(node.gateways.listInTestMode().map(({ id }) => id))
   const list = (orders: typeof failedRefunds, text: string): Html[] =>
-    orders.slice(0, ordersShown).map(({ order, number, amount, provider }) => {
-      const values = { amount: i18n.money(amount, code), number, provider, a: linkTo(orderHref(order)) }
+    orders.slice(0, ordersShown).map(({ order, number, amount, currency = code, provider }) => {
+      const values = { amount: i18n.money(amount, currency), number, provider, a: linkTo(orderHref(order)) }
       return html`<li>${tHtml(text, values)}</li>`
     })
   return [

@@ -5,12 +5,13 @@ import { isQRIBAN } from 'ibantools'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
+import { factList, paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { pair, section } from '#http/core/ui/forms/fields.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { methodLabels } from '#http/shop/orders/admin/payment.ts'
 import { lacksBic } from '#http/shop/orders/payment/epc-qr.ts'
 import { preparePaymentSettings } from '#http/shop/payments/settings.ts'
 import { instructionsLengthMax } from '#node/shop/orders/payment-methods.ts'
@@ -32,6 +33,28 @@ async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
   // The gateways' details mention orders and their amounts, so they need the permission `finances:read`.
   const details = hasPermission(staff, 'finances:read') ? await gatewaySections(shop) : ''
   return section(t('Online payments'), html`${status} ${details}`)
+}
+
+/** Renders the methods that the checkout offers in each further currency, if the shop has any. */
+function currenciesHtml({ node }: AppContext): Html | '' {
+  const rows = node.currency
+    .listOffered()
+    .slice(1)
+    .map((currency) => {
+      const names = node.payments
+        .listMethods({ currency })
+        .flatMap((method) =>
+          method === 'online'
+            ? node.gateways.listOffered({ currency }).map(({ name }) => name)
+            : t(methodLabels[method]),
+        )
+      const none = node.payments.isPayable({ currency })
+        ? '–'
+        : warningNotice(t('No payment method takes this currency, so its orders are refused.'))
+      return [currency, names.join(', ') || none] as const
+    })
+  const hint = t('Bank transfer is offered only in a currency that has a bank account.')
+  return rows.length === 0 ? '' : section(t('Further currencies'), factList('facts', rows), hint)
 }
 
 function describeDeadline(minutes: number | null): string {
@@ -155,6 +178,7 @@ export const paymentPages = editPages({
           'An order is ready to ship at once. If it takes tracked stock or a limited code, it expires like a transfer unless you ship, edit or confirm it. Record its payment when you receive it.',
         ),
       ),
+      currenciesHtml(visit.shop),
       deadlineHtml(visit.shop),
     ],
     ...(hasPermission(visit.staff, 'system')

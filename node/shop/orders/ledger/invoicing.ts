@@ -109,7 +109,7 @@ export function toBuyer(
   return { buyer: { ...(billingAddress ?? address), ...omitUndefined({ company, vatId, recipient }) }, email }
 }
 
-function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDraft, 'payment'> {
+function toPayment({ settings, currency }: OrderRows, order: OrderRecord): Pick<InvoiceDraft, 'payment'> {
   const { paymentMethod: method } = order
   // An invoice prints the instructions of its method whenever it shows an amount due. So leave the method out
   // if the customer is not asked for that amount, as after a withdrawal.
@@ -119,7 +119,12 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
   // must not make the state machine throw.
   const current = schema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? initial
   return {
-    payment: { method, ...(isUnpaid(order) ? getInstructions(current, method) : { instructions: '' }) },
+    payment: {
+      method,
+      ...(isUnpaid(order)
+        ? getInstructions(current, method, currency.findFurther(order.currency))
+        : { instructions: '' }),
+    },
   }
 }
 

@@ -54,7 +54,7 @@ async function payAnother(shop: GatewayShop, gateway: GatewayId) {
   const { cluster, paypal } = shop
   const { parts, api } = cluster.primary!
   const provider = shop.providers[gateway]
-  const client = new GatewayClient(parts, provider.port, () => api.catalog.currency())
+  const client = new GatewayClient(parts, provider.port, api.currency)
   const reconciler = new Reconciler(parts, client)
   shop.id = await shop.place()
   const url = await shop.open(gateway)

@@ -77,12 +77,13 @@ test('a gateway that never responds delays no other gateway, and its calls time 
   expect(await shop.listProblems()).toMatchObject([{ message: 'the gateway did not respond in time' }])
 })
 
-const session = { ...page, shop: 'shop', order: 'order', amount: 100, payByMs: null }
+const session = { ...page, shop: 'shop', order: 'order', amount: 100, currency: 'USD', payByMs: null }
 const valid = { ...session, id: 'id', status: 'open', url: 'https://pay.example/', payment: null }
 
 test.for<[string, () => unknown]>([
   ['nothing', () => undefined],
   ['another amount', () => ({ ...valid, amount: 1 })],
+  ['another currency', () => ({ ...valid, currency: 'PLN' })],
   ['a URL that is no web page', () => ({ ...valid, url: 'mailto:ada' })],
   ['a paid session without a payment', () => ({ ...valid, status: 'paid' })],
   ['a long id', () => ({ ...valid, id: 'x'.repeat(201) })],
@@ -185,7 +186,7 @@ test.for([undefined, async () => []])(
 
 test('a shop that counts whole HUF sends amounts with the two decimal places of ISO 4217 by default', async () => {
   const { account, port } = connectMollie()
-  const session = { ...page, shop: 's', order: 'o', amount: 4_990, payByMs: null }
+  const session = { ...page, shop: 's', order: 'o', amount: 4_990, currency: 'HUF', payByMs: null }
   await openGateway(port, 'HUF').createSession(session, 'key')
   expect(account.payments).toMatchObject([{ amount: { value: '4990.00' } }])
 })

@@ -5,7 +5,7 @@ import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 
 test('the checkout offers the enabled payment methods, and bank transfer can’t be enabled without instructions', async () => {
   const cluster = await startCluster({ nodes: 1 })
-  const { payments, settings } = cluster.hosts[0]!.api
+  const { payments, settings, currency } = cluster.hosts[0]!.api
   const enable = (instructions: string) => {
     const method = { enabled: true, instructions }
     return cluster.run(payments.configure({ bankTransfer: method, onDelivery: method }, 0))
@@ -19,7 +19,11 @@ test('the checkout offers the enabled payment methods, and bank transfer can’t
   expect(payments.listMethods({ requiresShipping: false })).toEqual(['bank-transfer'])
   const listGateways = () => [connectPayPal().port.definition]
   expect(
-    new PaymentMethodService(settings, { list: listGateways, listOffered: listGateways }).listMethods({
+    new PaymentMethodService(
+      settings,
+      { list: listGateways, listOffered: listGateways },
+      currency,
+    ).listMethods({
       requiresShipping: false,
     }),
   ).toEqual(['online', 'bank-transfer'])

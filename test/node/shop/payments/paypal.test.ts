@@ -223,7 +223,7 @@ test('a currency that only domestic PayPal accounts accept, such as BRL, is veri
   await expect(openGateway(port, 'BRL').verify()).rejects.toMatchObject({ data: { failure: 'currency' } })
 })
 
-const session = { ...page, shop: 'shop', order: 'order', payByMs: null }
+const session = { ...page, shop: 'shop', order: 'order', currency: 'USD', payByMs: null }
 
 test('a webhook is accepted only if PayPal confirms the signature of its exact bytes', async () => {
   const { account, port } = connectPayPal()
@@ -249,7 +249,7 @@ test.for([
   const { account, port } = connectPayPal()
   const gateway = openGateway(port, code)
   expect(gateway.canCharge(amount)).toBe(value !== null)
-  if (value !== null) await gateway.createSession({ ...session, amount }, toKey())
+  if (value !== null) await gateway.createSession({ ...session, amount, currency: code }, toKey())
   expect(account.orders[0]?.unit.amount.value ?? null).toBe(value)
 })
 

@@ -118,8 +118,14 @@ export class StripeShop extends StripeConnection {
   }
 
   /** Creates a session at Stripe that the log does not have. */
-  async createSession(fields: { shop: string; order: string; amount: number }, key: string) {
-    return await openGateway(this.gateway).createSession({ ...page, ...fields, payByMs: null }, key)
+  async createSession(
+    fields: { shop: string; order: string; amount: number; currency?: string },
+    key: string,
+  ) {
+    return await openGateway(this.gateway).createSession(
+      { ...page, currency: 'USD', ...fields, payByMs: null },
+      key,
+    )
   }
 
   /** Returns what fails at any node and gateway. */

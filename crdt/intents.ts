@@ -13,7 +13,7 @@ import { metadataSchema, type Metadata } from '#util/metadata.ts'
 import { invalidDocument } from './encoding.ts'
 import { dotPattern, tagPattern } from './names.ts'
 import { contactFields, contactSchema, orderDetailFields, type OrderDetails } from './order-details.ts'
-import type { IntentLine, OrderIntent, OrderOutcome, OrderTerms } from './types.ts'
+import type { CardPayment, IntentLine, OrderIntent, OrderOutcome, OrderTerms } from './types.ts'
 
 /**
  * An order outcome as the cart stores it. The entries that a placed order bought are stored as separate
@@ -117,6 +117,11 @@ function parseDetails(raw: Raw, fields: readonly string[]): OrderDetails {
   return details
 }
 
+function parseCardPayment(value: unknown): CardPayment {
+  const { hash, amount } = parseObject(value, 'gift card')
+  return { hash: parseText(hash, 'gift card', hashLengthMax), amount: parseCount(amount, 'gift card') }
+}
+
 function parseTerms(value: unknown): OrderTerms {
   const raw = parseObject(value, 'intent terms')
   return {
@@ -126,6 +131,9 @@ function parseTerms(value: unknown): OrderTerms {
     ...(raw['offer'] !== undefined && { offer: parseText(raw['offer'], 'offer', offerLengthMax) }),
     ...(raw['isFromHold'] === true && { isFromHold: true }),
     ...(raw['gifts'] !== undefined && { gifts: parseList(raw['gifts'], 'gifts', parseVariantId) }),
+    ...(raw['giftCards'] !== undefined && {
+      giftCards: parseList(raw['giftCards'], 'gift cards', parseCardPayment),
+    }),
   }
 }
 

@@ -59,7 +59,12 @@ export type OrderTerms = {
    * feature level 4 on.
    */
   readonly gifts?: readonly VariantId[] | undefined
+  /** The gift cards that pay, in sequence. Set only from feature level 4 on. */
+  readonly giftCards?: readonly CardPayment[] | undefined
 }
+
+/** The hash of a gift card's code, and the amount that the shopper saw the card pay, in minor units. */
+export type CardPayment = { readonly hash: string; readonly amount: number }
 
 /**
  * A snapshot of the cart at checkout, to be proposed to the log. `tags` and `dots` identify the cart entries

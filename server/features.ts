@@ -2,6 +2,7 @@
 
 import { bulkEditsFeature } from '#features/bulk-edits/feature.ts'
 import { customersFeature } from '#features/customers/feature.ts'
+import { giftCardsFeature } from '#features/gift-cards/feature.ts'
 import { importsFeature } from '#features/imports/feature.ts'
 import { languagesFeature } from '#features/languages/feature.ts'
 import { monthEndFeature } from '#features/month-end/feature.ts'
@@ -32,7 +33,7 @@ const optionalFeatures = new Map([
   [searchFeature, [setupFeature]],
   [imagesFeature, [remoteImagesFeature]],
   [cartsFeature, [staffOrdersFeature]],
-  [invoicesFeature, [monthEndFeature, reportsFeature, withdrawalsFeature]],
+  [invoicesFeature, [monthEndFeature, reportsFeature, withdrawalsFeature, giftCardsFeature]],
   [accountsFeature, [customersFeature, subscribersFeature]],
   [themeFeature, [languagesFeature, snippetsFeature, redirectsFeature]],
 ])

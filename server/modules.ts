@@ -1,6 +1,7 @@
 /** The modules of this program. Commands and worker threads load this file, so it imports no HTTP code. */
 
 import { customersModule } from '#features/customers/node/module.ts'
+import { giftCardsModule } from '#features/gift-cards/node/module.ts'
 import { languagesModule } from '#features/languages/node/module.ts'
 import { redirectsModule } from '#features/redirects/node/module.ts'
 import { remoteImagesModule } from '#features/remote-images/node/module.ts'
@@ -20,4 +21,5 @@ export const application = defineShop([
   languagesModule,
   subscribersModule,
   reportsModule,
+  giftCardsModule,
 ])

@@ -22,6 +22,7 @@ export const errorCodes = [
   'unpaid-limit',
   'not-shippable',
   'discount-invalid',
+  'gift-card-changed',
   'not-for-sale',
   'cart-changed',
   'already-sold',

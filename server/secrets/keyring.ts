@@ -34,6 +34,7 @@ export const keyLabels = [
   'settings',
   'configure',
   'extension',
+  'gift-card',
 ] as const
 type KeyLabel = (typeof keyLabels)[number]
 

@@ -30,6 +30,7 @@ describe('problems', () => {
       'unpaid-limit',
       'not-shippable',
       'discount-invalid',
+      'gift-card-changed',
       'not-for-sale',
       'cart-changed',
       'already-sold',

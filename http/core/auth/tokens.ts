@@ -25,7 +25,7 @@ type Label = keyof typeof versions
 /** Signs and verifies with the cluster's keyring. Signatures are base64url. */
 export interface TokenSigner {
   /** Returns one signature per signing key. */
-  sign(label: Label | 'key' | 'client' | 'registration', payload: string): readonly string[]
+  sign(label: Label | 'key' | 'client' | 'registration' | 'gift-card', payload: string): readonly string[]
   /** Returns whether any of the signatures matches any signing key, in constant time. */
   verify(label: Label, payload: string, signatures: readonly string[]): boolean
   /** Emitted when the signing keys change. */

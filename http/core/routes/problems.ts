@@ -146,6 +146,14 @@ export const problemKinds = {
       'Choose one of `shippingOptions` or another address, ' +
       'get a new quote, and order with its hash and a new key.',
   },
+  'gift-card-changed': {
+    status: 409,
+    title: 'Gift card changed',
+    meaning:
+      'A gift card can’t pay its amount: it has less left, is frozen or closed, or has another currency or code. ' +
+      'Nothing was taken off any card.',
+    remedy: 'Look up the card’s balance, and try again with that amount and a new key.',
+  },
   'discount-invalid': {
     status: 409,
     title: 'Discount code not valid',

@@ -39,6 +39,7 @@ const refusalMessages = {
   'total-changed': 'the total has changed',
   'too-large': withValues('the total of an order is at most {max} minor units', { max: orderTotalMax }),
   'discount-invalid': 'the discount code does not apply',
+  'gift-card-changed': 'a gift card can’t pay its amount',
   'not-shippable': 'no shipping rate covers this order',
   conflict: 'the order was canceled before it was placed, or the shop could not place it',
 }
@@ -64,6 +65,7 @@ async function toRefusalError(
     'already-sold': () => ({ order: order.soldTo ?? Object.values(order.soldTags ?? {})[0] ?? null }),
     'empty-cart': () => ({}),
     'too-large': () => ({}),
+    'gift-card-changed': () => ({}),
     'out-of-stock': () => ({ shortages: order.shortages ?? [] }),
     'unpaid-limit': () => ({ ...order.unpaidLimit }),
     'total-changed': () => ({

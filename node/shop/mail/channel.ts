@@ -143,8 +143,8 @@ export class MailChannel implements Channel<MailResult> {
    * Applies the rate limits to e-mails that an anonymous visitor can trigger for free. Returns null to allow
    * the e-mail, or a `limit` result to hold it back.
    *
-   * E-mails about paid, shipped or staff-created orders are exempt. So are e-mails with an invoice, which
-   * requires a payment or staff, and the receipts of withdrawals, which have limits of their own.
+   * E-mails about paid, shipped or staff-created orders are exempt. So are e-mails with an invoice or a
+   * gift card, which require a payment or staff, and the receipts of withdrawals, which have limits of their own.
    */
   admit(reader: string, event: FeedEvent, to: string): MailResult | null {
     const { settings, clock } = this.#context
@@ -153,7 +153,7 @@ export class MailChannel implements Channel<MailResult> {
     const isCopy = toAudience(reader) === 'merchant'
     const isExempt =
       order === null
-        ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice'], event.type)
+        ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice', 'gift-card'], event.type)
         : isPaidOrShipped(order) ||
           isByStaff(order) ||
           (event.batch ?? [event]).some(({ type }) =>

@@ -17,7 +17,7 @@ import {
 } from '#util/id-schemas.ts'
 import { currencySchema } from '#util/money.ts'
 import { orderRecordSchema, orderUpdateSchema } from './order.ts'
-import { choiceFields } from './placing/intent.ts'
+import { cardPaymentsSchema, choiceFields } from './placing/intent.ts'
 
 const index = nonNegativeInt
 
@@ -32,6 +32,7 @@ const orderRequestSchema = z.object({
   currency: currencySchema.optional(),
   offer: offerSchema.optional(),
   gifts: giftsSchema.optional(),
+  giftCards: cardPaymentsSchema.optional(),
   checkedLines: text().max(64).optional(),
   /**
    * See `OrderTerms`. The node that received the shopper's request sets it, so a delayed copy of this RPC

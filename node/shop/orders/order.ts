@@ -90,6 +90,7 @@ export const refusalReasonSchema = z.enum([
   'unpaid-limit',
   'too-large',
   'conflict',
+  'gift-card-changed',
 ])
 
 /** A limit on one client's unpaid orders, and its value. */
@@ -169,6 +170,17 @@ const orderReferenceSchema = z.object({ order: orderIdSchema, number: text() })
 
 const unitsSchema = z.array(z.object({ line: z.int(), quantity: z.int() }))
 
+const cardShareSchema = z.object({
+  id: orderIdSchema,
+  /** The last characters of the card's code. New store credit has no code yet. */
+  last4: text().optional(),
+  amount: z.int(),
+  /** Set if the refund issues this card, instead of paying money back. */
+  isStoreCredit: optionalTrue,
+})
+/** What one gift card gives of a payment, or gets of a refund. */
+export type CardShare = z.infer<typeof cardShareSchema>
+
 const historyEntrySchema = z.object({
   /**
    * The kind of entry. Most are named after the status that they lead to. In addition:
@@ -205,6 +217,8 @@ const historyEntrySchema = z.object({
   reference: text().optional(),
   /** The money that was paid, refunded, voided or written off. */
   amount: z.int().optional(),
+  /** For `paid` and `refunded`: the gift cards' shares of `amount`. It needs feature level 4. */
+  giftCards: z.array(cardShareSchema).optional(),
   /**
    * The amount that the entry takes off what the customer owes. A cancellation stores no credit, because it
    * always credits everything that remains.

@@ -14,6 +14,7 @@ import { assert } from '#util/errors.ts'
 import type { Digest, LogIndex, OrderId, Tag, UserId } from '#util/ids.ts'
 import { putBalance } from './balances/order-balances.ts'
 import type { DeadlineTable } from './changes/deadlines-table.ts'
+import type { GiftCardHooks } from './gift-card-hooks.ts'
 import { getRevision } from './ledger/history.ts'
 import { isInReview, putInReview } from './ledger/holds.ts'
 import { hasOffer, omitOfferedTexts } from './offered-texts.ts'
@@ -140,6 +141,8 @@ const noOrders: OrdersState = { count: 0, digest: emptyDigest }
 export class OrderTable {
   readonly review: ReviewTable
   readonly index: OrderIndex
+  /** The module of gift cards sets this. A program without that module has no order that needs it. */
+  giftCards: GiftCardHooks | undefined
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof orderEventTypes>
   readonly #meta: Meta

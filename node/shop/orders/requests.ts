@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import type { OrderDetails } from '#crdt/order-details.ts'
+import type { CardPayment } from '#crdt/types.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
 import type { Offer } from '#node/shop/quotes/offer.ts'
@@ -25,6 +26,11 @@ export type OrderRequest = OrderDetails & {
    * It is not part of the request's hash. Set it only from feature level 4 on.
    */
   gifts?: VariantId[] | undefined
+  /**
+   * One to five gift cards. Their amounts are not part of the request's hash, because a retry finds other
+   * balances. Set it only from feature level 4 on.
+   */
+  giftCards?: CardPayment[] | undefined
   /**
    * Used if `paymentMethod` is absent. It is not part of the request's hash, so a retry still matches after
    * the shop's default has changed.

@@ -5,11 +5,13 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { failed, succeeded } from '#node/core/module.ts'
 import { applyTransition } from '#node/shop/orders/changes/apply-change.ts'
+import { withCards } from '#node/shop/orders/changes/card-refunds.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
 import type { TransitionBody } from '#node/shop/orders/changes/order-change.ts'
-import { reject, checkRevision } from '#node/shop/orders/changes/outcome.ts'
-import { appendEntry } from '#node/shop/orders/changes/related-orders.ts'
+import { reject, checkRevision, toOutcome } from '#node/shop/orders/changes/outcome.ts'
+import { appendEntry, returnToCards } from '#node/shop/orders/changes/related-orders.ts'
 import { listEventsOf, type EventOf } from '#node/shop/orders/ledger/events.ts'
+import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
@@ -107,17 +109,18 @@ function toTokenPrefix(reference: string): string {
 }
 
 /**
- * Splits a refund request into one refund per payment, newest payment first. Any amount beyond what those
+ * Splits the `money` of a refund request into one refund per payment, newest payment first. Any amount beyond what those
  * payments can still refund is left out, and so is a rest below `step`.
  */
 function divideRefund(
   record: PaymentRecord,
   reference: string,
   request: NonNullable<Refund['request']>,
+  money: number,
   step: number,
 ): Refund[] {
   const refunds: Refund[] = []
-  let left = request.total - (request.total % step)
+  let left = money - (request.total % step)
   for (const { payment, amount: refundable } of listRefundable(record)) {
     if (left === 0) break
     const amount = Math.min(left, refundable)
@@ -159,7 +162,7 @@ function repeatRequest(
 
 /**
  * Credits the order, and requests as much of the refund as the order's payments at gateways allow. Any rest
- * was paid in another way, such as by bank transfer, and stays due to the customer. Idempotent per reference.
+ * was paid in another way, such as by bank transfer, and stays due to the customer. Gift cards get their share at once. Idempotent per reference.
  */
 export function applyRefundRequest(
   tables: PaymentRows,
@@ -170,7 +173,7 @@ export function applyRefundRequest(
   const order = tables.orders.get(id)
   if (order === null) return failed('not-found', 'no such order')
   const { status } = order
-  const currency = tables.currency.get()!
+  const currency = tables.currency.resolve(order.currency)
   const record = tables.payments.get(id)
   const known = listEventsOf(order, 'refund-requested').find((event) => event.reference === reference)
   if (known !== undefined) return repeatRequest(record, order, body, known, currency)
@@ -184,11 +187,16 @@ export function applyRefundRequest(
     return applyTransition(tables, { ...body, to: 'refunded' }, position)
   const outdated = checkRevision(order, revision)
   if (outdated !== null) return outdated
-  const plan = planGatewayRefund({ ...body, to: 'refunded' }, order, currency)
-  if ('problem' in plan) return reject(plan, order)
+  const change = { ...body, to: 'refunded' } as const
+  const planned = withCards(tables, order, change, planGatewayRefund(change, order, currency))
+  if ('problem' in planned) return reject(planned, order)
+  const { giftCards = [], ...plan } = planned
+  const amount = plan.amount! - sumCards(planned)
+  // Store credit, and a refund that goes only to gift cards, need no provider.
+  if (amount === 0 && giftCards.length > 0) return applyTransition(tables, change, position)
   if (isRefundBarred(record, order)) return failed('conflict', disputedProblem, { status })
   const request = { entry: getRevision(order), total: plan.amount! }
-  const added = divideRefund(record, reference, request, getRefundStep(order, currency))
+  const added = divideRefund(record, reference, request, amount, getRefundStep(order, currency))
   if (added.length === 0) {
     const problem =
       'nothing is left to refund at the provider; send the money another way, and record a manual refund'
@@ -197,7 +205,7 @@ export function applyRefundRequest(
   const entry = { ...createEntry('refund-requested', body, position.atMs), reference }
   const money = {
     ...plan,
-    amount: sumBy(added, ({ amount }) => amount),
+    amount: sumBy(added, (refund) => refund.amount),
     ...omitUndefined({ restock }),
   }
   tables.payments.put({
@@ -205,5 +213,9 @@ export function applyRefundRequest(
     refunds: [...record.refunds, ...added],
     changedMs: tables.clusterTimeMs(),
   })
-  return appendEntry(tables, order, { ...entry, ...money }, position)
+  const outcome = appendEntry(tables, order, { ...entry, ...money }, position)
+  // If the credit has canceled the order, the cards already have their share.
+  if (giftCards.length === 0 || tables.orders.getHead(id)!.status === 'cancelled') return outcome
+  returnToCards(tables, id, giftCards, position)
+  return toOutcome(tables.orders.read(id), tables.orders.read(id))
 }

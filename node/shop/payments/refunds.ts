@@ -1,6 +1,8 @@
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { listEventsOf, type EventKind } from '#node/shop/orders/ledger/events.ts'
 import { sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
+import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
+import { getCashLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderService } from '#node/shop/orders/orders.ts'
@@ -63,9 +65,11 @@ export class RefundService {
     const current = state.order
     const has = (...kinds: EventKind[]): boolean =>
       listEventsOf(current, ...kinds).some((event) => event.reference === reference)
-    if (has('refunded', 'charged-back')) return await this.#orders.change(id, change, command)
+    if (change.isStoreCredit || has('refunded', 'charged-back'))
+      return await this.#orders.change(id, change, command)
     if (!state.record.sessions.some(({ status }) => status === 'paid')) {
-      if (isManual || sumOffset(current) <= 0) return await this.#orders.change(id, change, command)
+      if (isManual || !(await this.#isPaidWithMoney(current)))
+        return await this.#orders.change(id, change, command)
       const problem = withValues(
         'order {number} paid for this one; credit or cancel the items here and refund that order, or record a manual refund',
         { number: String(current.exchangeFor?.number) },
@@ -82,6 +86,13 @@ export class RefundService {
     const body = { ...fields, order: id, reference }
     const after = await log.propose(requestRefund, command ?? log.freshCommandId(), body)
     return withContact(after, (await this.#orders.get(id).catch(ignoreExpected))?.order ?? {})
+  }
+
+  /** Returns whether an exchange has an offset that may be money, and not only the balance of gift cards. */
+  async #isPaidWithMoney(exchange: OrderRecord): Promise<boolean> {
+    if (sumOffset(exchange) <= 0) return false
+    const { order } = await this.#orders.get(exchange.exchangeFor!.order)
+    return getCashLedger(order).paid > sumCardPayments(order) || (await this.#isPaidWithMoney(order))
   }
 
   /**

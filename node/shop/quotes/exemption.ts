@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '#util/id-schemas.ts'
+import { optionalTrue, text } from '#util/id-schemas.ts'
 
 /** Longest note of an exemption, in characters. */
 export const exemptionNoteLengthMax = 300
@@ -39,6 +39,8 @@ export const orderExemptionSchema = exemptionSchema.extend({
    * 1.0.0-rc.3 may gain fields but no choices. Use `getReason` to read the two fields as one.
    */
   euSale: euSaleSchema.optional(),
+  /** Set for the sale of gift cards, whose tax is due when they are spent. `reason` is then `other`. */
+  isVoucher: optionalTrue,
   /** How the buyer's right to the exemption was checked, such as the answer of VIES. Only staff see it. */
   proof: text().max(exemptionProofLengthMax).optional(),
 })
@@ -46,9 +48,13 @@ export const orderExemptionSchema = exemptionSchema.extend({
 export type OrderExemption = z.infer<typeof orderExemptionSchema>
 
 /** All reasons for no tax, as documents, reports and the API name them. */
-export const reasonSchema = z.enum([...exemptionSchema.shape.reason.options, ...euSaleSchema.options])
+export const reasonSchema = z.enum([
+  ...exemptionSchema.shape.reason.options,
+  ...euSaleSchema.options,
+  'voucher',
+])
 
 /** Returns the reason of an exemption, as documents, reports and the API name it. */
-export function getReason({ reason, euSale }: OrderExemption): z.infer<typeof reasonSchema> {
-  return euSale ?? reason
+export function getReason({ reason, euSale, isVoucher }: OrderExemption): z.infer<typeof reasonSchema> {
+  return isVoucher ? 'voucher' : (euSale ?? reason)
 }

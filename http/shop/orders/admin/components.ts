@@ -90,6 +90,7 @@ export const refusalMessages = {
   'already-sold': msg('The items were already in another order.'),
   'out-of-stock': msg('An item was out of stock.'),
   'discount-invalid': msg('The discount code did not apply.'),
+  'gift-card-changed': msg('A gift card could no longer pay its amount.'),
   'not-shippable': msg('No shipping rate covered the order.'),
   'unpaid-limit': msg(
     'The unpaid orders from its IP address would have exceeded a limit in your checkout settings.',

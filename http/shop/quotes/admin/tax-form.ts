@@ -24,6 +24,7 @@ const reasonLabels = {
   ...exemptionLabels,
   'intra-community': msg('Intra-community supply of goods'),
   'reverse-charge': msg('Services with reverse charge'),
+  voucher: msg('Sale of gift cards'),
 } as const
 
 /** Returns the label of any reason why no tax is charged, in the admin's language. */

@@ -27,13 +27,14 @@ import { listSurplusGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { isShipmentUnchanged, withTracking } from '#node/shop/orders/shipments/shipment-rules.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
+import { withCards } from './card-refunds.ts'
 import { billExchange, restoreCredited, planRestoring, voidsCredit } from './credit-voids.ts'
 import { createEntry } from './entries.ts'
 import type { Rejection, Plan, TransitionBody } from './order-change.ts'
 import { reject, checkRevision, toOutcome, type Changed } from './outcome.ts'
 import { hasLostContact } from './pending-erasure.ts'
 import { reissueIfPaid, checkRepricing } from './reissue.ts'
-import { settleExchanges, prepareEntry } from './related-orders.ts'
+import { settle, prepareEntry } from './related-orders.ts'
 import { checkCustomer, reopen, restartDeadline } from './reopening.ts'
 import { recordChange, storeChange } from './store-change.ts'
 
@@ -212,6 +213,7 @@ function commitTransition(
   if (voidsCredit(before, plan)) after = restoreCredited(tables, before, after, position)
   if (to === 'payment-voided')
     after = reissueIfPaid(tables, restartDeadline(tables, after, position.atMs), position)
+  if (plan.giftCards !== undefined) tables.orders.giftCards!.book(after, position)
   return storeChange(tables, before, after, position)
 }
 
@@ -244,7 +246,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   if (outdated !== null) return outdated
   const reopening = createEntry('reopened', change, position.atMs)
   const reopened = reopensToShip(tables, change, before) ? withEntry(before, reopening) : null
-  const plan = planTransition(change, reopened ?? before)
+  const plan = withCards(tables, before, change, planTransition(change, reopened ?? before))
   if ('problem' in plan) return reject(plan, before)
   if (user !== undefined && needsConsentToCancel(before))
     return requestCancellation(tables, before, position.index)
@@ -262,7 +264,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   }
   // Update the offsets only after both transitions are stored. In between, the money freed by an undone
   // exchange would briefly count as payment for another exchange.
-  settleExchanges(tables, stored, position)
+  settle(tables, stored, position)
   const voided = listEvents(before)[plan.voids ?? -1]
   if (voided?.kind === 'exchanged' || follows || to === 'reopened' || reopened)
     creditSurplusGifts(tables, change, position)

@@ -11,7 +11,14 @@ import {
   trackingSchema,
   type HistoryEntry,
 } from '#node/shop/orders/order.ts'
-import { nonNegativeInt, orderIdSchema, positiveInt, text, userIdSchema } from '#util/id-schemas.ts'
+import {
+  nonNegativeInt,
+  optionalTrue,
+  orderIdSchema,
+  positiveInt,
+  text,
+  userIdSchema,
+} from '#util/id-schemas.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
 
@@ -133,6 +140,11 @@ export const transitionBody = z.object({
    */
   keepsCredit: z.boolean().optional(),
   /**
+   * For `refunded`: issue a gift card instead of paying money back. What gift cards have paid still returns to
+   * those cards. It needs feature level 4.
+   */
+  isStoreCredit: optionalTrue,
+  /**
    * The index of a history entry. For `voided`, it is the entry to void. For `return-received` and
    * `return-waived`, it is the entry that has credited the awaited units.
    */
@@ -151,6 +163,7 @@ export type Plan = Partial<
     HistoryEntry,
     | 'amount'
     | 'credit'
+    | 'giftCards'
     | 'isReturn'
     | 'status'
     | 'lines'

@@ -1,9 +1,17 @@
 /** Stores a change together with what it does to the order's exchanges: their offsets and their prices. */
 
 import type { EntryPosition } from '#node/core/log/commands.ts'
-import { listExchanges, planOffsets, withVersions } from '#node/shop/orders/ledger/exchanges.ts'
+import {
+  listExchanges,
+  listRelated,
+  planOffsets,
+  splitRefund,
+  withVersions,
+} from '#node/shop/orders/ledger/exchanges.ts'
+import { isCardPurchase, sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { pickItems, withItems, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
-import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import type { CardShare, HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { OrderId } from '#util/ids.ts'
 import { bySystem } from './entries.ts'
@@ -84,9 +92,38 @@ export function settleAhead(
     storeChange(tables, order, reissueInvoice(tables, reprice(order), position), position)
 }
 
+/** Appends a refund of gift cards' `shares` to an order, unless there are none. */
+export function returnToCards(
+  tables: OrderRows,
+  id: OrderId,
+  giftCards: CardShare[],
+  position: EntryPosition,
+): void {
+  if (giftCards.length === 0) return
+  const before = tables.orders.read(id)
+  const entry = { ...bySystem('refunded', position.atMs), amount: sumCards({ giftCards }), giftCards }
+  const after = withEntry(before, entry)
+  tables.orders.giftCards!.book(after, position)
+  update(tables, before, after, position)
+}
+
 /**
- * Stores a changed order with its events, stock and documents, and updates the offsets between it and its
- * exchanges. Returns the command's result.
+ * Does what follows from a stored change beyond the order itself. It updates the offsets of the order's
+ * exchanges, returns the share of a canceled order's gift cards, and updates the cards that the order buys.
+ */
+export function settle(tables: OrderRows, stored: OrderRecord, position: EntryPosition): void {
+  const { read, giftCards } = tables.orders
+  settleExchanges(tables, stored, position)
+  if (isCardPurchase(stored)) giftCards?.followPurchase(stored, position)
+  if (stored.status !== 'cancelled' || sumCardPayments(stored) === 0) return
+  const order = read(stored.id)
+  const shares = splitRefund(listRelated(read, order), -getExpectedLedger(order).balance)
+  returnToCards(tables, order.id, shares, position)
+}
+
+/**
+ * Stores a changed order with its events, stock and documents, and calls `settle`. Returns the command's
+ * result.
  */
 export function update(
   tables: OrderRows,
@@ -95,7 +132,7 @@ export function update(
   position: EntryPosition,
 ): Changed {
   const stored = storeChange(tables, before, changed, position)
-  settleExchanges(tables, stored, position)
+  settle(tables, stored, position)
   return toOutcome(tables.orders.get(stored.id)!, stored)
 }
 

@@ -14,6 +14,7 @@ import {
   isDueForInvoice,
 } from '#node/shop/orders/ledger/invoicing.ts'
 import { findImpliedStatus, isAborted, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import { canExpire } from '#node/shop/orders/ledger/lifecycle.ts'
 import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import { countRestocked } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -50,7 +51,7 @@ function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, ind
     tables.unpaid.delete(after.id)
     if (code !== null) tables.discounts.confirm(after.id)
   }
-  if (isShipping || after.status !== 'placed' || after.payment !== undefined)
+  if (isShipping || after.status !== 'placed' || (after.payment !== undefined && !canExpire(after)))
     tables.deadlines.delete(after.id)
 }
 

@@ -8,6 +8,7 @@ import { needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts
 import { findLatest } from './events.ts'
 import { hasHold, isInReview } from './holds.ts'
 import { getAmountDue } from './ledger.ts'
+import { canExpire } from './lifecycle.ts'
 
 /** Returns whether the customer has withdrawn from the whole order, and staff have yet to resolve that. */
 export function isWithdrawn(order: OrderRecord): boolean {
@@ -24,14 +25,14 @@ export function getAmountToPay(order: OrderRecord): number {
 }
 
 /**
- * Returns whether an order awaits its first payment, has none under way, and can be canceled without the
+ * Returns whether an order awaits its first payment other than by gift cards, has none under way, and can be canceled without the
  * merchant's consent. Its shopper can then safely pay it, choose another method, or cancel it.
  */
 export function isResumable(order: OrderRecord): boolean {
   const { status, payment, isPaymentProcessing } = order
   return (
     status === 'placed' &&
-    payment === undefined &&
+    (payment === undefined || canExpire(order)) &&
     isPaymentProcessing !== true &&
     getAmountToPay(order) > 0 &&
     !isInReview(order) &&

@@ -25,10 +25,11 @@ type Voiding = { voids: HistoryEvent } & May<'isUnshipping'>
 /** The events that are about an `amount` of money, in minor units. */
 type MoneyEvent = Has<'amount'> &
   (
-    | Is<'paid' | 'charged-back' | 'written-off'>
+    | (Is<'paid'> & May<'giftCards'>)
+    | Is<'charged-back' | 'written-off'>
     // A refund through a gateway is first requested. The request has the refund's credit.
     | (Is<'refund-requested'> & Crediting)
-    | (Is<'refunded'> & Crediting & Outcome)
+    | (Is<'refunded'> & Crediting & Outcome & May<'giftCards'>)
     // A pending refund has failed at the gateway, or staff have withdrawn it. Its credit stays.
     | (Is<'refund-failed' | 'refund-withdrawn'> & Outcome)
     // A gateway reports that money has come back: a refund has failed late, or a dispute was won.

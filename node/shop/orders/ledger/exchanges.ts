@@ -4,11 +4,12 @@
  * the orders' current sums, so it does not depend on the sequence of events.
  */
 
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
 import { sumBy } from '#util/lists.ts'
 import { getEditedTotal } from './credits.ts'
 import { listEventsOf, listEvents } from './events.ts'
+import { listCardShares, sumCards } from './gift-cards.ts'
 import { getCashLedger, getExpectedLedger, isUnpaid } from './ledger.ts'
 import { canReopen } from './lifecycle.ts'
 import { getOrdered } from './state-machine.ts'
@@ -63,6 +64,21 @@ function getExpectedCash(order: OrderRecord) {
  */
 export function sumHeld(orders: readonly OrderRecord[]): number {
   return sumBy(orders.map(getExpectedCash), ({ paid, refunded }) => paid - refunded)
+}
+
+/**
+ * Returns what gift cards get of a refund. A refund first returns the money that the shop holds for the
+ * `related` orders, and then goes to the cards, the last first. For example, after 50 by card and 124 in
+ * money, a refund of 150 gives the card 26.
+ */
+export function splitRefund(related: readonly OrderRecord[], amount: number): CardShare[] {
+  const giftCards = listCardShares(related)
+  let left = amount - Math.max(0, sumHeld(related) - sumCards({ giftCards }))
+  return giftCards.flatMap((share) => {
+    const returned = Math.min(left, share.amount)
+    left -= Math.max(0, returned)
+    return returned > 0 ? { ...share, amount: returned } : []
+  })
 }
 
 /**

@@ -125,6 +125,8 @@ function deriveStatus(order: LedgerOrder, step: Omit<Step, 'status'>, creditedUn
   const isPassing =
     entry.exchange !== undefined && before === 'shipped' && creditedUnits < countUnits(items.lines)
   const isAllRefunded = name === 'refunded' && paid === refunded && zeroPayments === 0
+  // A canceled order gives its gift cards their share back by itself, and still counts as canceled or expired.
+  if (before === 'cancelled' && entry.giftCards !== undefined && entry.by === 'system') return before
   if (isAllCredited && isAllRefunded && !isPassing) return 'refunded'
   if (name !== 'paid' && name !== 'refunded' && isStatus(name)) return name
   if (!isOpenStatus(before) && !isUnshipping(listEvents(order)[index]!)) return before

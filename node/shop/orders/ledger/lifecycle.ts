@@ -3,8 +3,9 @@
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { findLatest, listEvents, listEventsOf, type HasHistory } from './events.ts'
+import { sumCardPayments } from './gift-cards.ts'
 import { isInReview } from './holds.ts'
-import { listPayments, getLedger, type LedgerOrder } from './ledger.ts'
+import { listPayments, getLedger, replay, type LedgerOrder } from './ledger.ts'
 
 /** Returns whether staff created an order. Its contact is then trusted. */
 export function isByStaff({ history }: HasHistory): boolean {
@@ -13,11 +14,14 @@ export function isByStaff({ history }: HasHistory): boolean {
 
 /**
  * Returns whether an order was paid at least in part, or has shipped. Until then its contact can't be
- * trusted, because anybody can place an unpaid order in any name.
+ * trusted, because anybody can place an unpaid order in any name. Gift cards count only once the order is
+ * paid in full, because a part costs nothing: it returns to the card when the order expires.
  */
 export function isPaidOrShipped(order: LedgerOrder): boolean {
+  const cards = sumCardPayments(order)
   return (
-    getLedger(order).paid > 0 ||
+    (cards > 0 && replay(order).some(({ status }) => status === 'paid')) ||
+    getLedger(order).paid > cards ||
     listEvents(order).some(
       (event) => isShipment(event) || (event.kind === 'completed' && event.by !== 'system'),
     )
@@ -26,10 +30,11 @@ export function isPaidOrShipped(order: LedgerOrder): boolean {
 
 /**
  * Returns whether an order can expire for lack of payment. It must be `placed`, have no payment except voided
- * ones, and never have had a shipment, not even a canceled one.
+ * ones and those of gift cards, and never have had a shipment, not even a canceled one.
  */
 export function canExpire(order: OrderRecord): boolean {
-  const hasPayment = listPayments(order).length > listEventsOf(order, 'payment-voided').length
+  const payments = listPayments(order).filter((event) => !('giftCards' in event))
+  const hasPayment = payments.length > listEventsOf(order, 'payment-voided').length
   return order.status === 'placed' && !hasPayment && !listEvents(order).some(isShipment)
 }
 

@@ -33,6 +33,7 @@ import { withValues, type Message } from '#util/message.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { getEditedTotal, getQuote, getRemainder } from './credits.ts'
 import { findLatest, listEventsOf } from './events.ts'
+import { sumCardPayments } from './gift-cards.ts'
 import { getRevision, withPlanned } from './history.ts'
 import { withHold } from './holds.ts'
 import {
@@ -324,11 +325,11 @@ export function planReportedRefund(amount: number, order: OrderRecord): Plan {
 }
 
 /**
- * Plans a chargeback: money that the customer's bank has taken back, by default all that was paid. Earlier
+ * Plans a chargeback: money that the customer's bank has taken back, by default all the money that was paid. Earlier
  * refunds don't lower the limit, because the bank ignores them.
  */
 function planChargeback({ amount }: OrderChange, order: OrderRecord): Plan | Rejection {
-  const max = Math.max(0, getCashLedger(order).paid - sumChargedBack(order))
+  const max = Math.max(0, getCashLedger(order).paid - sumCardPayments(order) - sumChargedBack(order))
   if (max > 0 && (amount ?? max) <= max)
     return { status: 'refunded', amount: amount ?? max, isChargeback: true }
   return {

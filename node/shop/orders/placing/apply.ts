@@ -10,11 +10,12 @@ import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { succeeded } from '#node/core/module.ts'
 import { fullTitle } from '#node/shop/catalog/product.ts'
 import { isFurther } from '#node/shop/currency/conversion.ts'
-import { bySystem } from '#node/shop/orders/changes/entries.ts'
+import { bySystem, createEntry } from '#node/shop/orders/changes/entries.ts'
+import { storeChange } from '#node/shop/orders/changes/store-change.ts'
 import { withCustomerTexts } from '#node/shop/orders/customer-texts.ts'
 import { listEvents } from '#node/shop/orders/ledger/events.ts'
 import { withHold } from '#node/shop/orders/ledger/holds.ts'
-import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
+import { getOrderAtRevision, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { planFulfillment } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -24,7 +25,7 @@ import type { OrderId } from '#util/ids.ts'
 import { checkAlreadySold, checkPrices, toReference, type Refusal } from './cart-checks.ts'
 import { startConfirmation, startDeadline } from './deadlines.ts'
 import { insert, withPersonal, type PlaceResult } from './insert.ts'
-import { getShownTotal, pickPaymentMethod } from './intent.ts'
+import { getRest, getShownTotal, pickPaymentMethod } from './intent.ts'
 import { checkIntent, toCustomer } from './pricing.ts'
 import { listUnpaidItems } from './unpaid-limits.ts'
 
@@ -71,7 +72,10 @@ function listGiftLines({ variants }: OrderRows, quote: Quote | undefined): Order
 export function findPlaceResult(tables: OrderRows, id: OrderId): PlaceResult | null {
   const order = tables.orders.get(id)
   if (order === null) return null
-  const revision = listEvents(order).findIndex(({ kind }) => kind !== 'pending') + 1
+  // The placement includes the payment by gift cards, which is the only one that a shopper records.
+  const events = listEvents(order)
+  const last = events.find(({ kind, by }) => kind === 'paid' && by === 'user')
+  const revision = (last ?? events.find(({ kind }) => kind !== 'pending'))!.index + 1
   return { ...getOrderAtRevision(order, revision), tags: tables.orders.getSoldTags(id) }
 }
 
@@ -133,8 +137,18 @@ export function applyLateRefusal(
 }
 
 /**
- * Places or refuses a new order. Placing assigns its number, sells its cart entries, takes its stock and uses
- * its code.
+ * Debits the cards of a new order, which `unpaid` shows without their payment. Only a full payment publishes
+ * `order.paid`, because after a part the order still expires like any unpaid order.
+ */
+function bookCards(tables: OrderRows, unpaid: OrderRecord, position: EntryPosition): void {
+  const order = tables.orders.read(unpaid.id)
+  tables.orders.giftCards!.book(order, position)
+  if (order.status === 'paid') storeChange(tables, unpaid, order, position)
+}
+
+/**
+ * Places or refuses a new order. Placing assigns its number, sells its cart entries, takes its stock, uses
+ * its code and debits its gift cards.
  */
 export function applyOrderPlace(
   tables: OrderRows,
@@ -150,7 +164,8 @@ export function applyOrderPlace(
     const order = withCustomerTexts(tables, toRefusedOrder(tables, intent, priced, atMs))
     return insert(tables, withPersonal(tables, order, intent, index), index, [])
   }
-  const { discount, ...amounts } = priced
+  const { discount, giftCards, ...amounts } = priced
+  const rest = getRest(intent, priced.total)
   const base = baseRecord(tables, intent)
   const conversion = tables.currency.resolve(intent.currency)
   const pending = { status: 'pending', at: base.createdAt, by: 'user' } as const
@@ -159,7 +174,7 @@ export function applyOrderPlace(
   const unpaidItems = isOnDelivery || client !== undefined ? listUnpaidItems(tables, intent, discount) : []
   // Anybody can reserve limited stock or a limited discount code for free by choosing payment on delivery. So
   // such an order expires unless staff confirm or ship it in time.
-  const needsConfirmation = isOnDelivery && priced.total > 0 && unpaidItems.length > 0
+  const needsConfirmation = isOnDelivery && rest > 0 && unpaidItems.length > 0
   const placed = withCustomerTexts(tables, {
     ...base,
     ...planFulfillment(tables, [
@@ -172,7 +187,7 @@ export function applyOrderPlace(
     ...amounts,
     placedAt: at,
     ...pickPaymentMethod(intent, priced.total),
-    ...startDeadline(tables, intent, priced.total, atMs),
+    ...startDeadline(tables, intent, rest, atMs),
     ...(needsConfirmation && startConfirmation(tables, intent.id, atMs)),
     history: [pending, bySystem('placed', atMs)],
   })
@@ -182,12 +197,19 @@ export function applyOrderPlace(
   const order = withPersonal(tables, withHold(placed, 'unverified-buyer', isUnverified), intent, index)
   const tags = [...new Set(intent.tags)]
   for (const tag of tags) tables.orders.insertSold(tag, index)
-  const result = insert(tables, order, index, tags)
+  const payment = giftCards && {
+    ...createEntry('paid', intent, atMs),
+    amount: priced.total - rest,
+    giftCards,
+  }
+  // Insert the order with its cards' payment, so that its confirmation asks only for the rest.
+  const result = insert(tables, payment ? withEntry(order, payment) : order, index, tags)
   if (isUnverified) tables.orders.appendEvent(order, 'held')
   for (const { variant, quantity } of sumByVariant(order.lines)) tables.stock.add(variant, -quantity, index)
   tables.discounts.addUses(order.quote?.promotions, 1)
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
   if (client !== undefined) tables.unpaid.put(index, client, unpaidItems)
+  if (payment) bookCards(tables, order, position)
   return result
 }

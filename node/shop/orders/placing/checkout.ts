@@ -56,7 +56,8 @@ const hashedFields = ['hash', ...orderDetailFields, ...contactFields, ...Object.
  * affect it.
  */
 function requestHash(request: OrderRequest): string {
-  const parts = ['order-request', JSON.stringify(request, hashedFields)]
+  const cards = request.giftCards?.map(({ hash }) => hash) ?? []
+  const parts = ['order-request', JSON.stringify(request, hashedFields), ...cards]
   // Hash the metadata separately. `JSON.stringify` applies `hashedFields` to nested objects too, so the text
   // above lacks the metadata's keys.
   return hashParts(request.metadata === undefined ? parts : [...parts, request.metadata])
@@ -165,11 +166,20 @@ function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapsho
 }
 
 function toTerms({ request, isFromHold }: CheckoutInput, subtotal: number): OrderIntent['terms'] {
-  const { hash, shippingMethod, discountCode, client, locale, gifts, availabilityIndex } = request
+  const { hash, shippingMethod, discountCode, client, locale, gifts, giftCards, availabilityIndex } = request
   const paymentMethod = request.paymentMethod ?? request.defaultPaymentMethod
   const total = hash === '*' ? undefined : (readShownTotal(hash) ?? subtotal)
   return {
-    ...omitUndefined({ total, shippingMethod, discountCode, paymentMethod, client, locale, gifts }),
+    ...omitUndefined({
+      total,
+      shippingMethod,
+      discountCode,
+      paymentMethod,
+      client,
+      locale,
+      gifts,
+      giftCards,
+    }),
     availabilityIndex,
     ...(request.offer && { offer: JSON.stringify(request.offer) }),
     ...(isFromHold && { isFromHold }),

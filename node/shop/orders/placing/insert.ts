@@ -3,6 +3,7 @@
 import type { OrderIntent } from '#crdt/types.ts'
 import type { ApplyOutcome, Effect } from '#node/core/log/outcome.ts'
 import { effect, succeeded } from '#node/core/module.ts'
+import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { getPublishedName, getRevision } from '#node/shop/orders/ledger/history.ts'
 import { putInReview } from '#node/shop/orders/ledger/holds.ts'
 import { findImpliedStatus } from '#node/shop/orders/ledger/ledger.ts'
@@ -26,10 +27,14 @@ type OrderChangeReport = Pick<OrderRecord, 'id' | 'user' | 'reason'> & {
 /** Reports the order that a command created or changed. */
 export const orderChanged = effect<OrderChangeReport>('order.changed')
 
-/** Returns the effect of a command that has stored this order. */
-export function reportChange(order: OrderRecord): Effect {
+/** Returns the effect of a command that has stored this order. `earlier` are its steps before the latest. */
+export function reportChange(order: OrderRecord, ...earlier: string[]): Effect {
   const { id, user, reason } = order
-  const steps = [getPublishedName(order), ...(findImpliedStatus(order) === 'cancelled' ? ['cancelled'] : [])]
+  const steps = [
+    ...earlier,
+    getPublishedName(order),
+    ...(findImpliedStatus(order) === 'cancelled' ? ['cancelled'] : []),
+  ]
   return orderChanged({ id, user, reason, revision: getRevision(order), steps })
 }
 
@@ -43,12 +48,19 @@ export function insert(
   index: LogIndex,
   tags: readonly Tag[],
 ): ApplyOutcome<PlaceResult> {
-  const isRestored = tables.timelines.current() !== null && tables.orders.review.hasIntent(created.id)
+  const { orders, timelines } = tables
+  const cards = created.payment && findLatest(created, 'paid')?.giftCards
+  const isRestored =
+    timelines.current() !== null &&
+    (orders.review.hasIntent(created.id) || (cards !== undefined && orders.giftCards!.isInReview(cards)))
   const order = isRestored ? putInReview(created, 0) : created
   if (isRestored) tables.deadlines.suspend(order.id)
-  tables.orders.insert(order, index, tags)
+  orders.insert(order, index, tags)
   if (order.conversion !== undefined) tables.currency.markUsed(order.currency, index)
-  return succeeded({ ...omitPersonalData(order), tags }, reportChange(order))
+  return succeeded(
+    { ...omitPersonalData(order), tags },
+    cards ? reportChange(order, 'placed') : reportChange(order),
+  )
 }
 
 /**

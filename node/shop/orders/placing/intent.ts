@@ -14,6 +14,7 @@ import {
   nonNegativeInt,
   optionalTrue,
   orderIdSchema,
+  positiveInt,
   requestLocaleSchema,
   tagSchema,
   text,
@@ -29,6 +30,14 @@ export const choiceFields = {
   discountCode: discountCodeSchema.optional(),
   paymentMethod: paymentMethodSchema.optional(),
 }
+
+/** The most gift cards that pay for one checkout. */
+export const cardPaymentsMax = 5
+/** The gift cards that pay for a checkout. */
+export const cardPaymentsSchema = z
+  .array(z.object({ hash: text().max(64), amount: positiveInt }))
+  .min(1)
+  .max(cardPaymentsMax)
 
 /**
  * An order intent: a shopper's request to order a cart, as stored in the outbox, the cart document and the
@@ -74,6 +83,7 @@ export const orderIntentSchema = z.object({
       .optional(),
     isFromHold: optionalTrue,
     gifts: giftsSchema.readonly().optional(),
+    giftCards: cardPaymentsSchema.readonly().optional(),
   }),
 })
 
@@ -87,10 +97,15 @@ export function computeSubtotal({ lines }: OrderIntent): number {
   return sumBy(lines, (line) => line.quantity * line.unitPrice)
 }
 
-/** Returns the payment method of a valid intent as a field of its order. A free order has none. */
+/** Returns what an intent's gift cards leave of a total. */
+export function getRest({ terms }: Pick<OrderIntent, 'terms'>, total: number): number {
+  return total - sumBy(terms.giftCards ?? [], ({ amount }) => amount)
+}
+
+/** Returns the payment method of a valid intent as a field of its order. An order has none if it is free, or if gift cards pay all of its `total`. */
 export function pickPaymentMethod({ terms }: OrderIntent, total: number): { paymentMethod?: PaymentMethod } {
   const paymentMethod = terms.paymentMethod as PaymentMethod | undefined
-  return paymentMethod === undefined || total === 0 ? {} : { paymentMethod }
+  return paymentMethod === undefined || getRest({ terms }, total) === 0 ? {} : { paymentMethod }
 }
 
 /** Returns the total to show for an order that is pending or refused: the one that the shopper saw. */

@@ -9,7 +9,8 @@ import {
 } from '#node/shop/discounts/discount.ts'
 import type { Customer } from '#node/shop/discounts/discounts-table.ts'
 import { createScope } from '#node/shop/discounts/scope.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
+import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { findShownQuote, listLostGifts } from '#node/shop/quotes/best-quote.ts'
 import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
@@ -17,10 +18,13 @@ import { listPromotions } from '#node/shop/quotes/promotions.ts'
 import { isGuest, type VariantId } from '#util/ids.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { checkCart, type Refusal } from './cart-checks.ts'
-import { computeSubtotal, getOffer } from './intent.ts'
+import { computeSubtotal, getOffer, getRest } from './intent.ts'
 import { checkUnpaidShares } from './unpaid-limits.ts'
 
-type Priced = Pick<OrderRecord, 'total' | 'quote'> & { readonly discount?: Discount | undefined }
+type Priced = Pick<OrderRecord, 'total' | 'quote'> & {
+  readonly discount?: Discount | undefined
+  readonly giftCards?: CardShare[] | undefined
+}
 
 /** Returns the customer against whom an order's use of a once-per-customer code is counted. */
 export function toCustomer(
@@ -83,6 +87,14 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
     : { reason: 'total-changed', newTotal: total }
 }
 
+/** Returns the shares of an intent's gift cards, undefined if it has none, or null if they can't pay. */
+function checkCards({ orders }: OrderRows, intent: OrderIntent, priced: Priced) {
+  const { giftCards } = intent.terms
+  if (giftCards === undefined) return undefined
+  if (isCardPurchase(priced) || getRest(intent, priced.total) < 0) return null
+  return orders.giftCards?.checkPayment(giftCards, intent.currency) ?? null
+}
+
 /** Prices an intent that can be placed, and otherwise returns the first reason to refuse it. */
 export function checkIntent(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
   const priced = checkCart(tables, intent) ?? price(tables, intent, at)
@@ -91,6 +103,8 @@ export function checkIntent(tables: OrderRows, intent: OrderIntent, at: string):
   const { discount } = priced
   const unpaidLimit = checkUnpaidShares(tables, intent, discount)
   if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
+  const giftCards = checkCards(tables, intent, priced)
+  if (giftCards === null) return { reason: 'gift-card-changed' }
   // Check last whether the e-mail address has already used the code. The answer reveals whether that address
   // has ordered before. To find that out about a stranger, one must therefore submit an otherwise valid
   // order, and risk that it is really placed.
@@ -99,5 +113,5 @@ export function checkIntent(tables: OrderRows, intent: OrderIntent, at: string):
     tables.discounts.hasEmailUsed(discount, toCustomer(tables, intent))
   )
     return { reason: 'discount-invalid', discountRefusal: { reason: 'already-used' } }
-  return priced
+  return { ...priced, giftCards }
 }

@@ -11,6 +11,7 @@ import type { Release } from '#node/shop/orders/changes/order-change.ts'
 import { completeErasure } from '#node/shop/orders/changes/pending-erasure.ts'
 import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
 import { publishEntry } from '#node/shop/orders/changes/store-change.ts'
+import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
 import { issueDocuments, listDocuments, listDueDocuments } from '#node/shop/orders/ledger/invoicing.ts'
@@ -60,8 +61,9 @@ function publishSince(tables: OrderRows, order: OrderRecord, revision: number): 
 export function applyRelease(
   tables: OrderRows,
   { order: id, ...release }: Release & { readonly order: OrderId },
-  { index, atMs }: EntryPosition,
+  position: EntryPosition,
 ): ApplyOutcome<OrderRecord> {
+  const { index, atMs } = position
   const before = tables.orders.get(id)
   if (before === null) return failed('not-found', 'no such order')
   const { publishedRevision = 0, withheldDocuments, ...rest } = withHold(before, 'restored', false)
@@ -78,6 +80,7 @@ export function applyRelease(
     if (release.notify) publishSince(tables, after, publishedRevision)
   } else if (due.length > 0) tables.orders.rewrite(after, index)
   issueDocuments(tables, after, due, seller, formatInstant(atMs))
+  if (isCardPurchase(after)) tables.orders.giftCards?.followPurchase(after, position)
   completeErasure(tables, after, index)
   return succeeded(omitPersonalData(after), orderReleased({ id: after.id }))
 }

@@ -1,0 +1,130 @@
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { normalizeEmail } from '#util/email.ts'
+import { assert } from '#util/errors.ts'
+import type { OrderId } from '#util/ids.ts'
+import type { CardQuery, giftCardEventTypes, Movement, MovementQuery, StoredCard } from './gift-card.ts'
+
+/** The tables of `shop.db` that the commands of gift cards read and write. */
+export type GiftCardRows = OrderRows & { readonly giftCards: GiftCardTable }
+
+/** What the cause of a movement has to say about it. */
+export type NewMovement = Omit<Movement, 'number' | 'card' | 'currency' | 'balance'>
+
+const cardsBefore = 'SELECT number, json FROM gift_cards WHERE number < ?'
+const movementsBefore = 'SELECT number, json FROM gift_card_movements WHERE number < ?'
+const cardPageSql = {
+  any: `${cardsBefore} ORDER BY number DESC LIMIT ?`,
+  order: `${cardsBefore} AND json ->> '$.order' = ? ORDER BY number DESC LIMIT ?`,
+  email: `${cardsBefore} AND json ->> '$.emailKey' = ? ORDER BY number DESC LIMIT ?`,
+  last4: `${cardsBefore} AND json ->> '$.last4' = ? ORDER BY number DESC LIMIT ?`,
+}
+
+/** The SQL that deletes the personal data of the cards that a following condition selects. */
+export const eraseRecipients = `UPDATE gift_cards SET json = json_remove(json, '$.recipient', '$.emailKey')`
+
+/** Tables `gift_cards`, `gift_card_codes` and `gift_card_movements`. */
+export class GiftCardTable {
+  readonly appendEvent: AppendEvent<typeof giftCardEventTypes>
+  readonly #connection: Connection
+
+  constructor(connection: Connection, appendEvent: AppendEvent<typeof giftCardEventTypes>) {
+    this.#connection = connection
+    this.appendEvent = appendEvent
+  }
+
+  get(id: OrderId): StoredCard | null {
+    return this.#connection.oneJson('SELECT json FROM gift_cards WHERE id = ?', id)
+  }
+
+  /** Returns the card that a code pays with. With `orReplaced`, a code that staff have replaced counts too. */
+  find(hash: string, orReplaced = false): StoredCard | null {
+    const sql = `SELECT json FROM gift_card_codes JOIN gift_cards ON id = card
+      WHERE hash = ? AND is_replaced <= ?`
+    return this.#connection.oneJson(sql, hash, Number(orReplaced))
+  }
+
+  /** Stores a card whose balance has not changed. */
+  put(card: StoredCard): StoredCard {
+    const { recipient, isClosed, balance, issuedAt, sendAt, forgetAt } = card
+    const dueAt = isClosed && balance > 0 ? issuedAt : (sendAt ?? forgetAt ?? null)
+    const json = JSON.stringify({ ...card, emailKey: recipient && normalizeEmail(recipient.email) })
+    const sql = `INSERT INTO gift_cards (id, due_at, json) VALUES (?, ?, ?)
+      ON CONFLICT (id) DO UPDATE SET due_at = excluded.due_at, json = excluded.json`
+    this.#connection.run(sql, card.id, dueAt, json)
+    return card
+  }
+
+  /** Appends a movement, and stores and returns the card with its new balance. Nothing else changes one. */
+  move(card: StoredCard, movement: NewMovement): StoredCard {
+    const { id, currency } = card
+    const balance = card.balance + movement.amount
+    assert(balance >= 0, 'a gift card is never overdrawn')
+    const number = (this.#connection.oneValue<number>('SELECT max(number) FROM gift_card_movements') ?? 0) + 1
+    const json = JSON.stringify({ number, card: id, currency, balance, ...movement })
+    const sql = 'INSERT INTO gift_card_movements (number, card, reference, json) VALUES (?, ?, ?, ?)'
+    if (movement.amount !== 0) this.#connection.run(sql, number, id, movement.reference ?? null, json)
+    return this.put({ ...card, balance })
+  }
+
+  findMovement(card: OrderId, reference: string): Movement | null {
+    const sql = 'SELECT json FROM gift_card_movements WHERE card = ? AND reference = ?'
+    return this.#connection.oneJson(sql, card, reference)
+  }
+
+  addCode(card: OrderId, hash: string): void {
+    this.#connection.run('INSERT INTO gift_card_codes (hash, card) VALUES (?, ?)', hash, card)
+  }
+
+  /** Ends all codes of a card. Their hashes stay, so that a repeated import does not issue them again. */
+  replaceCodes(card: OrderId): void {
+    this.#connection.run('UPDATE gift_card_codes SET is_replaced = 1 WHERE card = ?', card)
+  }
+
+  /** Returns a page of cards, newest first. */
+  page(query: CardQuery) {
+    const filter = (['order', 'email', 'last4'] as const).find((name) => query[name] !== undefined)
+    return this.#page<StoredCard>(cardPageSql[filter ?? 'any'], query, filter && query[filter])
+  }
+
+  /** Returns a page of movements, newest first. */
+  pageMovements(query: MovementQuery) {
+    const sql =
+      query.card === undefined
+        ? `${movementsBefore} ORDER BY number DESC LIMIT ?`
+        : `${movementsBefore} AND card = ? ORDER BY number DESC LIMIT ?`
+    return this.#page<Movement>(sql, query, query.card)
+  }
+
+  #page<Item>(sql: string, { limit, cursor }: MovementQuery, value: string | undefined) {
+    const values = [Number(cursor ?? Number.MAX_SAFE_INTEGER), ...(value === undefined ? [] : [value])]
+    const rows = this.#connection.all<{ number: number; json: string }>(sql, ...values, limit + 1)
+    const items = rows.slice(0, limit).map(({ json }) => JSON.parse(json) as Item)
+    return { items, next: rows.length > limit ? String(rows[limit - 1]!.number) : null }
+  }
+
+  /** Returns the cards that `gift-card.attend` has work for, except the `skipped` ones. */
+  listDue(at: string, limit: number, skipped: readonly string[]): OrderId[] {
+    const sql = `SELECT id FROM gift_cards WHERE due_at <= ?
+      AND id NOT IN (SELECT value FROM json_each(?)) ORDER BY due_at LIMIT ?`
+    return this.#connection.column(sql, at, JSON.stringify(skipped), limit)
+  }
+
+  /** Returns whether any card has a balance in a currency. */
+  hasOpen(currency: string): boolean {
+    const sql = `SELECT 1 FROM gift_cards WHERE json ->> '$.currency' = ? AND json ->> '$.balance' > 0 LIMIT 1`
+    return this.#connection.numbers(sql, currency).length > 0
+  }
+
+  /** Returns a sorted page of the ids of the cards with a recipient. */
+  listIdsByEmail(emailKey: string, afterId: string, limit: number): OrderId[] {
+    const sql = `SELECT id FROM gift_cards WHERE json ->> '$.emailKey' = ? AND id > ? ORDER BY id LIMIT ?`
+    return this.#connection.column(sql, emailKey, afterId, limit)
+  }
+
+  /** Deletes a card's recipient, and ignores an unknown id. */
+  erase(id: OrderId): void {
+    this.#connection.run(`${eraseRecipients} WHERE id = ?`, id)
+  }
+}

@@ -1,0 +1,209 @@
+import { z } from 'zod'
+import type { Core } from '#node/core/core.ts'
+import { query } from '#node/core/module.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { toComparableEmail } from '#util/email.ts'
+import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { createPageSchema, orderIdSchema, text } from '#util/id-schemas.ts'
+import type { CommandId, OrderId } from '#util/ids.ts'
+import { toGiftCard, usedSettingName } from './cards.ts'
+import {
+  addCode,
+  checkNew,
+  closeCard,
+  isRevealable,
+  issueBody,
+  issueCards,
+  issuedSchema,
+  moveBalance,
+  replaceCode,
+  type CloseBody,
+  type CodeBody,
+  type IssueBody,
+  type MoveBody,
+  type ReplaceBody,
+} from './commands.ts'
+import { cardsOfPerson } from './erasure.ts'
+import {
+  batchMax,
+  cardQuerySchema,
+  giftCardSchema,
+  movementQuerySchema,
+  movementSchema,
+  movementSumSchema,
+  type CardQuery,
+  type GiftCard,
+  type Movement,
+  type MovementQuery,
+  type MovementSum,
+} from './gift-card.ts'
+import type { GiftCardRows } from './gift-cards-table.ts'
+import { attendCards } from './job.ts'
+import { monthReport } from './month-report.ts'
+import { payOrder, type PayBody } from './payments.ts'
+
+/** How long a lookup of a code waits for a primary, before it accepts what one voter knows. */
+const lookupTimeoutMs = 1_000
+
+const cardQuery = query('gift-card', {
+  level: 4,
+  request: z.object({ id: orderIdSchema.optional(), hash: text().max(64).default('') }),
+  response: giftCardSchema.nullable(),
+})
+const seedQuery = query('gift-card-seed', {
+  level: 4,
+  request: z.object({ id: orderIdSchema }),
+  response: z.object({ seed: text().optional(), hash: text().optional() }).nullable(),
+})
+const pageQuery = query('gift-cards', {
+  level: 4,
+  request: cardQuerySchema,
+  response: createPageSchema(giftCardSchema),
+})
+const movementsQuery = query('gift-card-movements', {
+  level: 4,
+  request: movementQuerySchema,
+  response: createPageSchema(movementSchema),
+})
+const sumsQuery = query('gift-card-sums', {
+  level: 4,
+  request: z.object({ from: text().max(40), to: text().max(40) }),
+  response: z.array(movementSumSchema),
+})
+const previewQuery = query('gift-card-preview', {
+  level: 4,
+  request: issueBody,
+  response: z.array(issuedSchema),
+})
+
+/**
+ * Reads cards from the voters, and changes them in the log. All methods can throw `no-primary`, and those
+ * that change something also `outcome-unknown`.
+ */
+export class GiftCardService {
+  readonly #context: Core<GiftCardRows>
+
+  constructor(context: Core<GiftCardRows>) {
+    this.#context = context
+    const { log, reports, shop } = context
+    const { giftCards } = shop
+    log.handleQuery(cardQuery, ({ id, hash }) => {
+      const card = id === undefined ? giftCards.find(hash) : giftCards.get(id)
+      return card && toGiftCard(shop, card)
+    })
+    log.handleQuery(seedQuery, ({ id }) => {
+      const card = giftCards.get(id)
+      return card && isRevealable(card) ? { ...card.secret } : null
+    })
+    log.handleQuery(pageQuery, (request) => {
+      const { items, next } = giftCards.page(request)
+      return { items: items.map((card) => toGiftCard(shop, card)), next }
+    })
+    log.handleQuery(movementsQuery, (request) => giftCards.pageMovements(request))
+    log.handleQuery(sumsQuery, (period) => reports.run(monthReport, period))
+    log.handleQuery(previewQuery, ({ cards }) => cards.map((card) => checkNew(shop, card)))
+    log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) =>
+      giftCards.listIdsByEmail(emailKey, afterId, batchMax),
+    )
+  }
+
+  start(): void {
+    attendCards(this.#context)
+  }
+
+  /** Returns whether the shop has ever issued a card. Every node knows that without asking another. */
+  hasAny(): boolean {
+    return this.#context.shop.settings.get(usedSettingName) !== null
+  }
+
+  /**
+   * Returns a card.
+   * @throws `not-found`
+   */
+  async get(id: OrderId): Promise<GiftCard> {
+    const card = await this.#context.log.query(cardQuery, { id, hash: '' })
+    if (card === null) throw new SoukError('not-found', 'there is no such gift card')
+    return card
+  }
+
+  /**
+   * Returns the card whose code has this hash, or null. Without a primary, the result may be outdated, so
+   * that a shopper can still place an order, which then waits.
+   */
+  async find(hash: string): Promise<GiftCard | null> {
+    const { log } = this.#context
+    return await log.query(cardQuery, { hash }, { timeoutMs: lookupTimeoutMs }).catch((error: unknown) => {
+      if (!hasErrorCode(error, 'no-primary')) throw error
+      return log.query(cardQuery, { hash }, { isLinearizable: false })
+    })
+  }
+
+  /** Returns a page of cards, newest first. */
+  async list({ email, ...wanted }: CardQuery) {
+    return await this.#context.log.query(pageQuery, { ...wanted, email: email && toComparableEmail(email) })
+  }
+
+  /** Returns a page of movements, newest first. */
+  async listMovements(wanted: MovementQuery) {
+    return await this.#context.log.query(movementsQuery, wanted)
+  }
+
+  /** Sums a period's movements. `from` is inclusive, `to` exclusive, and both are like `formatInstant`. */
+  async sum(period: { from: string; to: string }): Promise<MovementSum[]> {
+    return await this.#context.log.query(sumsQuery, period, { isReport: true })
+  }
+
+  /** Issues cards, and returns what has become of each. With `isDryRun`, nothing is stored. */
+  async issue({ isDryRun = false, ...body }: IssueBody & { isDryRun?: boolean }) {
+    const { log } = this.#context
+    return await (isDryRun ? log.query(previewQuery, body) : log.submit(issueCards, body))
+  }
+
+  /**
+   * Changes a card's balance, once per reference.
+   * @throws `not-found`, `key-reused`, or `gift-card-changed` with the `balance` that the card can pay
+   */
+  async move(body: MoveBody): Promise<Movement> {
+    return await this.#context.log.submit(moveBalance, body)
+  }
+
+  /**
+   * Closes a card. Idempotent.
+   * @throws `not-found`
+   */
+  async close(body: CloseBody): Promise<void> {
+    await this.#context.log.submit(closeCard, body)
+  }
+
+  /**
+   * Ends a card's codes, once per `command`. `revealCode` then makes the new one.
+   * @throws `not-found`, `conflict` if the card is closed
+   */
+  async replace(body: ReplaceBody, command?: CommandId): Promise<void> {
+    const { log } = this.#context
+    await log.propose(replaceCode, command ?? log.freshCommandId(), body)
+  }
+
+  /**
+   * Pays what is due for an order with a card, once per `command`. The result has no personal data.
+   * @throws `not-found`, `precondition-failed`, `conflict`, `gift-card-changed`
+   */
+  async pay(body: PayBody, command?: CommandId): Promise<OrderRecord> {
+    const { log } = this.#context
+    return await log.propose(payOrder, command ?? log.freshCommandId(), body)
+  }
+
+  /** Returns the seed of a card's code, which is absent before its first code. Null if none can be shown. */
+  async getSeed(id: OrderId) {
+    return await this.#context.log.query(seedQuery, { id })
+  }
+
+  createSeed(): string {
+    return this.#context.random.bytes(16).toHex()
+  }
+
+  /** Gives a card a code, and returns false if another node was faster. */
+  async addCode(body: CodeBody): Promise<boolean> {
+    return await this.#context.log.submit(addCode, body)
+  }
+}

@@ -1,0 +1,126 @@
+/** Pays orders with cards, and takes their refunds. */
+
+import type { z } from 'zod'
+import type { CardPayment } from '#crdt/types.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
+import { command, failed } from '#node/core/module.ts'
+import { watchOrder } from '#node/shop/orders/audit.ts'
+import { createEntry } from '#node/shop/orders/changes/entries.ts'
+import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
+import { checkRevision, reject } from '#node/shop/orders/changes/outcome.ts'
+import { update } from '#node/shop/orders/changes/related-orders.ts'
+import { resultByReference } from '#node/shop/orders/commands.ts'
+import type { GiftCardHooks } from '#node/shop/orders/gift-card-hooks.ts'
+import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
+import { findLatest } from '#node/shop/orders/ledger/events.ts'
+import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
+import { getRevision } from '#node/shop/orders/ledger/history.ts'
+import { putInReview } from '#node/shop/orders/ledger/holds.ts'
+import { changesMax, tooManyChanges, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
+import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
+import { getSpendable, issue, spend } from './cards.ts'
+import { codeDigestSchema, toCardId, type StoredCard } from './gift-card.ts'
+import type { GiftCardRows } from './gift-cards-table.ts'
+import { checkPurchase, followPurchase, sumDebt } from './purchases.ts'
+
+function checkPayment(rows: GiftCardRows, payments: readonly CardPayment[], currency: string) {
+  const shares: CardShare[] = []
+  for (const { hash, amount } of payments) {
+    const card = rows.giftCards.find(hash)
+    // Compare the ids, and not the hashes, because a card may have two codes.
+    if (amount > getSpendable(rows, card, currency) || shares.some(({ id }) => id === card!.id)) return null
+    shares.push({ id: card!.id, last4: card!.last4, amount })
+  }
+  return shares
+}
+
+function isInReview({ giftCards, orders, timelines }: GiftCardRows, shares: readonly CardShare[]): boolean {
+  if (orders.review.throughIndex() === null) return false
+  return shares.some(({ id }) => giftCards.get(id)!.restores < timelines.all().length)
+}
+
+/**
+ * Returns how much of a refund goes back onto the card that has paid. A closed card takes only what its buyer
+ * owes. `gift-card.attend` then settles that debt, because one command must not change the orders of two
+ * customers.
+ */
+function countReturnable(
+  rows: GiftCardRows,
+  { isClosed, origin, order }: StoredCard,
+  amount: number,
+): number {
+  if (!isClosed) return amount
+  const debt = origin === 'sold' && order !== undefined ? sumDebt(rows, rows.orders.read(order)) : 0
+  return Math.max(0, Math.min(amount, debt))
+}
+
+function book(rows: GiftCardRows, order: OrderRecord, { atMs, index }: EntryPosition): void {
+  const { kind, name: by, giftCards: shares = [] } = findLatest(order, 'paid', 'refunded')!
+  const { currency, locale, contact } = order
+  const movement = { at: formatInstant(atMs), by, order: order.id }
+  for (const { id, amount } of shares) {
+    const card = rows.giftCards.get(id)
+    if (kind === 'paid') {
+      spend(rows, card!, { ...movement, amount: -amount })
+      continue
+    }
+    const returned = card === null ? 0 : countReturnable(rows, card, amount)
+    if (card !== null) rows.giftCards.move(card, { ...movement, amount: returned, reason: 'returned' })
+    if (returned === amount) continue
+    const recipient = contact?.email ? { email: contact.email } : undefined
+    const credit = { origin: 'credited', order: order.id, currency, locale, recipient } as const
+    const newId = card === null ? id : toCardId(order.id, getRevision(order), id)
+    issue(rows, { ...credit, id: newId, amount: amount - returned }, movement, index)
+  }
+}
+
+/** Returns the hooks through which orders reach the cards. */
+export function createHooks(rows: GiftCardRows): GiftCardHooks {
+  return {
+    checkPayment: (payments, currency) => checkPayment(rows, payments, currency),
+    isInReview: (shares) => isInReview(rows, shares),
+    nameStoreCredit: (order) => toCardId(order.id, getRevision(order)),
+    book: (order, position) => book(rows, order, position),
+    checkPurchase: (order, plan) => checkPurchase(rows, order, plan),
+    followPurchase: (order, position) => followPurchase(rows, order, position),
+  }
+}
+
+const payBody = transitionBody
+  .pick({ order: true, by: true, revision: true, amount: true })
+  .extend({ hash: codeDigestSchema.shape.hash })
+/** The body of `gift-card.pay`. */
+export type PayBody = z.infer<typeof payBody>
+
+/** Pays what is due for an order with a card. Without an `amount`, the card pays as much as it can. */
+export const payOrder = command('gift-card.pay', {
+  level: 4,
+  body: payBody,
+  isRepeatableForDay: true,
+  apply(rows: GiftCardRows, body, position) {
+    const before = rows.orders.get(body.order)
+    if (before === null) return failed('not-found', 'no such order')
+    const outdated = checkRevision(before, body.revision)
+    if (outdated !== null) return outdated
+    if (isCardPurchase(before)) return reject({ problem: 'a gift card can’t pay for gift cards' }, before)
+    if (getRevision(before) >= changesMax) return reject({ problem: tooManyChanges }, before)
+    const max = getAmountToPay(before)
+    const balance = getSpendable(rows, rows.giftCards.find(body.hash), before.currency)
+    const { hash, amount = Math.min(max, balance) } = body
+    if (max === 0 || amount > max)
+      return reject({ problem: 'less than that is due for the order', path: 'amount', max }, before)
+    const giftCards = amount === 0 ? null : checkPayment(rows, [{ hash, amount }], before.currency)
+    if (giftCards === null)
+      return failed('gift-card-changed', 'the gift card can’t pay this amount', { balance })
+    const held = isInReview(rows, giftCards) ? putInReview(before) : before
+    if (held !== before) rows.deadlines.suspend(before.id)
+    // A card that pays only a part leaves the order's deadline running.
+    const order = amount < max ? held : { ...held, payBy: undefined, confirmBy: undefined }
+    const after = withEntry(order, { ...createEntry('paid', body, position.atMs), amount, giftCards })
+    book(rows, after, position)
+    return update(rows, before, after, position)
+  },
+  ...resultByReference,
+  audit: (rows, { order }) => watchOrder(rows, order),
+})

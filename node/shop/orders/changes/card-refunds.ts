@@ -1,0 +1,32 @@
+import { listRelated, splitRefund } from '#node/shop/orders/ledger/exchanges.ts'
+import { isCardPurchase, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import { hasHold } from '#node/shop/orders/ledger/holds.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { OrderChange, Plan, Rejection } from './order-change.ts'
+
+/**
+ * Completes a planned change with the rules of gift cards. A refund gets the cards' shares, and the purchase
+ * of cards is credited only as far as they are unspent.
+ */
+export function withCards(
+  tables: OrderRows,
+  order: OrderRecord,
+  { to, isStoreCredit }: OrderChange,
+  plan: Plan | Rejection,
+): Plan | Rejection {
+  if ('problem' in plan) return plan
+  const hooks = tables.orders.giftCards
+  // Store credit for a disputed payment could pay the customer twice, and store credit for a gift card would
+  // escape a later chargeback of that card's purchase.
+  const isBarred = isCardPurchase(order) || hasHold(order, 'disputed')
+  if (isStoreCredit && (isBarred || hooks === undefined || !tables.supports({ level: 4 })))
+    return { problem: 'this order can’t be refunded as store credit', path: 'isStoreCredit' }
+  if (isCardPurchase(order)) return hooks?.checkPurchase(order, plan) ?? plan
+  if (to !== 'refunded') return plan
+  const giftCards = splitRefund(listRelated(tables.orders.read, order), plan.amount!)
+  const amount = plan.amount! - sumCards({ giftCards })
+  if (isStoreCredit && amount > 0)
+    giftCards.push({ id: hooks!.nameStoreCredit(order), amount, isStoreCredit })
+  return giftCards.length === 0 ? plan : { ...plan, giftCards }
+}

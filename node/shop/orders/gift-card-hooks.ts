@@ -1,0 +1,24 @@
+import type { CardPayment } from '#crdt/types.ts'
+import type { EntryPosition } from '#node/core/log/commands.ts'
+import type { OrderId } from '#util/ids.ts'
+import type { Plan, Rejection } from './changes/order-change.ts'
+import type { CardShare, OrderRecord } from './order.ts'
+
+/**
+ * What orders ask of `features/gift-cards/`, which keeps the cards' balances. Each hook runs within the
+ * command that changes the order, so both change in one log entry.
+ */
+export type GiftCardHooks = {
+  /** Returns the cards' shares of a payment, or null if a card can't pay its amount. Changes nothing. */
+  checkPayment(payments: readonly CardPayment[], currency: string): CardShare[] | null
+  /** Returns whether a restore may have given one of the cards money back that it had already spent. */
+  isInReview(shares: readonly CardShare[]): boolean
+  /** Returns the id of the card that the order's next history entry issues as store credit. */
+  nameStoreCredit(order: OrderRecord): OrderId
+  /** Moves the balances of the cards in the order's latest history entry. */
+  book(order: OrderRecord, position: EntryPosition): void
+  /** Returns why an order that buys cards can't have a planned change, or null. */
+  checkPurchase(order: OrderRecord, plan: Plan): Rejection | null
+  /** Issues, reduces or closes the cards that a changed order has bought. */
+  followPurchase(order: OrderRecord, position: EntryPosition): void
+}

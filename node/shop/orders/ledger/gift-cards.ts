@@ -1,0 +1,39 @@
+/**
+ * Gift cards in the ledger. A card is a payment, and never a discount, so the ledger's sums treat it like
+ * money. Only a refund tells the two apart, because money must never come out of a card.
+ */
+
+import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
+import { sumBy } from '#util/lists.ts'
+import { listEventsOf, type HasHistory } from './events.ts'
+
+/** Returns whether an order buys gift cards. It then has no other items, and is no sale of goods. */
+export function isCardPurchase({ quote }: Pick<OrderRecord, 'quote'>): boolean {
+  return quote?.exemption?.isVoucher === true
+}
+
+/** Returns the part of a payment or a refund that is not money. */
+export function sumCards({
+  giftCards = [],
+}: {
+  readonly giftCards?: readonly CardShare[] | undefined
+}): number {
+  return sumBy(giftCards, ({ amount }) => amount)
+}
+
+/** Returns what gift cards have paid for an order, even if they have got it back since. */
+export function sumCardPayments(order: HasHistory): number {
+  return sumBy(listEventsOf(order, 'paid'), sumCards)
+}
+
+/** Returns what each card has paid for these orders and not got back, the card that paid last first. */
+export function listCardShares(orders: readonly HasHistory[]): CardShare[] {
+  const shares = new Map<string, CardShare>()
+  const events = orders.flatMap((order) => listEventsOf(order, 'paid', 'refunded'))
+  for (const { kind, giftCards = [] } of events)
+    for (const share of giftCards) {
+      const amount = (shares.get(share.id)?.amount ?? 0) + (kind === 'paid' ? share.amount : -share.amount)
+      if (!share.isStoreCredit) shares.set(share.id, { ...share, amount })
+    }
+  return [...shares.values()].reverse()
+}

@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
+import type { AppContext } from '#http/core/context.ts'
 import { importProductsMax, importSizeBytesMax } from '#http/core/csv/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { sendImportable } from '#http/core/routes/importable.ts'
@@ -65,8 +66,8 @@ async function readLevels({ stock }: NodeApi, products: Product[], tracking: Tra
   return new Map(levels.map(({ variant, level }) => [variant, { level, round: getRound(variant) }]))
 }
 
-function formatJsonLine(node: NodeApi, product: Product, levels: Levels, audience: Audience): string {
-  const shown = toApiProduct(node, product, audience)
+function formatJsonLine(shop: AppContext, product: Product, levels: Levels, audience: Audience): string {
+  const shown = toApiProduct(shop, product, audience)
   for (const [index, { id }] of product.variants.entries()) {
     const stock = levels.get(id)
     if (stock !== undefined)
@@ -111,11 +112,12 @@ async function survey(node: NodeApi, format: FileFormat) {
 
 /** Yields a CSV file with these `columns`, or JSON Lines if they are null. */
 async function* exportChunks(
-  node: NodeApi,
+  shop: AppContext,
   columns: CsvColumns | null,
   tracking: Tracking,
   audience: Audience,
 ): AsyncGenerator<ExportPart> {
+  const { node } = shop
   const { digits } = node.catalog.currency()
   if (columns !== null) yield formatCsvHeader(columns.options, audience, columns.attributes)
   for await (const texts of readBatches(node)) {
@@ -127,7 +129,7 @@ async function* exportChunks(
         format: () =>
           columns
             ? formatCsvProduct(product, columns.options, digits, levels, audience, columns.attributes)
-            : formatJsonLine(node, product, levels, audience),
+            : formatJsonLine(shop, product, levels, audience),
       }
   }
 }
@@ -142,6 +144,6 @@ export async function exportCatalog(visit: AdminVisit, format: FileFormat): Prom
   const tracking = await readTracking(node)
   const headers = staleHeaders({ stale: tracking === 'unknown' })
   const { columns, isSmall } = await survey(node, format)
-  const read = () => exportChunks(node, columns, tracking, toAudience(visit.staff))
+  const read = () => exportChunks(visit.shop, columns, tracking, toAudience(visit.staff))
   return await sendImportable(visit, { stem: 'catalog', format, read, isSmall, headers })
 }

@@ -5,6 +5,7 @@
 
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { additionNotices } from '#http/shop/carts/slots.ts'
@@ -23,8 +24,8 @@ import { listEnabled } from './actions.ts'
 type Line = Pick<CartItemView, 'variant' | 'title' | 'quantity'>
 type SnippetData = NonNullable<View['snippetData']>
 
-function toDecimal({ node }: SharedContext, amount: number): number {
-  return Number(formatPrice(amount, node.catalog.currency().digits))
+function toDecimal(shop: SharedContext, amount: number): number {
+  return Number(formatPrice(amount, getCurrency(shop).digits))
 }
 
 function withoutTax(gross: number, rate: string): number {
@@ -48,7 +49,7 @@ function toItem(shop: SharedContext, { variant, title, quantity }: Line, net: nu
 }
 
 function describeLine(shop: SharedContext, line: Line, net: number) {
-  const currency = shop.node.catalog.currency().code
+  const currency = getCurrency(shop).code
   return { currency, value: toDecimal(shop, net), items: [toItem(shop, line, net)] }
 }
 
@@ -90,8 +91,9 @@ export const additionMark = additionNotices.fill({
 })
 
 /** Returns what the snippets of the confirmation get: `souk.order`, and the event `purchase`. */
-export function describePurchase(shop: SharedContext, order: OrderRecord): SnippetData {
+export function describePurchase(visited: SharedContext, order: OrderRecord): SnippetData {
   const { number, currency } = order
+  const shop = { ...visited, currencyCode: currency }
   const { lines, quote } = getCurrent(order)
   const total = toDecimal(shop, quote.total)
   const tax = toDecimal(

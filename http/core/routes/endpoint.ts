@@ -155,9 +155,13 @@ type EndpointDefinition<
   >
 }
 
-/** Documents the parameter of an endpoint with the option `isTranslated`. `serve.ts` reads and checks it. */
+/** Documents the parameters of an endpoint with the option `isTranslated`. `serve.ts` reads and checks them. */
 const languageQuery = z.object({
   language: z.string().optional().describe('A published language, such as `fr`. By default the shop’s own'),
+  currency: z
+    .string()
+    .optional()
+    .describe('One of `GET /api/currencies`. By default the shop’s own, in every language'),
 })
 
 function listDefaultProblems(method: Endpoint['method'], path: string): ErrorCode[] {

@@ -24,7 +24,8 @@ import { measurementField } from './unit-price.ts'
 /** A schema for each field. A schema of the API that lacks one of a product's fields does not compile. */
 export type ShapeOf<Fields> = Record<keyof Fields, z.ZodType>
 /** A variant, with the fields that the API derives from the stock and from the variant's measurement. */
-export type ApiVariant = Variant & Record<'available' | 'backordered' | 'pricePerUnit', unknown>
+export type ApiVariant = Omit<Variant, 'reducedAt'> &
+  Record<'available' | 'backordered' | 'pricePerUnit', unknown>
 
 /** The length limit of category, vendor, tag and option names. */
 const nameLengthMax = 255
@@ -86,7 +87,9 @@ export const productsQuery = pageQuery.extend({
   category: filterName,
   tag: filterName,
   vendor: filterName,
-  minPrice: priceQuery('The minimum price, in minor units. Any one variant must be in the range'),
+  minPrice: priceQuery(
+    'The minimum price, in minor units of the response’s currency. Any one variant must be in the range',
+  ),
   maxPrice: priceQuery('The maximum price, in minor units'),
   option: z
     .array(optionFilter)

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import type { SharedContext } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import type { EventFormat } from '#http/core/events.ts'
 import { languageProviders } from '#http/core/languages.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
@@ -24,7 +25,7 @@ import { chooseVariant, toProductQuery } from './actions.ts'
 import { withVendorAttributes } from './attributes.ts'
 import { productResponse, variantResponse } from './response-schemas.ts'
 import { productsQuery } from './schemas.ts'
-import { limitToPriorPrices } from './shown-prices.ts'
+import { convertQuery, limitToPriorPrices, toOfferedProduct } from './shown-prices.ts'
 import { serializePricePerUnit } from './unit-price.ts'
 
 type Availability = Pick<SharedContext['node']['stock'], 'isSoldOut' | 'isBackordered'>
@@ -78,15 +79,16 @@ function buildApiProduct(product: Product, audience: Audience, currency: Currenc
 }
 
 /**
- * Returns a product as the API shows it to the audience, with this node's currency and stock. For shoppers,
- * compare-at prices are capped as EU law requires (`limitToPriorPrices`), and the vendor's attributes are
+ * Returns a product as the API shows it to the audience, with this node's stock. For shoppers, it has the
+ * prices of `toOfferedProduct`, and the vendor's attributes are
  * added.
  */
-export function toApiProduct(node: SharedContext['node'], product: Product, audience: Audience) {
-  const { catalog, stock } = node
+export function toApiProduct(shop: SharedContext, product: Product, audience: Audience) {
+  const { node } = shop
+  const { stock } = node
   const shown =
-    audience === 'shoppers' ? withVendorAttributes(node, limitToPriorPrices(node, product)) : product
-  return buildApiProduct(shown, audience, catalog.currency(), stock.wasAnySoldOut() ? stock : alwaysAvailable)
+    audience === 'shoppers' ? withVendorAttributes(node, toOfferedProduct(shop, product)) : product
+  return buildApiProduct(shown, audience, getCurrency(shop), stock.wasAnySoldOut() ? stock : alwaysAvailable)
 }
 
 /**
@@ -96,16 +98,17 @@ export function toApiProduct(node: SharedContext['node'], product: Product, audi
 export function serializeProductList(
   shop: SharedContext,
   query: z.output<typeof productsQuery>,
-  wanted = toProductQuery(query, 'active'),
+  given = toProductQuery(query, 'active'),
   audience: Audience = 'shoppers',
 ): string {
   const { node } = shop
+  const wanted = convertQuery(shop, given)
   const page = node.search.products(wanted)
   const translator = shop.inOwnLanguage && languageProviders.list(shop)[0]
   const items = takePage(
     page.items
       .values()
-      .map((text) => JSON.stringify(toApiProduct(node, JSON.parse(text) as Product, audience))),
+      .map((text) => JSON.stringify(toApiProduct(shop, JSON.parse(text) as Product, audience))),
     (text) => (translator?.translateJson(shop, text, '') ?? text).length,
   )
   const { next, total, nearest, matchingVariants } =
@@ -143,21 +146,18 @@ function formatProductEtag(
 }
 
 /** Returns a product's JSON for shoppers, with its ETag. */
-export function serializeProduct(node: SharedContext['node'], product: Product) {
+export function serializeProduct(shop: SharedContext, product: Product) {
+  const { node } = shop
   const inherited = withVendorAttributes(node, product).attributes.slice(product.attributes.length)
   const etag = formatProductEtag(node, product, limitToPriorPrices(node, product) !== product, inherited)
-  return new JsonText(JSON.stringify(toApiProduct(node, product, 'shoppers')), etag)
+  return new JsonText(JSON.stringify(toApiProduct(shop, product, 'shoppers')), etag)
 }
 
 /** Responds with the product and its ETag, or with 304 if the client's copy is current. */
 export function toProductResponse({ shop, context, staff }: AdminVisit, product: Product): Response {
   const headers = { ETag: formatProductEtag(shop.node, product) }
   if (isUnchanged(context, headers.ETag)) return shop.responses.empty(304, headers)
-  return shop.responses.jsonText(
-    JSON.stringify(toApiProduct(shop.node, product, toAudience(staff))),
-    200,
-    headers,
-  )
+  return shop.responses.jsonText(JSON.stringify(toApiProduct(shop, product, toAudience(staff))), 200, headers)
 }
 
 /** The `data` of the `product.*` events. */

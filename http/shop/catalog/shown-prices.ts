@@ -4,12 +4,15 @@
  */
 
 import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { exceedsPriorPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import { convertPrice, findHighestPrice, findLowestPrice, isFurther } from '#node/shop/currency/conversion.ts'
 import { computeAddedTax, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
-import type { AddedTax } from '#node/shop/search/product-query.ts'
+import type { AddedTax, ProductQuery } from '#node/shop/search/product-query.ts'
 import { getAmountStep } from '#util/currencies.ts'
+import { dayMs } from '#util/durations.ts'
 import { isInEuropeanUnion } from '#util/european-union.ts'
 import type { Money } from '#util/money.ts'
 
@@ -36,6 +39,34 @@ export function limitToPriorPrices(node: Node, product: Product): Product {
     return exceedsPriorPrice(variant) ? { ...variant, compareAtPrice } : variant
   })
   return { ...product, variants }
+}
+
+/**
+ * Returns a product as shoppers are offered it: in the currency of the context, limited to its prior prices, and
+ * without added tax. A prior price takes the lowest rate since 30 days before the reduction, and a reduction that
+ * the rounding swallows is not shown.
+ */
+export function toOfferedProduct(shop: SharedContext, product: Product): Product {
+  const { node, currencyCode: code } = shop
+  if (code === undefined) return limitToPriorPrices(node, product)
+  const currency = getCurrency(shop)
+  const convert = ({ amount }: Money): Money => ({ amount: convertPrice(amount, currency), currency: code })
+  const variants = product.variants.map((variant) => {
+    const { compareAtPrice, priorPrice, reducedAt } = variant
+    const sinceMs = reducedAt === undefined ? 0 : Date.parse(reducedAt) - 30 * dayMs
+    const price = convert(variant.price)
+    const former = compareAtPrice && convert(compareAtPrice)
+    return {
+      ...variant,
+      price,
+      compareAtPrice: former?.amount === price.amount ? null : former,
+      priorPrice: priorPrice && {
+        amount: node.currency.convertPriorPrice(priorPrice.amount, code, sinceMs),
+        currency: code,
+      },
+    }
+  })
+  return limitToPriorPrices(node, { ...product, variants })
 }
 
 /** Returns whether shoppers and Google expect prices without tax in a country. */
@@ -82,13 +113,14 @@ export function removeTax(gross: number, rate: string, step = 1): number {
  * Returns a product with the prices that pages, structured data and the feed show. Don't apply it to its own
  * result, which would add tax twice.
  */
-export function toShownProduct(node: Node, stored: Product): Product {
-  const product = limitToPriorPrices(node, stored)
+export function toShownProduct(shop: SharedContext, stored: Product): Product {
+  const { node } = shop
+  const product = toOfferedProduct(shop, stored)
   if (!addsTax(node)) return product
   const variants = product.variants.map((variant) => {
     const rate = findAddedRate(node, variant)
     const toGross = ({ amount, currency }: Money): Money => ({
-      amount: addTax(amount, rate, getAmountStep(node.catalog.currency())),
+      amount: addTax(amount, rate, getAmountStep(getCurrency(shop))),
       currency,
     })
     const { price, compareAtPrice, priorPrice } = variant
@@ -116,17 +148,37 @@ export function toShownItems(node: AppContext['node'], cart: CartView): readonly
 }
 
 /** Returns the tax with which a list filters and sorts by the prices that it shows, if the shop adds one. */
-export function findAddedTax(node: Node): AddedTax | undefined {
+export function findAddedTax(shop: SharedContext): AddedTax | undefined {
+  const { node } = shop
   if (!addsTax(node)) return undefined
-  const step = getAmountStep(node.catalog.currency())
+  const currency = getCurrency(shop)
+  const step = getAmountStep(currency)
   const rates = new Map<string | null, string>()
   return {
-    key: String(node.quotes.settings().revision),
+    currency,
+    key: JSON.stringify([node.quotes.settings().revision, currency]),
     add: (amount, taxClass) =>
       addTax(
         amount,
         rates.getOrInsertComputed(taxClass, () => node.quotes.homeTaxRate(taxClass)),
         step,
       ),
+  }
+}
+
+/**
+ * Adapts a query whose price bounds are in the currency of the context. The conversion keeps the sequence of
+ * prices, so the bounds can be converted back exactly. An `addedTax` converts the prices itself, because each
+ * tax class would need other bounds.
+ */
+export function convertQuery(shop: SharedContext, query: ProductQuery): ProductQuery {
+  const currency = getCurrency(shop)
+  if (!isFurther(currency) || query.addedTax) return query
+  const { minPrice, maxPrice } = query
+  return {
+    ...query,
+    currency,
+    ...(minPrice && { minPrice: findLowestPrice(minPrice, currency) }),
+    ...(maxPrice && { maxPrice: findHighestPrice(maxPrice, currency) }),
   }
 }

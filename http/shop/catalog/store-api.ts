@@ -24,7 +24,7 @@ export const catalogRoutes = [
     summary: 'Get an active product',
     cost: costs.local,
     responses: { 200: productResponse },
-    handler: ({ shop, params }) => serializeProduct(shop.node, requirePathProduct(shop, params)),
+    handler: ({ shop, params }) => serializeProduct(shop, requirePathProduct(shop, params)),
   }),
   sharedEndpoint('/api/products/{handle}/related', {
     summary: 'List up to four available products that are similar to a product, the most similar first',
@@ -32,7 +32,7 @@ export const catalogRoutes = [
     responses: { 200: createItemsSchema(productResponse) },
     handler: ({ shop, params }) => ({
       items: listRelatedProducts(shop, requirePathProduct(shop, params)).map((one) =>
-        toApiProduct(shop.node, one, 'shoppers'),
+        toApiProduct(shop, one, 'shoppers'),
       ),
     }),
   }),

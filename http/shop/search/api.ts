@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { SharedContext } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { moneyResponse, serializeMoney } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -9,6 +10,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import type { ListedProduct } from '#http/shop/catalog/actions.ts'
 import { findCheapestVariant, hasOtherPrices } from '#http/shop/catalog/prices.ts'
 import { pricePerUnitField, facetSchema, nearestSchema } from '#http/shop/catalog/response-schemas.ts'
+import { toOfferedProduct } from '#http/shop/catalog/shown-prices.ts'
 import { serializePricePerUnit } from '#http/shop/catalog/unit-price.ts'
 import {
   synonymGroupsMax,
@@ -56,20 +58,18 @@ const suggestionsSchema = responseObject('Suggestions', {
   nearest: nearestSchema.nullable(),
 })
 
-function serializeSuggestion(
-  { catalog, stock }: SharedContext['node'],
-  { product, variant, image }: ListedProduct,
-) {
+function serializeSuggestion(shop: SharedContext, { product: stored, variant, image }: ListedProduct) {
+  const product = toOfferedProduct(shop, stored)
   const { price, unitPriceMeasurement } = findCheapestVariant(product)
   return {
     handle: product.handle,
     title: product.title,
     variant,
     image,
-    price: serializeMoney(price.amount, catalog.currency()),
-    pricePerUnit: serializePricePerUnit(price.amount, unitPriceMeasurement, catalog.currency()),
+    price: serializeMoney(price.amount, getCurrency(shop)),
+    pricePerUnit: serializePricePerUnit(price.amount, unitPriceMeasurement, getCurrency(shop)),
     hasOtherPrices: hasOtherPrices(product),
-    available: product.variants.some(({ id }) => !stock.isSoldOut(id)),
+    available: product.variants.some(({ id }) => !shop.node.stock.isSoldOut(id)),
   }
 }
 
@@ -82,6 +82,6 @@ export const suggestionsRoute = sharedEndpoint('/api/suggestions', {
   responses: { 200: suggestionsSchema },
   handler: ({ shop, query }) => {
     const found = suggest(shop.node, query.q)
-    return { ...found, products: found.products.map((one) => serializeSuggestion(shop.node, one)) }
+    return { ...found, products: found.products.map((one) => serializeSuggestion(shop, one)) }
   },
 })

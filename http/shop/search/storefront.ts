@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
+import { hasSeveralCurrencies } from '#http/core/currencies.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { sharedPage, toHtmlRepresentation } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -16,7 +17,10 @@ import { listNotes } from '#http/shop/catalog/storefront/price-notes.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import { suggest, suggestionsQuery } from './actions.ts'
 
-/** How long the browser caches search suggestions, so that deleting a typed letter needs no new request. */
+/**
+ * How long the browser caches search suggestions, so that deleting a typed letter needs no new request. With
+ * several currencies it revalidates them, so that they follow a new rate as the pages do.
+ */
 const maxAgeSeconds = 60
 
 /**
@@ -33,7 +37,7 @@ function list(shop: SharedContext, q: string, found: ReturnType<typeof suggest>)
   const { i18n } = shop
   const { total, nearest } = found
   const products = found.products.map(({ product: stored, variant, image }) => {
-    const product = toShownProduct(shop.node, stored)
+    const product = toShownProduct(shop, stored)
     const price = strongText(formatListPrice(i18n, product))
     const text = html`<span
       >${i18n.translate(product.title, toProductContext(product))} ${price}
@@ -63,7 +67,8 @@ export const suggestionsPage = sharedPage(
   ({ shop, query }) => {
     const { q } = checkQuery(query, suggestionsQuery)
     const found = suggest(shop.node, q)
-    const caching = found.nearest?.fits === 'partial' ? 'no-store' : `private, max-age=${maxAgeSeconds}`
+    const freshness = hasSeveralCurrencies(shop) ? 'no-cache' : `max-age=${maxAgeSeconds}`
+    const caching = found.nearest?.fits === 'partial' ? 'no-store' : `private, ${freshness}`
     return toHtmlRepresentation(shop, list(shop, q.trim(), found), { 'Cache-Control': caching })
   },
 )

@@ -250,7 +250,11 @@ function put(
   if (refusal !== null) return rejected(handle, refusal)
   const earlier = before && { product: before.product, histories: readPriceHistories(before.stored) }
   const trustsCompareAtPrices = change.op === 'merge' && change.trustsCompareAtPrices === true
-  const sales = applySaleRules(fields, earlier, { nowMs: batch.trustedMs, trustsCompareAtPrices })
+  const sales = applySaleRules(fields, earlier, {
+    nowMs: batch.trustedMs,
+    trustsCompareAtPrices,
+    hasFurtherCurrencies: batch.tables.currency.listFurther().length > 0,
+  })
   if ('reason' in sales) return rejected(handle, sales)
   if (batch.body.copiesImages === true && hasRemoteImages(fields)) batch.toCopy.add(handle)
   const stored = encodeProduct(

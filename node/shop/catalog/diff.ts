@@ -43,9 +43,9 @@ function* fieldChanges(
   after: typeof before,
 ): Generator<FieldChange> {
   for (const name of Object.keys(rules)) {
-    // Skip the prior price, because the state machine sets it and staff don't. Metadata and attributes follow
-    // by key.
-    if (name === 'priorPrice' || name === 'metadata' || name === 'attributes') continue
+    // Skip the prior price and its date, because the state machine sets them and staff don't. Metadata and
+    // attributes follow by key.
+    if (['priorPrice', 'reducedAt', 'metadata', 'attributes'].includes(name)) continue
     const was = formatValue(before[name], name)
     const is = formatValue(after[name], name)
     if (was !== is) yield fieldChange(prefix + name, was, is)

@@ -74,6 +74,7 @@ export const variantRules: Rules<Variant> = {
   cost: 'private',
   metadata: 'private',
   priorPrice: untranslated,
+  reducedAt: 'private',
   customsCode: 'private',
   originCountry: untranslated,
   releaseDate: untranslated,

@@ -108,8 +108,20 @@ function findPriorAmount(
   return (isPriceNew ? history : addPastPrice(history, price.amount, nowSeconds))[0]?.[0]
 }
 
+/** Returns when the reduction of a reduced variant began: now, unless `before` had the same reduced price. */
+function findReducedAt({ price }: Variant, before: Variant | undefined, nowMs: number): string | undefined {
+  const isRunning = before?.price.amount === price.amount && findFormerPrice(before) !== null
+  return isRunning ? before.reducedAt : formatInstant(nowMs)
+}
+
 /** A product before a change. */
 type Earlier = { readonly product: ProductFields; readonly histories: PriceHistories }
+
+type SaleOptions = {
+  readonly nowMs: number
+  readonly trustsCompareAtPrices: boolean
+  readonly hasFurtherCurrencies?: boolean
+}
 
 /**
  * Applies the sale rules to a changed product: starts and ends due sales, and sets the prior price of each
@@ -121,7 +133,7 @@ type Earlier = { readonly product: ProductFields; readonly histories: PriceHisto
 export function applySaleRules(
   { variants, status }: ProductFields,
   earlier: Earlier | null,
-  { nowMs, trustsCompareAtPrices }: { readonly nowMs: number; readonly trustsCompareAtPrices: boolean },
+  { nowMs, trustsCompareAtPrices, hasFurtherCurrencies }: SaleOptions,
 ): { readonly variants: Variant[]; readonly histories: PriceHistories } | Rejection {
   const nowSeconds = Math.floor(nowMs / 1_000)
   const byId = indexBy(earlier?.product.variants ?? [], 'id')
@@ -141,7 +153,8 @@ export function applySaleRules(
     const claimed = earlier === null && trustsCompareAtPrices ? former?.amount : undefined
     const amount = former && before ? findPriorAmount(variant, before, history, nowSeconds) : claimed
     const priorPrice = amount === undefined ? undefined : { ...price, amount }
-    result.variants.push(priorPrice === variant.priorPrice ? variant : { ...variant, priorPrice })
+    const reducedAt = priorPrice && hasFurtherCurrencies ? findReducedAt(variant, before, nowMs) : undefined
+    result.variants.push(priorPrice === variant.priorPrice ? variant : { ...variant, priorPrice, reducedAt })
   }
   return result
 }

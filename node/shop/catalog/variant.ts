@@ -85,13 +85,18 @@ export const variantSchema = z.object({
    * had a price then.
    */
   priorPrice: priceSchema.optional(),
+  /**
+   * When the reduction with this `priorPrice` began, which decides the exchange rates that count for it. The
+   * state machine sets it only if the shop has further currencies, so without it every rate counts.
+   */
+  reducedAt: instantSchema.optional(),
   ...z.object(deliveryFields).partial().shape,
 })
 /** A purchasable variant of a product. Carts and orders refer to its `id`. */
 export type Variant = z.infer<typeof variantSchema>
 
 export const variantPatchSchema = variantSchema
-  .omit({ priorPrice: true })
+  .omit({ priorPrice: true, reducedAt: true })
   .extend({
     metadata: metadataPatchSchema,
     scheduledSale: scheduledSaleSchema.nullable(),
@@ -114,6 +119,7 @@ type WithoutDefault =
   | 'cost'
   | 'metadata'
   | 'priorPrice'
+  | 'reducedAt'
   | keyof typeof deliveryFields
 /**
  * The defaults of a variant's fields. A default never changes, because stored variants omit the fields that

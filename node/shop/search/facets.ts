@@ -1,4 +1,5 @@
 import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { convertPrice, findLowestPrice } from '#node/shop/currency/conversion.ts'
 import { sumBy } from '#util/lists.ts'
 import type { ListColumn } from './arrays.ts'
 import type { ProductColumns } from './columns.ts'
@@ -201,14 +202,18 @@ function computePriceFacet(
   const prices = isFiltered ? selectPrices(columns, ids, query) : columns.variants.getPrices(query.addedTax)
   // `ids` are sorted by their lowest entered price, which gives the quantiles unless other prices count.
   const sample = isFiltered || query.addedTax ? sampleLowestPrices(prices, ids) : null
+  const convert = (amount: number): number => convertPrice(amount, query.currency)
   const getQuantile = (band: number): number => {
     const at = Math.floor(((sample ?? ids).length * band) / bandsMax)
-    return sample === null ? columns.price[ids[at]!]! : sample[at]!
+    return convert(sample === null ? columns.price[ids[at]!]! : sample[at]!)
   }
   const starts = Array.from({ length: bandsMax }, (_, band) =>
     band === 0 ? 0 : Math.max(getQuantile(0), roundPrice(getQuantile(band))),
   )
-  const { counts, min, max } = countBands(prices, found, Float64Array.from(starts))
+  const entered = Float64Array.from(starts, (start) => findLowestPrice(start, query.currency))
+  const { counts, ...range } = countBands(prices, found, entered)
+  const min = convert(range.min)
+  const max = convert(range.max)
   const bands = starts.map((minPrice, band): PriceBand => {
     const count = counts.reduce((sum, one, bits) => ((bits >> band) % 2 === 1 ? sum + one : sum), 0)
     return {

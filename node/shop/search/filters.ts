@@ -12,7 +12,10 @@ import {
 } from './variant-filter.ts'
 
 type Filters = VariantFilters &
-  Pick<ProductQuery, 'scope' | 'category' | 'tag' | 'tagHandles' | 'untaxed' | 'vendor' | 'status'>
+  Pick<
+    ProductQuery,
+    'scope' | 'category' | 'tag' | 'tagHandles' | 'untaxed' | 'vendor' | 'status' | 'currency'
+  >
 
 /**
  * One bit per filter that a product can fail. A row id that has no product, is out of scope, or was not found
@@ -181,6 +184,7 @@ export function filtersKey({ soldOut }: ProductColumns, filters: Filters): strin
     minPrice,
     maxPrice,
     filters.addedTax?.key,
+    filters.currency,
     options,
     available,
     available !== undefined && soldOut.versions.variants,

@@ -1,4 +1,5 @@
 import { decodeCursor, encodeCursor, type CursorPosition } from '#node/core/sqlite/cursor.ts'
+import { isFurther } from '#node/shop/currency/conversion.ts'
 import { pageLengthMax } from '#util/batches.ts'
 import type { ProductColumns } from './columns.ts'
 import { filtersKey, selectIds } from './filters.ts'
@@ -146,7 +147,8 @@ export class ProductLists {
             after,
             query.limit + 1,
             isDescending,
-            isByMatchingPrice ? getBound : null,
+            // An entered price is no lower bound of a converted one.
+            isByMatchingPrice && !isFurther(query.addedTax?.currency) ? getBound : null,
           )
     const getPosition = (id: number): CursorPosition =>
       getKey === null ? order.getPosition(id) : { key: getKey(id), id: columns.getHandle(id) }

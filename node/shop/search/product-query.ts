@@ -1,4 +1,5 @@
 import type { ProductStatus } from '#node/shop/catalog/product.ts'
+import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import type { VariantId } from '#util/ids.ts'
 
 /**
@@ -31,6 +32,8 @@ export type OptionValue = { readonly name: string; readonly value: string }
 export const optionValuesMax = 28
 /** The tax that shoppers see on top of the entered prices. */
 export type AddedTax = {
+  /** Every price, taxable or not, is first converted to this currency. */
+  readonly currency: SellingCurrency
   /** Changes whenever the results of `add` do. */
   readonly key: string
   /** Returns a taxable price with its tax, in minor units. Null is the standard class. */
@@ -64,6 +67,8 @@ export type ProductQuery = {
    * If set, the price bounds, the price facet and the sort order use prices with this tax. A scope does not.
    */
   addedTax?: AddedTax | undefined
+  /** If set, the price facet is converted to this currency. The price bounds are not. Omit it with `addedTax`. */
+  currency?: SellingCurrency
   /**
    * Filters by option values, ignoring case. For each option listed, a variant must have one of the listed
    * values. The same variant must also pass `available` and the price bounds. An attribute counts as an

@@ -1,5 +1,6 @@
 import type { StoredProduct } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle } from '#node/shop/catalog/variant.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
 import { ListColumn } from './arrays.ts'
 import type { Part, TakePart } from './cache/parts.ts'
 import { OptionPool } from './option-pool.ts'
@@ -22,8 +23,8 @@ export class VariantColumns {
   /** The tax classes that have occurred. The standard class is ''. */
   readonly #taxClassNames: string[] = []
   readonly #taxClassCodes = new Map<string, number>()
-  /** `prices` with the tax that was last asked for. `set` keeps them up to date. */
-  #taxed: { readonly tax: AddedTax; readonly prices: ListColumn } | null = null
+  /** By currency, `prices` with the tax that was last asked for. `set` keeps them up to date. */
+  readonly #taxed = new Map<string, { readonly tax: AddedTax; readonly prices: ListColumn }>()
   /** The distinct option values of a product in the merchant's order, as codes of `pool`. */
   readonly values = new ListColumn(Int32Array)
   /**
@@ -67,7 +68,7 @@ export class VariantColumns {
       id,
       Array.from(prices.values(), ({ taxClass }) => taxClass),
     )
-    this.#taxed?.prices.set(id, this.#addTax(id, this.#taxed.tax))
+    for (const taxed of this.#taxed.values()) taxed.prices.set(id, this.#addTax(id, taxed.tax))
     const ordered: number[] = []
     for (const { name, values: listed } of variants.length > 1 ? product.options : [])
       for (const value of listed) {
@@ -84,22 +85,23 @@ export class VariantColumns {
     return this.#taxClassCodes.getOrInsertComputed(name, () => this.#taxClassNames.push(name) - 1)
   }
 
-  #addTax(id: number, { add }: AddedTax): number[] {
+  #addTax(id: number, { add, currency }: AddedTax): number[] {
     const codes = [...this.#taxClasses.get(id)]
-    return Array.from(this.prices.get(id), (amount, at) =>
-      codes[at] === -1 ? amount : add(amount, this.#taxClassNames[codes[at]!] || null),
-    )
+    return Array.from(this.prices.get(id), (entered, at) => {
+      const amount = convertPrice(entered, currency)
+      return codes[at] === -1 ? amount : add(amount, this.#taxClassNames[codes[at]!] || null)
+    })
   }
 
   /** Returns `prices`, with a tax added if one is given. Each product's prices keep their sequence. */
   getPrices(tax: AddedTax | undefined): ListColumn {
     if (tax === undefined) return this.prices
-    if (this.#taxed?.tax.key !== tax.key) {
-      const prices = new ListColumn()
-      for (let id = 0; id < this.prices.ends.length; id += 1) prices.set(id, this.#addTax(id, tax))
-      this.#taxed = { tax, prices }
-    }
-    return this.#taxed.prices
+    const known = this.#taxed.get(tax.currency.code)
+    if (known?.tax.key === tax.key) return known.prices
+    const prices = new ListColumn()
+    for (let id = 0; id < this.prices.ends.length; id += 1) prices.set(id, this.#addTax(id, tax))
+    this.#taxed.set(tax.currency.code, { tax, prices })
+    return prices
   }
 
   /** Returns the codes of a product's attributes, except those that have the name of one of its options. */

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
+import { nameCurrency, withCurrency } from '#http/core/currencies.ts'
 import { listLanguages } from '#http/core/languages.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { readQuery } from '#http/core/routes/input.ts'
@@ -70,12 +71,14 @@ async function feedView(visit: AdminVisit): Promise<View> {
     'The color, size, material and pattern. <a>Choose which options or attributes have them</a>.',
     { a: linkTo('/admin/attributes') },
   )
-  const urls = listLanguages(shop).map(({ i18n, inOwnLanguage }) => {
-    const url = getBaseUrl(shop, context) + i18n.toPath(feedPath)
-    return html`<label
-      >${t('Feed URL')}${inOwnLanguage && ` (${i18n.locale})`} <input readonly value="${url}"
-    /></label>`
-  })
+  const codes = shop.node.currency.listOffered()
+  const urls = listLanguages(shop).flatMap(({ i18n, inOwnLanguage }) =>
+    codes.map((code) => {
+      const url = nameCurrency(withCurrency(shop, code), getBaseUrl(shop, context) + i18n.toPath(feedPath))
+      const note = [inOwnLanguage ? i18n.locale : [], codes.length > 1 ? code : []].flat().join(', ')
+      return html`<label>${t('Feed URL')}${note && ` (${note})`} <input readonly value="${url}" /></label>`
+    }),
+  )
   const body = html`${settingsHead(shop, '/admin/feed')}
     <div class="settings">
       ${listWarnings(shop).map(warningNotice)}

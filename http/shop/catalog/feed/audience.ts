@@ -34,16 +34,19 @@ export const audienceSetting: Setting<Audience> = {
 const usualWords: { readonly [value in keyof Audience]: ReadonlySet<string> } = {
   female:
     toNames(`female, women, womens, women's, women’s, woman, ladies, girls, weiblich, damen, frauen, mädchen,
-    femme, femmes, féminin, feminin, mujer, femenino, donna, femminile, dames, vrouw, vrouwelijk`),
+    femme, femmes, féminin, feminin, mujer, femenino, donna, femminile, dames, vrouw, vrouwelijk, kobieta, kobiety,
+    damskie, damska, damski, dam, kvinna, kvinnor`),
   male: toNames(`male, men, mens, men's, men’s, man, boys, männlich, mannlich, herren, männer, jungen, homme, hommes,
-    masculin, hombre, masculino, uomo, maschile, heren, mannelijk`),
+    masculin, hombre, masculino, uomo, maschile, heren, mannelijk, mężczyzna, mężczyźni, męskie, męska, męski,
+    herr, män`),
   unisex: toNames('unisex, unisexe, mixte, uniseks'),
-  newborn: toNames('newborn, newborns, neugeborene, nouveau né, nouveau-né'),
-  infant: toNames('infant, infants, baby, babies, babys, bébé, bébés'),
-  toddler: toNames('toddler, toddlers, kleinkind, kleinkinder, peuters'),
-  kids: toNames('kids, children, kinder, enfant, enfants, niños, ninos, bambini, kinderen'),
+  newborn: toNames('newborn, newborns, neugeborene, nouveau né, nouveau-né, noworodki, nyfödd'),
+  infant: toNames('infant, infants, baby, babies, babys, bébé, bébés, niemowlęta, spädbarn'),
+  toddler: toNames('toddler, toddlers, kleinkind, kleinkinder, peuters, småbarn'),
+  kids: toNames('kids, children, kinder, enfant, enfants, niños, ninos, bambini, kinderen, dzieci, barn'),
   // Google counts teenagers as adults.
-  adult: toNames('adult, adults, teens, erwachsene, adulte, adultes, adulto, adultos, adulti, volwassenen'),
+  adult: toNames(`adult, adults, teens, erwachsene, adulte, adultes, adulto, adultos, adulti, volwassenen,
+    dorośli, vuxen, vuxna`),
 }
 
 /** Google's two attributes, with their values and the names that usually mean them. */
@@ -51,12 +54,13 @@ const attributes = {
   gender: {
     values: ['female', 'male', 'unisex'],
     names: toNames(
-      'gender, target gender, geschlecht, zielgeschlecht, sexe, sexe cible, sexo, sesso, geslacht',
+      'gender, target gender, geschlecht, zielgeschlecht, sexe, sexe cible, sexo, sesso, geslacht, płeć, kön',
     ),
   },
   age_group: {
     values: ['newborn', 'infant', 'toddler', 'kids', 'adult'],
-    names: toNames(`age group, altersgruppe, tranche d'âge, tranche d’âge, grupo de edad, leeftijdsgroep`),
+    names: toNames(`age group, altersgruppe, tranche d'âge, tranche d’âge, grupo de edad, leeftijdsgroep,
+      grupa wiekowa, åldersgrupp`),
   },
 } as const
 

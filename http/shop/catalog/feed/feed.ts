@@ -2,6 +2,7 @@
 
 import type { Context } from 'hono'
 import { defineService, type AppContext } from '#http/core/context.ts'
+import { inQueryCurrency } from '#http/core/currencies.ts'
 import { readHeader } from '#http/core/routes/input.ts'
 import { publicFile } from '#http/core/routes/page.ts'
 import { acceptsEncoding } from '#http/core/server/compression.ts'
@@ -18,20 +19,22 @@ export const feedPath = '/feeds/google.xml'
  */
 const cacheSizeBytesMax = 64 * 1024 * 1024
 
-/** The cache of each language, keyed by the path of that language's home page. */
+/** The cache of each language and currency, keyed by the path of the language's home page and the code. */
 const getCaches = defineService(() => new Map<string, FeedSegments>())
 
 /**
- * Returns the feed cache of a language. Each language besides the shop's own gets a quarter of the memory.
+ * Returns the cache of a feed. Each language besides the shop's own gets a quarter of the memory, and each feed
+ * in a further currency a sixteenth.
  */
 function getSegments(shop: AppContext): FeedSegments {
-  const create = () => new FeedSegments(cacheSizeBytesMax / (shop.inOwnLanguage ? 4 : 1))
-  return getCaches(shop).getOrInsertComputed(shop.i18n.toPath('/'), create)
+  const { currencyCode = '', inOwnLanguage, i18n } = shop
+  const create = () => new FeedSegments(cacheSizeBytesMax / (currencyCode ? 16 : inOwnLanguage ? 4 : 1))
+  return getCaches(shop).getOrInsertComputed(i18n.toPath('/') + currencyCode, create)
 }
 
 /**
- * Yields the feed as compressed chunks. The content depends only on the request's language, so a client can't
- * bypass the cache and force the node to render it again.
+ * Yields the feed as compressed chunks. The content depends only on the request's language and currency, so a
+ * client can't bypass the cache and force the node to render it again.
  */
 async function* readFeed(shop: AppContext): AsyncGenerator<Chunk> {
   const { name, description = '' } = shop.branding.brand
@@ -48,13 +51,16 @@ async function* readPlainFeed(shop: AppContext): AsyncGenerator<Uint8Array> {
   for await (const chunk of readFeed(shop)) yield segments.getText(chunk)
 }
 
-function respond(shop: AppContext, context: Context): Response {
+function respond(base: AppContext, context: Context): Response {
+  const shop = inQueryCurrency(base, context)
   const isCompressed = acceptsEncoding(readHeader(context, 'accept-encoding') ?? '', 'gzip')
   const parts = isCompressed ? joinGzip(readFeed(shop)) : readPlainFeed(shop)
   const body = context.req.method === 'HEAD' ? null : ReadableStream.from(parts)
   return shop.responses.raw(body, 200, {
     'Content-Type': 'application/xml; charset=utf-8',
     Vary: 'Accept-Encoding',
+    // A new rate changes every price at once, so no cache may keep such a feed.
+    ...(shop.currencyCode && { 'Cache-Control': 'no-cache' }),
     ...(isCompressed ? { 'Content-Encoding': 'gzip' } : {}),
   })
 }

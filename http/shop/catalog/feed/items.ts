@@ -4,6 +4,7 @@
  */
 
 import type { AppContext, SharedContext } from '#http/core/context.ts'
+import { getCurrency, nameCurrency } from '#http/core/currencies.ts'
 import { listLanguages } from '#http/core/languages.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { escapeHtml } from '#http/core/ui/format.ts'
@@ -101,9 +102,9 @@ function renderUnitPricing({ unitPriceMeasurement: measurement }: Variant): stri
   )
 }
 
-function renderOffer({ node }: SharedContext, variant: Variant): string {
+function renderOffer(shop: SharedContext, variant: Variant): string {
   const money = ({ amount, currency }: Money): string =>
-    `${formatPrice(amount, node.catalog.currency().digits)} ${currency}`
+    `${formatPrice(amount, getCurrency(shop).digits)} ${currency}`
   const { price, barcode, weightGrams, requiresShipping } = variant
   const former = findFormerPrice(variant)
   return [
@@ -197,13 +198,13 @@ export function* renderItems(
   const details = omitNamed(product.attributes, product.options)
     .map((detail) => renderDetail(i18n, detail))
     .join('')
-  for (const variant of toShownProduct(shop.node, product).variants) {
+  for (const variant of toShownProduct(shop, product).variants) {
     const image = toImageLink(findPhoto(variant)?.src, base) ?? links[0]
     const others = links.filter((link) => link !== image).slice(0, additionalImagesMax)
     const parts = [
       attribute('id', toFeedId(variant.id)),
       attribute('title', formatTitle(title, translateVariantTitle(i18n, variant, toProductContext(product)))),
-      attribute('link', base + i18n.toPath(variantPath(product, variant))),
+      attribute('link', nameCurrency(shop, base + i18n.toPath(variantPath(product, variant)))),
       attribute('image_link', image),
       ...others.map((link) => attribute('additional_image_link', link)),
       shared,

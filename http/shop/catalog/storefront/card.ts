@@ -71,7 +71,7 @@ function showsMainPhoto({ node }: SharedContext, { product, variant, image }: Li
 export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false): Html {
   const { product: stored, variant, image } = listed
   const { i18n, node } = shop
-  const product = toShownProduct(node, stored)
+  const product = toShownProduct(shop, stored)
   const { variants } = product
   const isSoldOut = variants.every(({ id }) => node.stock.isSoldOut(id))
   const shipsLater = variants.every(

@@ -2,15 +2,19 @@
 
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
 import { findBackorderDate } from '#http/shop/catalog/backorders.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { convertDiscount } from '#node/shop/discounts/discount.ts'
 import { listWaived } from '#node/shop/quotes/quote.ts'
 import {
   type ShippingOption,
+  convertShippingRate,
   findFreeThreshold,
   findShippingRates,
   listShippingOptions,
@@ -27,21 +31,25 @@ export type Promises = {
   readonly shipsFree: boolean
 }
 
+/** Returns the promotions that a variant can earn, in the currency of the context. */
+function listAdvertised(shop: SharedContext, { id }: Variant) {
+  return shop.node.quotes.listAdvertised(id).map((one) => convertDiscount(one, getCurrency(shop)))
+}
+
 /**
  * Returns the cheapest delivery of one unit within the shop's country, and the rate or promotion that makes
  * it free from the lowest `minimum`. `waivers` are all promotions that can make it free. Shipping rates for
  * only a part of the country are ignored. Returns null if no rate delivers the variant.
  */
-function findDelivery(
-  { node }: SharedContext,
-  variant: Variant,
-  advertised = node.quotes.listAdvertised(variant.id),
-) {
-  const { country, shippingRates } = node.quotes.settings().value
+function findDelivery(shop: SharedContext, variant: Variant, advertised = listAdvertised(shop, variant)) {
+  const currency = getCurrency(shop)
+  const { country, shippingRates } = shop.node.quotes.settings().value
   const zone =
     country !== null && variant.requiresShipping ? findShippingRates(shippingRates, { country }) : []
-  const rates = zone.filter(({ pickup }) => pickup === undefined)
-  const { amount } = variant.price
+  const rates = zone
+    .filter(({ pickup }) => pickup === undefined)
+    .map((rate) => convertShippingRate(rate, currency))
+  const amount = convertPrice(variant.price.amount, currency)
   const weightGrams = variant.weightGrams ?? 0
   const [cheapest] = listShippingOptions(rates, weightGrams, amount).sort(ascending(({ price }) => price))
   if (cheapest === undefined) return null
@@ -58,12 +66,12 @@ function findDelivery(
   )
   // If all shipping is free, the note below the price already says so.
   const shipsFree = best!.minimum <= amount && shippingRates.some(({ price }) => price > 0)
-  return { ...best!, cheapest, waivers, shipsFree }
+  return { ...best!, amount, cheapest, waivers, shipsFree }
 }
 
 /**
  * Returns whether one unit ships free within the shop's country, although the shop has paid rates. `variant`
- * must have its entered price, without added tax.
+ * must have its entered price, not the shown one.
  */
 export function shipsFreeAtHome(shop: SharedContext, variant: Variant): boolean {
   return findDelivery(shop, variant)?.shipsFree ?? false
@@ -72,21 +80,21 @@ export function shipsFreeAtHome(shop: SharedContext, variant: Variant): boolean 
 /**
  * Returns a variant's promotions, and the texts about the cheapest delivery of one unit within the shop's
  * country. Of the rates and the promotions that make that delivery free, it names only the one with the
- * lowest minimum. `variant` must have its entered price, without added tax.
+ * lowest minimum. `variant` must have its entered price, not the shown one.
  */
 export function listPromises(shop: SharedContext, variant: Variant): Promises {
   const { i18n, node } = shop
   const { country } = node.quotes.settings().value
-  const { amount, currency } = variant.price
-  const advertised = node.quotes.listAdvertised(variant.id)
+  const advertised = listAdvertised(shop, variant)
   const toTitles = (some: typeof advertised): string[] =>
     some.flatMap(({ title }) => (title === undefined ? [] : i18n.translate(title, 'promotion')))
   const delivery = findDelivery(shop, variant, advertised)
   if (delivery === null) return { promotions: toTitles(advertised), delivery: [], shipsFree: false }
-  const { promotion, minimum, cheapest, waivers, shipsFree } = delivery
+  const { promotion, minimum, amount, cheapest, waivers, shipsFree } = delivery
   const texts = [findBackorderDate(shop, variant) === null ? deliveryText(i18n, cheapest) : '']
   if (promotion?.title === undefined) {
-    const shown = (): string => i18n.money(addTax(minimum, findAddedRate(node, variant)), currency)
+    const shown = (): string =>
+      i18n.money(addTax(minimum, findAddedRate(node, variant)), getCurrency(shop).code)
     if (shipsFree) texts.push(i18n.t('product.shipsFree'))
     else if (minimum > amount && minimum !== Infinity)
       texts.push(i18n.t('product.freeFrom', { amount: shown() }))

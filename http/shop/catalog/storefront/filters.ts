@@ -23,6 +23,8 @@ export type FacetPanel = {
   /** The number of products in the list. */
   readonly total: number
   readonly currency: Currency
+  /** The code of `currency` if it is not the shop's own. Links with price bounds name it. */
+  readonly currencyCode?: string | undefined
   readonly i18n: I18n
   /** The locale of the price inputs, if it is not that of `i18n`. */
   readonly locale?: string
@@ -131,14 +133,14 @@ function namesMenu(panel: FacetPanel, name: Facet, counts: readonly FacetCount[]
 }
 
 function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' {
-  const { path, currency, i18n, locale = i18n.locale } = panel
+  const { path, currency, currencyCode = '', i18n, locale = i18n.locale } = panel
   const { minPrice, maxPrice, ...others } = panel.filter
   if ((minPrice ?? maxPrice) === undefined && (price === null || price.min === price.max || panel.total < 2))
     return ''
   const bands = (price?.bands ?? []).map(({ count, ...band }) => {
     const from = i18n.money(band.minPrice, currency.code)
     const to = i18n.money(band.maxPrice, currency.code)
-    const range = { minPrice: String(band.minPrice), maxPrice: String(band.maxPrice) }
+    const range = { minPrice: String(band.minPrice), maxPrice: String(band.maxPrice), currency: currencyCode }
     return filterLink(panel, range, from === to ? from : `${from} – ${to}`, count)
   })
   const field = (name: string, label: string, placeholder: string, amount: QueryValues[string]): Html =>
@@ -188,7 +190,7 @@ export function activeFilters(panel: FacetPanel, others: readonly Html[] = []): 
   const active = Object.entries({ category, vendor, tag, price: priceRange(panel) })
   const links = active.flatMap(([name, text]) => {
     if (text === undefined) return []
-    const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }
+    const none = name === 'price' ? { minPrice: '', maxPrice: '', currency: '' } : { [name]: '' }
     return [
       removalLink(i18n, path + toQueryString({ ...filter, ...none }), toLabel(panel, name, String(text))),
     ]

@@ -1,7 +1,9 @@
 /** The storefront's product list and search, served from the local replica of the catalog. */
 
 import { html } from 'hono/html'
+import type { z } from 'zod'
 import type { SharedContext } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { listLimitDefault, listLimitMax, queryTextLengthMax } from '#http/core/limits.ts'
 import { collectionPath } from '#http/core/paths.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
@@ -28,8 +30,9 @@ import {
   listShownProducts,
 } from '#http/shop/catalog/actions.ts'
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
-import { findAddedTax } from '#http/shop/catalog/shown-prices.ts'
+import { convertQuery, findAddedTax } from '#http/shop/catalog/shown-prices.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
 import {
   optionValuesMax,
   type FacetCount,
@@ -39,6 +42,7 @@ import {
 } from '#node/shop/search/product-query.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { descending } from '#util/lists.ts'
+import { priceAmountMax } from '#util/money.ts'
 import { card } from './card.ts'
 import { describeCorrection } from './correction.ts'
 import {
@@ -164,11 +168,12 @@ function getListHeaders({ isWhole, isPartial }: { isWhole: boolean; isPartial: b
  * @throws `invalid-request`
  */
 function readListQuery({ shop, query: given, queries }: SharedVisit) {
+  const currency = getCurrency(shop)
   const option = [...new Set(queries?.['option'])].filter(Boolean)
   const options = option.length > 0 && { option: option.slice(0, optionValuesMax) }
   const { q: typed = '' } = given
   const q = typed.slice(0, queryTextLengthMax).toWellFormed()
-  const { params, isPriceInvalid } = parseTypedFilters({ ...given, q }, shop.node.catalog.currency())
+  const { params, isPriceInvalid } = parseTypedFilters({ ...given, q }, currency)
   const { i18n } = shop
   const problems = [
     isPriceInvalid ? i18n.t('catalog.priceInvalid') : [],
@@ -176,8 +181,31 @@ function readListQuery({ shop, query: given, queries }: SharedVisit) {
     q.length < typed.length ? i18n.t('catalog.searchCut', { max: queryTextLengthMax }) : [],
   ].flat()
   const query = checkQuery({ ...params, ...options }, productsQuery)
-  const filter: QueryValues = { ...toFilter(query), ...options }
+  // A link's bounds are in the currency that it names, or else in the shop's own. So the merchant's link to
+  // gifts under €50 keeps its meaning in every currency. Typed prices are in the currency of the page.
+  for (const name of ['minPrice', 'maxPrice'] as const)
+    if (given[name] && given['currency']?.toUpperCase() !== currency.code)
+      query[name] = Math.min(convertPrice(query[name]!, currency), priceAmountMax)
+  const named = (query.minPrice ?? query.maxPrice) !== undefined &&
+    shop.currencyCode && { currency: currency.code }
+  const filter: QueryValues = { ...toFilter(query), ...options, ...named }
   return { query, filter, problems }
+}
+
+/** Returns the catalog's query for a list, which filters and sorts by the prices that the list shows. */
+function toListQuery(
+  shop: SharedContext,
+  collection: Collection | null,
+  query: z.output<typeof productsQuery>,
+  tagHandles: string[],
+): ProductQuery {
+  const wanted = {
+    ...(collection === null ? toProductQuery(query, 'active') : toScopedQuery(collection, query)),
+    addedTax: findAddedTax(shop),
+    ...(tagHandles.length > 0 && { tagHandles }),
+    nearest: true,
+  }
+  return withEqualValues(shop, convertQuery(shop, wanted))
 }
 
 /**
@@ -186,16 +214,11 @@ function readListQuery({ shop, query: given, queries }: SharedVisit) {
  */
 export function productList(visit: SharedVisit, collection: Collection | null, tagHandles: string[] = []) {
   const { shop } = visit
-  const { i18n, node } = shop
-  const { catalog, search } = node
-  const currency = catalog.currency()
+  const { i18n, node, currencyCode } = shop
+  const { search } = node
+  const currency = getCurrency(shop)
   const { query, filter, problems } = readListQuery(visit)
-  const wanted = withEqualValues(shop, {
-    ...(collection === null ? toProductQuery(query, 'active') : toScopedQuery(collection, query)),
-    addedTax: findAddedTax(node),
-    ...(tagHandles.length > 0 && { tagHandles }),
-    nearest: true,
-  })
+  const wanted = toListQuery(shop, collection, query, tagHandles)
   const translate = createFilterTranslator(shop, wanted)
   const found = search.products(wanted)
   const listPath = collection === null ? '/products' : collectionPath(collection)
@@ -206,7 +229,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
     tagHandles.length === 0
       ? []
       : [removalLink(i18n, listPath + toQueryString(filter), tagHandles.join(' + '))]
-  const panel = { path, filter, total: found.total, currency, i18n, translate }
+  const panel = { path, filter, total: found.total, currency, currencyCode, i18n, translate }
   const q = query.q?.trim() ?? ''
   const topic = collection?.title ?? query.category ?? query.tag
   const topicContext = collection ? 'collection' : query.category === undefined ? 'tag' : 'category'

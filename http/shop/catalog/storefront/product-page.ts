@@ -246,7 +246,7 @@ function relatedProducts(shop: SharedContext, to: Product): Html | '' {
 /** Renders a product with the variant that the query selects. */
 export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored: Product): View {
   const { i18n } = shop
-  const product = withVendorAttributes(shop.node, toShownProduct(shop.node, stored))
+  const product = withVendorAttributes(shop.node, toShownProduct(shop, stored))
   const { handle, tags, vendor } = product
   const { title, description, seoTitle, seoDescription } = translateProductTexts(i18n, product)
   const chosen = selectVariant(product, query, ({ id }) => shop.node.stock.isSoldOut(id))

@@ -5,6 +5,7 @@
 
 import { hash } from 'node:crypto'
 import type { SharedContext } from '#http/core/context.ts'
+import { getCurrency, nameCurrency } from '#http/core/currencies.ts'
 import { collectionPath } from '#http/core/paths.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -132,7 +133,7 @@ function describeAvailability(shop: SharedContext, variant: Variant): object {
 
 function describeOffer(shop: SharedContext, variant: Variant, url: string): object {
   const describePrice = ({ amount, currency }: Money) => ({
-    price: formatPrice(amount, shop.node.catalog.currency().digits),
+    price: formatPrice(amount, getCurrency(shop).digits),
     priceCurrency: currency,
   })
   const former = findFormerPrice(variant)
@@ -162,7 +163,7 @@ function describeVariant(shop: SharedContext, product: Product, variant: Variant
     sku: toFeedId(id),
     gtin: toGtin(barcode),
     weight: weightGrams ? describeMeasure(weightGrams, 'g') : undefined,
-    offers: describeOffer(shop, variant, url),
+    offers: describeOffer(shop, variant, nameCurrency(shop, url)),
   }
 }
 

@@ -71,7 +71,8 @@ function productGrid(shop: SharedContext, products: readonly ListedProduct[]): H
  * Returns a function that finds the first products of a collection. It caches each result, so the catalog is
  * scanned only once per collection.
  */
-function createFinder({ node }: SharedContext, sections: readonly Section[]) {
+function createFinder(shop: SharedContext, sections: readonly Section[]) {
+  const { node } = shop
   const limits = sections.flatMap((section) => (section.type === 'collection' ? section : []))
   const found = new Map<string | null, ProductPage>()
   return (collection: Collection | null): ProductPage =>
@@ -81,7 +82,7 @@ function createFinder({ node }: SharedContext, sections: readonly Section[]) {
       return node.search.products(
         collection === null
           ? newest
-          : { ...toCollectionQuery(collection, limit), addedTax: findAddedTax(node) },
+          : { ...toCollectionQuery(collection, limit), addedTax: findAddedTax(shop) },
       )
     })
 }

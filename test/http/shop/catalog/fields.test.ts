@@ -32,7 +32,7 @@ const productExample: Required<Omit<ProductFields, 'variants'>> = {
   seoDescription: 'Fresh every spring',
   metadata: { supplier: 'Kyoto Trading' },
 }
-const variantExample: Required<Omit<Variant, 'id' | 'priorPrice'>> = {
+const variantExample: Required<Omit<Variant, 'id' | 'priorPrice' | 'reducedAt'>> = {
   sku: parseSku('TEA-L'),
   options: { Size: 'Large' },
   title: 'Large tin',

@@ -90,7 +90,7 @@ export type Records<Of extends Fields> = { readonly fields: Of }
 
 /**
  * A product. Its titles are in the shopper's language, but its category, tags and attributes are not.
- * Amounts are in minor units.
+ * Amounts are in minor units of the shop's own currency.
  */
 export type Product = {
   readonly handle: string
@@ -117,6 +117,7 @@ export type Line = {
   readonly sku: string | null
   readonly title: string
   readonly quantity: number
+  /** In minor units of the shop's own currency. */
   readonly unitPrice: number
   /** The id of the variant. */
   readonly variant: string
@@ -130,7 +131,10 @@ export type Line = {
   readonly requiresShipping: boolean
   readonly fields: FieldValues
 }
-/** An order. It has no number until it is placed. docs/extending/api/orders.md lists the statuses. */
+/**
+ * An order. It has no number until it is placed. docs/extending/api/orders.md lists the statuses. Amounts
+ * outside `charged` are in the shop's own currency, converted at the order's rate for the books.
+ */
 export type Order = {
   readonly id: string
   readonly number: string | null
@@ -143,6 +147,8 @@ export type Order = {
   readonly locale: string | null
   /** What the customer owes. Below 0, a refund is due. */
   readonly balance: number
+  /** The amounts in the currency that the customer pays. Show these to the customer. */
+  readonly charged: { readonly currency: string; readonly total: number; readonly balance: number }
   readonly lines: readonly Line[]
   /** Whether the order is placed, has nothing left to pay, and is not canceled, refunded or on hold. */
   readonly isPaid: boolean
@@ -212,7 +218,10 @@ export type QuoteRequest = {
   readonly lines: readonly Line[]
   /** The sum of the lines, before any discount. */
   readonly subtotal: number
+  /** The shop's own currency, which is that of `lines` and `subtotal`. */
   readonly currency: string
+  /** The currency in which the shopper pays. */
+  readonly chargedCurrency: string
   /**
    * The recipient's address or, if no line needs shipping, the address that the invoice bills. Any part may be
    * missing, even when an order is placed through the API.
@@ -278,6 +287,11 @@ export type ShippingOption = {
   readonly code: string
   /** A whole number of minor units. It includes tax if the shop's prices do. */
   readonly price: number
+  /**
+   * The currency of `price`. The default is the shop's own, which Souk converts like the merchant's rates. A
+   * price in the request's `chargedCurrency` stays as it is. Any other currency is an error.
+   */
+  readonly currency?: string
   readonly deliveryDays?: { readonly min: number; readonly max: number }
   /**
    * Set it if the parcel goes to a pickup point, with the point's address in `name` and its id in `code`. The

@@ -145,8 +145,12 @@ export type Shop = {
    * precedence. With `values`, the text is in ICU MessageFormat.
    */
   readonly t: (text: Text, values?: { readonly [name: string]: string | number }) => string
-  /** Formats an amount in minor units of the shop's currency. */
-  readonly money: (amount: number) => string
+  /**
+   * Formats an amount in minor units of `currency`, which is the shop's own by default. In the quote hook, and
+   * in the storefront's slots other than `order`, an amount without a `currency` is converted like a price to
+   * the shopper's currency.
+   */
+  readonly money: (amount: number, currency?: string) => string
   /** Renders the value of a `richText` field, without scripts or anything else that is unsafe. */
   readonly richText: (value: string) => Html
   /** Renders the value of an `image` field, in the resolution that fits the size. The default is `card`. */

@@ -10,14 +10,17 @@ import { buyerExemptionSchema, toOrderExemption } from '#http/shop/quotes/buyer-
 import { quoteHooks, type HookAnswer, type HookInput } from '#http/shop/quotes/hooks.ts'
 import type { QuoteHook, QuoteRequest, Text } from '#node/extension.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
+import { cartTotal } from '#node/shop/carts/pricing.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
 import { offeredOptionsMax } from '#node/shop/quotes/offer.ts'
 import { getTaxAddress } from '#node/shop/quotes/places.ts'
 import { shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
 import type { UserId } from '#util/ids.ts'
+import { currencySchema } from '#util/money.ts'
 import { parse, textSchema } from './content.ts'
 import { functionSchema, withDeadline } from './routes.ts'
 import type { Scope } from './scope.ts'
-import { createShop, findShopper, toLines } from './shop.ts'
+import { createPricedShop, findShopper, toLines } from './shop.ts'
 import { declareTexts, translateForShopper } from './texts.ts'
 
 const hookTimeoutMs = 3_000
@@ -32,6 +35,7 @@ const optionSchema = z.strictObject({
     .pipe(shape.name),
   code: shape.code.unwrap(),
   price: shape.price,
+  currency: currencySchema.optional(),
   isPickupPoint: shape.isPickupPoint,
   deliveryDays: shape.deliveryDays.refine((days) => days === null || days.min <= days.max).default(null),
 })
@@ -62,13 +66,28 @@ function toQuestion(shop: AppContext, name: string, cart: CartView, { contact = 
     contact,
     shop.node.quotes.requiresShipping(cart),
   )
+  const lines = toLines(shop, name, cart.items)
   return {
-    lines: toLines(shop, name, cart.items),
-    subtotal: cart.total,
-    currency: cart.currency,
+    lines,
+    subtotal: cartTotal(lines),
+    currency: shop.node.currency.own().code,
+    chargedCurrency: cart.currency,
     address: { country, region, postalCode, city, address, company, vatId },
     fields: readFields(shop, 'checkout', name, metadata),
   } satisfies Question
+}
+
+/**
+ * Returns a hook's shipping option with its price in the cart's currency.
+ * @throws Error if it names a currency that is neither the shop's nor the cart's.
+ */
+function convertOption({ node }: AppContext, question: Question, given: z.output<typeof optionSchema>) {
+  const { currency = question.currency, ...option } = given
+  const { chargedCurrency } = question
+  if (currency === chargedCurrency) return option
+  if (currency !== question.currency)
+    throw new Error(`a price in ${currency} can’t be charged in ${chargedCurrency}`)
+  return { ...option, price: convertPrice(option.price, node.currency.resolve(chargedCurrency)) }
 }
 
 /**
@@ -88,15 +107,21 @@ export function toQuoteFills(scope: Scope, hook: QuoteHook, options: unknown): F
     const translate = (text: Text | undefined) => text && translateForShopper(shop.i18n, text)
     try {
       const result = await withDeadline(scope, hookTimeoutMs, (signal) =>
-        hook(createShop(shop, scope.name), {
+        hook(createPricedShop(shop, scope.name), {
           ...question,
           client,
           shopper: () => findShopper(shop, user),
           signal,
         }),
       )
-      const { shipping, replacesRates, taxExemption, vatIdNotice, refusal } =
-        parse('its result', resultSchema, result) ?? {}
+      const {
+        shipping: given,
+        replacesRates,
+        taxExemption,
+        vatIdNotice,
+        refusal,
+      } = parse('its result', resultSchema, result) ?? {}
+      const shipping = given?.map((option) => convertOption(shop, question, option))
       const exemption = taxExemption && toOrderExemption(taxExemption)
       return {
         offer: (shipping ?? exemption) && { shipping, replacesRates, exemption },

@@ -7,6 +7,7 @@ import type { Context } from 'hono'
 import { z } from 'zod'
 import { actingAs, currentActor } from '#http/core/auth/actor.ts'
 import { type AppContext, defineService } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { inLanguage, listLanguages } from '#http/core/languages.ts'
 import { check } from '#http/core/routes/input.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
@@ -20,6 +21,7 @@ import { productPath } from '#http/shop/catalog/paths.ts'
 import type { Batch, Line, Order, Product, Shop, WritableShop, Shopper } from '#node/extension.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Product as StoredProduct } from '#node/shop/catalog/product.ts'
+import { convertPrice, toBookAmount } from '#node/shop/currency/conversion.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getLedger, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
@@ -87,7 +89,8 @@ export function toProduct({ node, i18n }: AppContext, product: StoredProduct): P
     id: variant.id,
     sku: variant.sku,
     title: translateVariantTitle(i18n, variant, toProductContext(product)),
-    price: variant.price.amount,
+    // Read the price from the catalog, because a page's product may be converted to the shopper's currency.
+    price: node.catalog.variant(variant.id)?.price ?? 0,
     // Use a getter, so that a cached page depends on the stock only if the extension reads this property.
     get isSoldOut() {
       return node.stock.isSoldOut(variant.id)
@@ -115,14 +118,22 @@ type StoredLine = Pick<Line, 'sku' | 'title' | 'quantity' | 'unitPrice'> & {
   readonly metadata?: Metadata | undefined
 }
 
-/** Returns the lines of a cart or an order as the extension `name` sees them. */
-export function toLines(shop: AppContext, name: string, lines: readonly StoredLine[]): Line[] {
+/**
+ * Returns the lines of a cart or an order as the extension `name` sees them. `getPrice` returns a line's price
+ * in the shop's own currency. By default that is the catalog's price, because a cart may be converted.
+ */
+export function toLines(
+  shop: AppContext,
+  name: string,
+  lines: readonly StoredLine[],
+  getPrice = (line: StoredLine) => shop.node.catalog.variant(line.variant)?.price ?? 0,
+): Line[] {
   const { catalog, quotes } = shop.node
-  return lines.map(({ variant, sku, title, quantity, unitPrice, metadata }) => ({
+  return lines.map(({ variant, sku, title, quantity, metadata }, index) => ({
     sku,
     title,
     quantity,
-    unitPrice,
+    unitPrice: getPrice(lines[index]!),
     variant,
     product: catalog.variant(variant)?.handle ?? null,
     weightGrams: quotes.weightGrams(variant),
@@ -133,7 +144,7 @@ export function toLines(shop: AppContext, name: string, lines: readonly StoredLi
 
 /** Returns an order as the extension `name` sees it, without its contact. */
 export function toOrder(shop: AppContext, name: string, order: OrderRecord): Order {
-  const { id, number, status, createdAt } = order
+  const { id, number, status, createdAt, currency, conversion } = order
   const { total, lines } = getCurrent(order)
   const { balance } = getLedger(order)
   return {
@@ -141,10 +152,11 @@ export function toOrder(shop: AppContext, name: string, order: OrderRecord): Ord
     number,
     status,
     createdAt,
-    total,
+    total: toBookAmount(total, conversion),
     locale: order.locale ?? null,
-    balance,
-    lines: toLines(shop, name, lines),
+    balance: toBookAmount(balance, conversion),
+    charged: { currency, total, balance },
+    lines: toLines(shop, name, lines, ({ unitPrice }) => toBookAmount(unitPrice, conversion)),
     isPaid: isSale(status) && balance <= 0 && (order.holds ?? []).length === 0,
     fields: readFields(shop, 'checkout', name, getStaffMetadata(order)),
   }
@@ -181,7 +193,7 @@ export function createShop(shop: AppContext, name: string, staffLocale?: string)
       staffLocale === undefined
         ? translateForShopper(shop.i18n, text, values)
         : translate(text, staffLocale, values),
-    money: (amount) => shop.i18n.money(amount, catalog.currency().code),
+    money: (amount, currency = catalog.currency().code) => shop.i18n.money(amount, currency),
     richText: (value) => template`<div class="description">${safeDescription(value) as string}</div>`,
     image: (src, alt, size = 'card') => template`${productImage(src, alt, size) as string}`,
     product(handle) {
@@ -209,6 +221,18 @@ export function createShop(shop: AppContext, name: string, staffLocale?: string)
     log: (message, fields) => shop.logger.info({ extension: name, fields }, message),
     ...createTokens(shop, name),
   }
+}
+
+/**
+ * Like `createShop`, for a part that stands among the shopper's prices. Its `money` converts an amount that
+ * names no currency like those prices.
+ */
+export function createPricedShop(shop: AppContext, name: string): Shop {
+  const money: Shop['money'] = (amount, code) => {
+    const shown = getCurrency(shop)
+    return shop.i18n.money(code === undefined ? convertPrice(amount, shown) : amount, code ?? shown.code)
+  }
+  return Object.assign(createShop(shop, name), { money })
 }
 
 /**

@@ -27,7 +27,7 @@ import { trackValue } from '#util/read-set.ts'
 import { parse, textSchema, toHtml } from './content.ts'
 import { functionSchema, permissionSchema, withDeadline } from './routes.ts'
 import { runInScope, type Scope } from './scope.ts'
-import { createShop, toLines, toOrder, toProduct } from './shop.ts'
+import { createPricedShop, createShop, toLines, toOrder, toProduct } from './shop.ts'
 
 /** How long a page waits for the HTML that an extension inserts into it (a "part"). */
 const partTimeoutMs = 500
@@ -94,7 +94,7 @@ export class PartGuard {
     if (this.#admit(shop)) {
       const startedAtMs = performance.now()
       try {
-        return runInScope(this.#scope, () => render(createShop(shop, this.#scope.name), shop))
+        return runInScope(this.#scope, () => render(createPricedShop(shop, this.#scope.name), shop))
       } catch (error) {
         this.#report(shop, error)
       } finally {
@@ -209,7 +209,9 @@ const adapters: Adapters = {
     cartNotices.fill({
       render(app, { items }) {
         const translated = items.map((item) => ({ ...item, title: translateItemTitle(app, item) }))
-        return guard.wait(app, (shop) => own(shop, { lines: toLines(app, name, translated) }))
+        return guard.wait(app, () =>
+          own(createPricedShop(app, name), { lines: toLines(app, name, translated) }),
+        )
       },
     }),
   order: (own, guard, name) =>

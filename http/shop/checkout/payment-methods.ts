@@ -1,6 +1,7 @@
 /** Determines which payment methods are available for an order. */
 
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { readCart } from '#http/shop/carts/actions.ts'
 import { findOrderByKey, type Attempt } from '#http/shop/orders/order-contact.ts'
@@ -15,8 +16,8 @@ import { type FieldError, invalidField } from '#util/field-errors.ts'
 import { quoteCart } from './quote.ts'
 
 /**
- * Returns the properties of a purchase that determine its payment methods: the total, whether it needs
- * shipping, and the destination country. For a pickup, the country is the shop's own.
+ * Returns the properties of a purchase that determine its payment methods: the total, its currency,
+ * whether it needs shipping, and the destination country. For a pickup, the country is the shop's own.
  */
 export function toPurchase(
   { node }: AppContext,
@@ -30,7 +31,7 @@ export function toPurchase(
     node.quotes.estimate(cart, { destination, shippingMethod, offer }).quote.shippingMethod?.pickup !==
       undefined
   const country = isPickup ? home : (destination.country ?? home)
-  return { total, requiresShipping: node.quotes.requiresShipping(cart), country }
+  return { total, currency: cart.currency, requiresShipping: node.quotes.requiresShipping(cart), country }
 }
 
 /** Returns whether the `hash` of an order is for this cart at its current prices, with any total. */
@@ -51,9 +52,9 @@ async function findTotal({ shop, context }: AppRequest, cart: CartView, body: Or
 }
 
 /**
- * Returns the properties of an order that determine its payment methods: total, need for shipping, and
- * country. Returns an empty object if the requested payment method doesn't depend on them, which avoids
- * reading the cart.
+ * Returns the properties of an order that determine its payment methods: total, currency, need for
+ * shipping, and country. Returns only the currency if the requested payment method doesn't depend on the
+ * rest, which avoids reading the cart.
  */
 async function readPurchase(
   attempt: Attempt & AppRequest,
@@ -62,11 +63,18 @@ async function readPurchase(
 ): Promise<Purchase> {
   const { shop, user } = attempt
   const { payments, gateways } = shop.node
-  const wanted = body.paymentMethod ?? payments.listMethods()[0]
+  const currency = getCurrency(shop).code
+  const wanted = body.paymentMethod ?? payments.listMethods({ currency })[0]
   const total = readShownTotal(body.hash)
   const mayExceedLimits =
-    gateways.list().length > 0 && (total === null || payments.listMethods({ total })[0] !== 'online')
-  if (wanted !== 'on-delivery' && !(wanted === 'online' && mayExceedLimits)) return {}
+    gateways.list().length > 0 &&
+    (total === null || payments.listMethods({ total, currency })[0] !== 'online')
+  // Without a method for the currency, read the total too, because a free order needs no method.
+  const needsCart =
+    wanted === 'on-delivery' ||
+    (wanted === 'online' && mayExceedLimits) ||
+    (wanted === undefined && !payments.isPayable({ currency }))
+  if (!needsCart) return { currency }
   const cart = known ?? (await readCart(shop, user))
   // Don't restrict the payment methods for an empty cart. Placing the order reports `empty-cart`, which is
   // the more useful error.
@@ -79,6 +87,8 @@ async function readPurchase(
 function explainRefusal({ node }: AppContext, method: PaymentMethod | undefined, purchase: Purchase): string {
   if (method === undefined) return 'no payment method can take this order'
   if (!node.payments.listMethods().includes(method)) return 'must be one of GET /api/payment-methods'
+  const { currency } = purchase
+  if (!node.payments.listMethods({ currency }).includes(method)) return 'is not offered in this currency'
   if (method === 'online') return 'the total is too small or too large for an online payment'
   return purchase.requiresShipping === false
     ? 'needs an item that is shipped'

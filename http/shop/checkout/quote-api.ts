@@ -105,7 +105,7 @@ export const quoteRoutes = [
         shortages: await listShortages(shop, cart),
         paymentMethods: shop.node.payments
           .listMethods(purchase)
-          .map((id) => describeMethod(shop, id, purchase.total)),
+          .map((id) => describeMethod(shop, id, purchase)),
         isPayable: shop.node.payments.isPayable(purchase),
         isVatIdSuspect: await isVatIdSuspect(contact.vatId),
         vatIdNotice: quoted.vatIdNotice,

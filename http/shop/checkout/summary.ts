@@ -93,8 +93,11 @@ export function shippingFields(checkout: PricedCheckout): Html {
  * Returns whether the shop's only payment method is online payment through a single provider. The checkout
  * then shows no choice of a payment method.
  */
-function isOnlineOnly({ shop }: Checkout): boolean {
-  return shop.node.payments.listMethods().join() === 'online' && shop.node.gateways.listOffered().length === 1
+function isOnlineOnly({ shop: { node }, cart: { currency } }: Checkout): boolean {
+  return (
+    node.payments.listMethods({ currency }).join() === 'online' &&
+    node.gateways.listOffered({ currency }).length === 1
+  )
 }
 
 /** Returns the message that explains why no payment method is available for the order, or '' if one is. */
@@ -103,12 +106,14 @@ export function paymentRefusalText({ shop, cart, purchase }: PricedCheckout): st
   if (node.payments.isPayable(purchase)) return ''
   if (node.payments.hasProvider && node.payments.listMethods().length === 0)
     return i18n.t('pay.none.provider')
+  const { currency } = cart
+  if (node.payments.listMethods({ currency }).length === 0) return i18n.t('pay.none.currency', { currency })
   const reason = node.payments.hasProvider
     ? 'amount'
     : purchase.requiresShipping === true
       ? 'country'
       : 'items'
-  return i18n.t(`pay.none.${reason}`, { total: i18n.money(purchase.total ?? 0, cart.currency) })
+  return i18n.t(`pay.none.${reason}`, { total: i18n.money(purchase.total ?? 0, currency) })
 }
 
 /**
@@ -118,7 +123,7 @@ export function paymentRefusalText({ shop, cart, purchase }: PricedCheckout): st
 export function paymentRemark(checkout: PricedCheckout): Html {
   const refusal = paymentRefusalText(checkout)
   const isNext = isOnlineOnly(checkout) && checkout.quoted.quote.total > 0
-  const marks = brandMarks(checkout.shop.node.gateways.listBrands())
+  const marks = brandMarks(checkout.shop.node.gateways.listBrands(checkout.cart.currency))
   const next = isNext
     ? html`<p class="pay-next">${checkout.shop.i18n.t('checkout.payNext')} ${marks}</p>`
     : ''

@@ -3,16 +3,15 @@ import { nameBrands } from '#http/shop/orders/payment/brands.ts'
 import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.ts'
 
 /**
- * Returns the name and description of a payment method for the checkout. `total` is in minor units of `currency`, if it is
- * known. Bank details are omitted: the shopper gets them after ordering, with the order number as the
- * reference.
+ * Returns the name and description of a payment method for the checkout. Bank details are omitted: the shopper
+ * gets them after ordering, with the order number as the reference.
  */
-export function describeMethod(shop: AppContext, id: PaymentMethod, total?: number, currency?: string) {
+export function describeMethod(shop: AppContext, id: PaymentMethod, purchase: Purchase) {
   const { i18n, node } = shop
   const own = id === 'on-delivery' ? node.payments.settings().value.onDelivery.instructions : ''
   const description = i18n.translate(own, 'payment') || i18n.t(`pay.about.${id}`)
   if (id !== 'online') return { id, name: i18n.t(`pay.method.${id}`), description }
-  const offered = node.gateways.listOffered({ total, currency })
+  const offered = node.gateways.listOffered(purchase)
   const gateways = offered.map((one) => ({
     id: one.id,
     name: nameBrands(i18n, [one]),
@@ -35,11 +34,7 @@ export type PaymentChoice = {
 /** Returns the choices for a purchase: one for each gateway, and one for each other method. */
 export function listPaymentChoices(shop: AppContext, purchase: Purchase): PaymentChoice[] {
   return shop.node.payments.listMethods(purchase).flatMap((method): PaymentChoice[] => {
-    const {
-      name,
-      description,
-      gateways = [],
-    } = describeMethod(shop, method, purchase.total, purchase.currency)
+    const { name, description, gateways = [] } = describeMethod(shop, method, purchase)
     if (gateways.length === 0) return [{ value: method, name, description, brands: [] }]
     return gateways.map((one) => ({
       value: gateways.length === 1 ? method : `${method}:${one.id}`,

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppRequest } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { anybody } from '#http/core/routes/endpoint.ts'
 import { pathParameter, readBody } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
@@ -48,13 +49,17 @@ async function receiveWebhook({ shop, context }: AppRequest, gateway: string) {
  */
 export const paymentRoutes = [
   anybody.get('/api/payment-methods', {
-    summary: 'List the payment methods that the shop has. A cart’s quote lists those that can take it',
+    summary:
+      'List the payment methods that the shop has in a currency. A cart’s quote lists those that can take it',
     cost: costs.local,
     isTranslated: true,
     responses: { 200: z.object({ methods: z.array(methodResponse) }) },
-    handler: ({ shop }) => ({
-      methods: shop.node.payments.listMethods().map((id) => describeMethod(shop, id)),
-    }),
+    handler: ({ shop }) => {
+      const purchase = { currency: getCurrency(shop).code }
+      return {
+        methods: shop.node.payments.listMethods(purchase).map((id) => describeMethod(shop, id, purchase)),
+      }
+    },
   }),
   anybody.post('/api/stripe/webhook', {
     summary: 'Receive an event from Stripe. Only Stripe calls it',

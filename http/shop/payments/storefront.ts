@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AppRequest, SharedContext } from '#http/core/context.ts'
+import { getCurrency } from '#http/core/currencies.ts'
 import { seeOther, visitors } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { buttonLink, paragraph, quietNotice, strongText, textLink } from '#http/core/ui/components.ts'
@@ -94,7 +95,7 @@ export const payPages = [
 ]
 
 /** Renders the payment brands that the shop accepts, for the storefront's footer. */
-export function footerBrands({ node }: SharedContext): StorefrontParts {
-  const marks = brandMarks(node.gateways.listBrands())
+export function footerBrands(shop: SharedContext): StorefrontParts {
+  const marks = brandMarks(shop.node.gateways.listBrands(getCurrency(shop).code))
   return marks === '' ? {} : { footer: marks }
 }

@@ -66,11 +66,7 @@ export class GatewayService {
   readonly #context: PaymentContext
   readonly #reconcilers: readonly Reconciler[]
   readonly #refreshedMs = new LruMap<OrderId, number>(refreshedMax)
-  readonly #readBrands = trackValue(() =>
-    this.listOffered()
-      .flatMap(({ brands }) => brands)
-      .join('\n'),
-  )
+  readonly #brandReaders = new Map<string, () => string>()
   #nextRefreshMs = -Infinity
 
   constructor(context: PaymentContext, clients: readonly GatewayClient[]) {
@@ -150,11 +146,18 @@ export class GatewayService {
   }
 
   /**
-   * Returns the brands of the offered gateways. A cached page may call this, because the read is tracked, and
-   * a change invalidates the page.
+   * Returns the brands of the gateways that are offered in a currency. A cached page may call this, because the
+   * read is tracked, and a change invalidates the page.
    */
-  listBrands(): string[] {
-    return [...new Set(this.#readBrands().split('\n').filter(Boolean))]
+  listBrands(currency: string): string[] {
+    const read = this.#brandReaders.getOrInsertComputed(currency, () =>
+      trackValue(() =>
+        this.listOffered({ currency })
+          .flatMap(({ brands }) => brands)
+          .join('\n'),
+      ),
+    )
+    return [...new Set(read().split('\n').filter(Boolean))]
   }
 
   /** Returns the gateways that are in test mode, where payments move no real money. */

@@ -43,7 +43,8 @@ function toRow({ node }: AppContext, order: OrderRecord) {
   const lines = listUnshippedLines(order)
   const grams = sumBy(lines, ({ variant, quantity }) => (node.quotes.weightGrams(variant) ?? NaN) * quantity)
   const collect = getAmountToCollect(order)
-  const toCollect = collect === 0 ? null : { value: formatPrice(collect, node.catalog.currency().digits) }
+  const toCollect =
+    collect === 0 ? null : { value: formatPrice(collect, node.currency.resolve(order.currency).digits) }
   return {
     order,
     contact,

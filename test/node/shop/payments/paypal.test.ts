@@ -131,7 +131,7 @@ test('wrong PayPal credentials hide the gateway until they are reloaded, and are
   const shop = new GatewayShop()
   shop.paypal.account.secret = 'another-secret'
   await shop.start()
-  const isOffered = (): boolean => shop.node.api.gateways.listBrands().includes('PayPal')
+  const isOffered = (): boolean => shop.node.api.gateways.listBrands('USD').includes('PayPal')
   await shop.waitFor(() => !isOffered())
   expect((await shop.listProblems())[0]).toMatchObject({ failure: 'unauthorized' })
   expect(JSON.stringify(await shop.status()) + shop.cluster.events.join()).not.toContain('fake-paypal-secret')

@@ -57,6 +57,7 @@ export const verbs: Labels = {
   erased: msg('erased'),
   paid: msg('payment recorded'),
   shipped: msg('shipped'),
+  collected: msg('collected'),
   cancelled: msg('canceled'),
   refunded: msg('refunded'),
   credited: msg('credited'),

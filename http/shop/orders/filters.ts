@@ -49,6 +49,11 @@ export const orderFilterQuery = z.object({
     'The code of a discount code or a promotion. It needs the permission `discounts:read`. ' +
       'A short or empty page may still have a `next`',
   ),
+  shippingMethod: z.string().min(1).max(200).optional().describe('The exact name of the shipping method'),
+  pickup: z
+    .enum(['to-collect', 'ready'])
+    .optional()
+    .describe('`ready` has the orders with `awaitsPickup`, and `to-collect` also the open pickups'),
   q: z
     .string()
     .min(1)

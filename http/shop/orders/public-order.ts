@@ -45,6 +45,7 @@ const lineFields = [
   'requiresShipping',
   'backordered',
   'isGift',
+  'releaseDate',
 ] as const
 const quoteFields = [
   'pricesIncludeTax',
@@ -78,6 +79,7 @@ const entryFields = [
   'wasPending',
   'isChargeback',
   'isPaymentFailure',
+  'isCollected',
   'keepsLines',
   'paymentMethod',
   'exchange',

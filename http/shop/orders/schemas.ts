@@ -208,6 +208,7 @@ export const orderResponse = responseObject('Order', {
         lines: unitsResponse,
         overshipped: overshippedField,
         isCancelled: z.boolean(),
+        collectedAt: timeField.optional().describe('For a pickup: when the customer collected it'),
         amountToCollect: moneyResponse.optional().describe('Its cash on delivery, until that is recorded'),
         ...trackingResponse.shape,
       }),
@@ -240,6 +241,7 @@ export const orderResponse = responseObject('Order', {
         .optional()
         .describe('Units that were not in stock when ordered, and ship later. Absent if there were none'),
       isGift: isGiftField,
+      releaseDate: z.iso.date().optional().describe('For a pre-order: the day that was promised'),
     }),
   ),
   requiresShipping: z
@@ -314,6 +316,7 @@ export const orderResponse = responseObject('Order', {
     )
     .optional()
     .describe('Credited units that the customer has yet to send back. Absent if there are none'),
+  awaitsPickup: z.literal(true).optional().describe('Goods are ready for pickup, and were not collected'),
   isMatchedByEmail: z
     .literal(true)
     .optional()
@@ -384,6 +387,7 @@ export const orderResponse = responseObject('Order', {
         .literal(true)
         .optional()
         .describe('For `changed`: a delayed payment, such as a direct debit, has failed'),
+      isCollected: z.literal(true).optional().describe('For `changed`: the customer has collected a pickup'),
       restock: z.boolean().optional().describe('If the change named it. Staff only'),
       isReturn: z
         .literal(true)

@@ -19,7 +19,7 @@ import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderItems, OrderRecord, Tracking } from '#node/shop/orders/order.ts'
 import type { OrderReadResult, OrderPage } from '#node/shop/orders/requests.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
-import { countUnshipped, isBackordered } from '#node/shop/orders/shipments/fulfillment.ts'
+import { countUnshipped, isBackordered, awaitsPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { countShipped, listAllShipments, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
@@ -136,6 +136,7 @@ export function serializeOrder(order: OrderRecord, own: Currency) {
     requiresShipping: line.requiresShipping,
     backordered: line.backordered,
     isGift: line.isGift,
+    releaseDate: line.releaseDate,
   }))
   const toCollect = (shipment?: number) => {
     const amount = getAmountToCollect(order, shipment)
@@ -156,6 +157,7 @@ export function serializeOrder(order: OrderRecord, own: Currency) {
     shipment: shipment && withUrl(shipment),
     shipments: shipments.length === 0 ? undefined : shipments,
     amountToCollect: toCollect(),
+    awaitsPickup: awaitsPickup(order) || undefined,
     awaitedReturns: order.awaitsReturn && listAwaitedReturns(order),
     // Use the order's own `total`. A pending or refused order has no stored quote, and its total is the one
     // that the shopper saw at checkout.

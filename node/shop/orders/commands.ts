@@ -8,6 +8,7 @@ import { emptySchema, optionalTrue, orderIdSchema, tagSchema, text } from '#util
 import type { OrderId } from '#util/ids.ts'
 import { watchOrder, watchTransition } from './audit.ts'
 import { applyTransition } from './changes/apply-change.ts'
+import { applyCollection } from './changes/apply-collection.ts'
 import { applyExpiry } from './changes/apply-expiry.ts'
 import { applyHeldInvoice, applyInvoice } from './changes/apply-invoice.ts'
 import { applyMetadata } from './changes/apply-metadata.ts'
@@ -139,6 +140,15 @@ export const deleteOrder = command('order.delete', {
 /** Marks orders as being packed. A shopper can then only ask to cancel them. */
 export const packOrders = command('order.pack', { level: 1, body: packingBody, apply: applyPacking })
 
+/** Records that the customer has collected a pickup. */
+export const collectOrder = command('order.collect', {
+  level: 4,
+  body: transitionBody.pick({ order: true, by: true, revision: true }),
+  apply: applyCollection,
+  ...resultByReference,
+  audit: (rows, { order }) => watchOrder(rows, order, 'collected'),
+})
+
 /** Confirms an order that is paid on delivery, so that it does not expire. */
 export const confirmOrder = command('order.confirm', {
   level: 1,
@@ -219,6 +229,7 @@ export const orderCommands = [
   updateOrderMetadata,
   deleteOrder,
   packOrders,
+  collectOrder,
   confirmOrder,
   releaseHold,
   expireOrder,

@@ -163,6 +163,11 @@ export const ordersModule = defineModule({
         additive: `CREATE INDEX exchanges_by_created ON orders (json_extract(json, '$.createdAt'))
           WHERE json_type(json, '$.exchangeFor') IS NOT NULL`,
       },
+      {
+        level: 4,
+        additive: `CREATE INDEX orders_awaiting_pickup ON orders (json_type(json, '$.awaitsPickup'))
+          WHERE json_type(json, '$.awaitsPickup') IS NOT NULL`,
+      },
     ],
     local: [
       `CREATE TABLE outbox (

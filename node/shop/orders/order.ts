@@ -145,6 +145,10 @@ export const itemsSchema = z.object({
       backordered: z.int().optional(),
       /** Set for the one free unit that a promotion has added. */
       isGift: optionalTrue,
+      /** For a gift: its price when it was ordered, in the shop's own currency. It needs feature level 4. */
+      catalogPrice: z.int().optional(),
+      /** For a pre-order: the release date that was promised. It needs feature level 4. */
+      releaseDate: text().optional(),
     }),
   ),
   /**
@@ -265,6 +269,8 @@ const historyEntrySchema = z.object({
    * needs feature level 4.
    */
   isPaymentFailure: optionalTrue,
+  /** For `changed`: the customer has collected all that was ready for pickup. It needs feature level 4. */
+  isCollected: optionalTrue,
   /** Set on a void that gives the order units to ship again, so that a `shipped` order becomes open again. */
   isUnshipping: optionalTrue,
   /** Set if the entry is the outcome of a `refund-requested` entry. */
@@ -415,6 +421,8 @@ export const orderRecordSchema = z.object({
   exchangeFor: orderReferenceSchema.optional(),
   /** Set while the order has an awaited return. It is derived from the history, and stored for an index. */
   awaitsReturn: optionalTrue,
+  /** The value of `awaitsPickup` at the latest change since feature level 4. Only an index reads it. */
+  awaitsPickup: optionalTrue,
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),
   /**

@@ -74,6 +74,7 @@ export const orderEventTypes = [
   'order.return-received',
   'order.return-waived',
   'order.payment-failed',
+  'order.collected',
 ] as const
 
 /** The name of an order's event, without the prefix `order.`. */
@@ -83,6 +84,7 @@ type Step =
   | 'released'
   | 'payment-requested'
   | 'payment-failed'
+  | 'collected'
   | 'cancellation-requested'
 
 /** What this module's services depend on. */

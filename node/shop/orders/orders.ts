@@ -28,6 +28,7 @@ import {
   releaseHold,
   transitionOrder,
   updateOrderMetadata,
+  collectOrder,
 } from './commands.ts'
 import { listEventsOf } from './ledger/events.ts'
 import { getRevision } from './ledger/history.ts'
@@ -342,6 +343,11 @@ export class OrderService {
    */
   async releaseHold(id: OrderId, hold: HoldBody['hold']): Promise<void> {
     await this.#context.log.submit(releaseHold, { order: id, hold })
+  }
+
+  /** Records that the customer has collected all that is ready for pickup. Throws like `change`. */
+  async collect(id: OrderId, change: Pick<OrderChange, 'by' | 'revision'>): Promise<OrderRecord> {
+    return await this.#addContact(await this.#context.log.submit(collectOrder, { order: id, ...change }))
   }
 
   /** Replaces an order's contact. Throws like `change`. */

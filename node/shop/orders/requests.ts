@@ -130,6 +130,10 @@ export const orderPageQuerySchema = z.object({
   number: text().max(40).optional(),
   /** The code of a discount code or of a promotion that the order has. */
   discount: discountCodeSchema.optional(),
+  /** The exact name of the shipping method. Like `pickup`, it needs feature level 4. */
+  shippingMethod: text().max(200).optional(),
+  /** Only the pickups that are still `to-collect`, or only those of them that have goods `ready`. */
+  pickup: z.enum(['to-collect', 'ready']).optional(),
   /** Words that the order must contain; see `createSearch`. */
   q: text().max(200).optional(),
   /** Bounds on `createdAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */

@@ -120,6 +120,11 @@ export const hasDiscount = `instr(orders.json, ?)
 export const waitsForShopper = `coalesce(orders.json ->> 'payment', orders.json ->> 'packedAt') IS NULL
   AND (orders.json ->> 'isPaymentProcessing' IS NULL OR orders.json ->> 'isShopperActionNeeded')`
 
+/** Returns the SQL for a field of an order's shipping method. */
+export function methodField(field: 'name' | 'pickup'): string {
+  return `orders.json ->> '$.quote.shippingMethod.${field}'`
+}
+
 /** A SQL condition for orders whose invoice waits for the review after a restore. */
 export const withholdsInvoice = `json ->> '$.publishedRevision' IS NOT NULL AND json ->> '$.withheldDocuments[0]' IS 0`
 

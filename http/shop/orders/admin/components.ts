@@ -39,6 +39,7 @@ import {
   isPickup,
   listUnshippedLines,
   pickLines,
+  isCollected,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
@@ -132,7 +133,8 @@ function nameStatus(shop: AppContext, order: OrderRecord): string {
   if (isExchanged(order) || (isReturned && getCashLedger(order).offset < 0)) return t('Exchanged')
   if (isReturned) return t('Returned')
   if (status === 'shipped' && !hasParcel(order)) return t('Completed')
-  return status === 'shipped' && isPickup(order) ? t('Ready for pickup') : t(statusLabels[status])
+  if (status !== 'shipped' || !isPickup(order)) return t(statusLabels[status])
+  return isCollected(order) ? t('Collected') : t('Ready for pickup')
 }
 
 /**
@@ -155,7 +157,8 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
       : payment && t(paymentLabels[payment])
   const isDueOnDelivery =
     order.paymentMethod === 'on-delivery' && getAmountDue(order) > getUncollectable(order)
-  const partialLabel = isPickup(order) ? t('Partially ready for pickup') : t('Partially shipped')
+  const pickupLabel = isCollected(order) ? t('Partially collected') : t('Partially ready for pickup')
+  const partialLabel = isPickup(order) ? pickupLabel : t('Partially shipped')
   const isBeingPacked = isOpenStatus(status) && order.packedAt !== undefined
   return html`${badge(nameStatus(shop, order), status)}
   ${isPartiallyShipped(order) ? badge(partialLabel) : ''}
@@ -226,8 +229,10 @@ export function trackingHtml(tracking: Tracking): Html | '' {
   return html`<small class="parcel breakable">${tracking.carrier}${links}</small>`
 }
 
-/** Renders the carrier and tracking numbers of an order's latest shipment. */
+/** Renders the carrier and tracking numbers of an order's latest shipment, or the store of a pickup. */
 export function shipmentHtml(order: OrderRecord): Html | '' {
+  if (isPickup(order))
+    return trackingHtml({ carrier: `${t('Pickup')}: ${order.quote!.shippingMethod!.name}` })
   return trackingHtml(listShipments(order).at(-1) ?? {})
 }
 

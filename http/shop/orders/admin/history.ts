@@ -53,6 +53,7 @@ const labels: { [Kind in EventKind]: readonly [label: string, sign?: number] } =
   'contact-changed': [msg('Address corrected')],
   'method-changed': [msg('Payment method changed')],
   shipped: [msg('Shipped')],
+  collected: [msg('Collected')],
   completed: [msg('Shipped')],
   'partially-shipped': [msg('Partially shipped')],
   overshipped: [msg('Overshipped')],

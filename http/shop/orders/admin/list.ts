@@ -65,7 +65,19 @@ import { shipmentCheckbox } from './ship.ts'
 
 /** The cookie that holds the order list's last filter, which is restored when the list's URL has no query. */
 const filterCookie = 'souk_admin_orders'
-const filterNames = ['status', 'payment', 'open', 'q', 'user', 'discount', 'from', 'to', 'sort']
+const filterNames = [
+  'status',
+  'payment',
+  'open',
+  'q',
+  'user',
+  'discount',
+  'from',
+  'to',
+  'sort',
+  'shippingMethod',
+  'pickup',
+]
 const pageLength = 50
 
 type Count = 'toShip' | 'awaitingPayment' | 'onHold' | 'refundDue' | 'unresolved' | 'awaitingReturn'
@@ -88,12 +100,14 @@ const statusTabs: readonly StatusTab[] = [
     count: 'awaitingPayment',
     isPermanent: true,
   },
+  { label: msg('Pickups'), list: { pickup: 'to-collect' } },
   { label: msg('On hold'), list: { open: 'on-hold' }, count: 'onHold' },
   { label: msg('Refund due'), list: { payment: 'refund-due' }, count: 'refundDue' },
   { label: msg('Unresolved'), list: { open: 'unresolved' }, count: 'unresolved' },
   { label: msg('Awaiting return'), list: { open: 'awaiting-return' }, count: 'awaitingReturn' },
   { label: msg('Shipped'), list: { status: 'shipped' }, isPermanent: true },
   { label: msg('All'), list: {}, isPermanent: true },
+  { label: msg('Ready for pickup'), list: { pickup: 'ready' } },
   { label: msg('Shipped, unpaid'), list: { open: 'shipped-unpaid' } },
   { label: msg('Unpaid, with last units'), list: { open: 'last-units' } },
   { label: msg('Canceled'), list: { status: 'cancelled' } },
@@ -102,8 +116,8 @@ const statusTabs: readonly StatusTab[] = [
 ]
 
 /** The query parameters that the order list's tabs set. */
-const tabParams = ['status', 'payment', 'open'] as const
-const noTab = { status: '', payment: '', open: '' }
+const tabParams = ['status', 'payment', 'open', 'pickup'] as const
+const noTab = { status: '', payment: '', open: '', pickup: '' }
 
 /**
  * Returns the order list's URL for a filter. It always includes `status`, even if empty (all orders), because
@@ -119,24 +133,24 @@ function listHref(filter: FormValues, change: FormValues = {}): string {
  * Renders the tabs of the order list. The tabs' counts are hidden during a search or a filter by customer or
  * date, because they always count all orders.
  */
-function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null): Html {
+function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null, hasPickups: boolean): Html {
   // When finding the current tab, ignore the payment filter unless it is `refund-due`, which has its own tab.
   // Any other payment filter only narrows down the current tab.
   const tabFilter: Partial<FormValues> =
     filter['payment'] === 'refund-due' ? filter : { ...filter, payment: undefined }
-  const isNarrowed = ['q', 'user', 'discount', 'from', 'to'].some((name) => name in filter)
+  const isNarrowed = ['q', 'user', 'discount', 'from', 'to', 'shippingMethod'].some((name) => name in filter)
   const links = statusTabs.map(({ label, list, count: name, isPermanent = false }) => {
     const count = (name && counts?.[name]) ?? 0
     const isCurrent = tabParams.every((param) => tabFilter[param] === list[param])
     const countBadge = count === 0 || isNarrowed ? '' : html` ${badge(formatCount(count))}`
     const text = html`<span>${t(label)}</span>${countBadge}`
     // Staff handle the oldest open order first. In the other tabs, they look for recent orders.
-    const sort = 'open' in list ? 'oldest' : ''
+    const sort = 'open' in list || 'pickup' in list ? 'oldest' : ''
     return {
       href: listHref(filter, { ...noTab, ...list, sort }),
       text,
       isCurrent,
-      isTab: isPermanent || isCurrent || count > 0,
+      isTab: isPermanent || isCurrent || count > 0 || (hasPickups && list['pickup'] === 'to-collect'),
     }
   })
   const shown = links.filter(({ isTab }) => isTab)
@@ -144,22 +158,26 @@ function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null):
   return html`<div class="order-tabs">${tabs(t('Status'), shown)} ${actionMenu(t('More'), others)}</div>`
 }
 
-function filterForm(filter: FormValues): Html {
+function filterForm(filter: FormValues, rates: readonly { readonly name: string }[]): Html {
   const sorts = Object.entries({ newest: t('Newest first'), oldest: t('Oldest first') })
   const payments = Object.entries({ '': msg('Any payment'), ...paymentLabels }).map(
     ([value, label]) => [value, t(label)] as const,
   )
-  const { status = '', payment, open, user, discount, from, to } = filter
-  const isNarrowed = (from ?? to) !== undefined || (payment !== undefined && payment !== 'refund-due')
+  const { status = '', payment, open, user, discount, from, to, shippingMethod = '', pickup } = filter
+  const names = new Set(['', ...rates.map(({ name }) => name), shippingMethod])
+  const methods = [...names].map((name) => [name, name || t('All')] as const)
+  const isNarrowed =
+    Boolean(from ?? to ?? shippingMethod) || (payment !== undefined && payment !== 'refund-due')
   const more = html`<details class="more-filters" ${isNarrowed ? 'open' : ''}>
     <summary>${t('Filter and sort')}</summary>
     <div class="row">
       ${dateRange(filter)} ${select('payment', t('Payment'), payments, payment)}
+      ${select('shippingMethod', t('Shipping method'), methods, shippingMethod)}
       ${select('sort', t('Sort by'), sorts, filter['sort'])}
     </div>
   </details>`
   return searchForm('/admin/orders', t('Find orders'), [
-    html`<input type="hidden" name="status" value="${status}" />${hidden({ open, user, discount })}`,
+    html`<input type="hidden" name="status" value="${status}" />${hidden({ open, user, discount, pickup })}`,
     searchInput(filter['q'], { placeholder: t('Name, email, product, order or tracking number') }),
     more,
   ])
@@ -345,9 +363,15 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
         </p>`
       : [],
   )
+  const { shippingRates } = shop.node.quotes.settings().value
   const body = html`${pageHead(t('Orders'), headActions(shop, staff, filter))}
   ${doneNotices(context.req.query())} ${staleNotice(found)} ${indexingNotice(found)}
-  ${tabsHtml(filter, counts)} ${filterForm(filter)}
+  ${tabsHtml(
+    filter,
+    counts,
+    shippingRates.some(({ pickup }) => pickup),
+  )}
+  ${filterForm(filter, shippingRates)}
   ${everywhere === null ? '' : paragraph(textLink(everywhere, t('Search all orders')))} ${activeFilters}
   ${await discountLink(visit, filter)} ${listHtml(visit, found, filter)}
   ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`

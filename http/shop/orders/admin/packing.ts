@@ -27,7 +27,7 @@ import {
 } from './components.ts'
 import { submitOrderForm } from './forms.ts'
 import { carrierList, suggestCarrier } from './ship.ts'
-import { deliveryHtml, nameAction, trackingFields } from './shipments.ts'
+import { deliveryHtml, nameAction, trackingFields, collectionCard } from './shipments.ts'
 
 /** The path of the packing page. Its parameter `order` is the number of the order to show. */
 export const packingPath = '/admin/orders/pack'
@@ -99,15 +99,19 @@ function toView(message: string, isRefused: boolean, content: Content = '', orde
 
 /** Renders the page for an order. `error` says why its form was not saved. */
 async function orderView(
-  shop: AppContext,
+  visit: AdminVisit,
   { order, stale }: { readonly order: OrderRecord; readonly stale: boolean },
   state: FormState = { typed: {}, optional: '' },
   error?: string,
 ): Promise<View> {
+  const { shop } = visit
+  const collection = collectionCard(visit, order)
   const head = html`<h2>${orderLink(order)} ${statusBadge(shop, order)}</h2>
-    ${staleNotice({ stale })}`
+    ${staleNotice({ stale })} ${collection}`
   if (!isReadyToShip(shop, order) || !hasParcel(order))
-    return toView(error ?? t('Don’t pack this order. It is not ready to ship.'), true, head)
+    return collection
+      ? toView(error ?? t('Ready for pickup'), error !== undefined, head)
+      : toView(error ?? t('Don’t pack this order. It is not ready to ship.'), true, head)
   const form = stepForm(
     shop,
     order,
@@ -126,7 +130,8 @@ async function orderView(
   return toView(error ?? t('Scan each item.'), error !== undefined, content, order.number)
 }
 
-async function show({ shop, context }: AdminVisit): Promise<View> {
+async function show(visit: AdminVisit): Promise<View> {
+  const { shop, context } = visit
   const { order: typed, done } = context.req.query()
   const saved = parseOrderNumber(done ?? '')
   if (!typed)
@@ -140,7 +145,7 @@ async function show({ shop, context }: AdminVisit): Promise<View> {
   const order = found?.items[0]
   return order === undefined
     ? { ...toView(t('No order has the number {number}.', { number: typed }), true), status: 404 }
-    : await orderView(shop, { order, stale: found!.stale })
+    : await orderView(visit, { order, stale: found!.stale })
 }
 
 async function submit(visit: AdminVisit): Promise<View | Response> {
@@ -153,7 +158,7 @@ async function submit(visit: AdminVisit): Promise<View | Response> {
   const { errors = {}, message = Object.values(errors)[0], status = 409 } = failure
   // If the order has changed, its lines may be others, so the packer starts again.
   const state = { typed: status === 400 ? typed : {}, errors, optional: '' }
-  return { ...(await orderView(shop, found, state, message)), status }
+  return { ...(await orderView(visit, found, state, message)), status }
 }
 
 /** The packing page, and the route of its form. */

@@ -75,6 +75,7 @@ import {
   type Failure,
   stepForm,
   staleNotice,
+  readRevision,
 } from './components.ts'
 import { isErased } from './erased.ts'
 import { orderMetadataCard } from './fields.ts'
@@ -84,7 +85,7 @@ import { holdCards, packingNotice } from './holds.ts'
 import { disputedAdvice, paymentCard } from './payment.ts'
 import { refundLinks } from './refund.ts'
 import { returnCards } from './returns.ts'
-import { parcelLeftCard, selectInStock, shipCard, shipmentCards } from './shipments.ts'
+import { parcelLeftCard, selectInStock, shipCard, shipmentCards, collectionCard } from './shipments.ts'
 
 /** Renders the price changes that caused an order to be refused, if any. */
 function changesTable({ i18n, node }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
@@ -334,7 +335,8 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     <div class="columns order-page">
       <div>
         <div class="first">
-          ${holdCards(visit, order, 'ignoreLimits' in errors)} ${next === null ? '' : steps[next]}
+          ${holdCards(visit, order, 'ignoreLimits' in errors)} ${collectionCard(visit, order)}
+          ${next === null ? '' : steps[next]}
         </div>
         ${mainCards}
       </div>
@@ -380,6 +382,10 @@ export const adminOrderPages = [
   // This route requires only `orders:read`, because `submitOrderForm` checks the permission for the specific
   // change.
   adminPage('orders:read').post('/admin/orders/:id', submit),
+  orderButtonPage('shipments:write', 'collect', async ({ shop, context, staff }, id) => {
+    const revision = readRevision(shop, await readForm(context))
+    await shop.node.orders.collect(id, { by: staff.name, revision })
+  }),
   orderButtonPage('orders:write', 'confirm', ({ shop }, id) => shop.node.orders.confirm(id)),
   orderButtonPage('orders:write', 'holds/:hold/release', ({ shop, context }, id) =>
     shop.node.orders.releaseHold(id, check(releasableHoldSchema, context.req.param('hold'), 'hold')),

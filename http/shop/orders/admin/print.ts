@@ -162,11 +162,14 @@ function pickListRow({
 }
 
 function pickListView({ branding, now }: AppContext, { items, orders, leftOut, isComplete }: PickList): View {
-  const rows = items.map(pickListRow)
   const others = leftOut.map(formatOrderNumber).join(', ')
   const incompleteText = t('This list has only the oldest orders. Ship them, and then print the next.')
   const leftOutText = t('Left out, because they are not ready to ship: {orders}.', { orders: others })
   const heads = ['', t('Quantity'), t('Item'), t('Orders')]
+  const tables = [...Map.groupBy(items, ({ pickup }) => pickup)].map(
+    ([pickup, own]) =>
+      html`${pickup && html`<h2>${t('Pickup')}: ${pickup}</h2>`} ${table('list', heads, own.map(pickListRow))}`,
+  )
   const sheet = html`<article class="sheet pick-list">
     <header class="spread">
       <h1>
@@ -176,7 +179,7 @@ function pickListView({ branding, now }: AppContext, { items, orders, leftOut, i
       <p>${branding.admin.time(new Date(now()).toISOString())}</p>
     </header>
     ${isComplete ? '' : quietNotice(incompleteText)} ${others === '' ? '' : quietNotice(leftOutText)}
-    ${rows.length === 0 ? t('Nothing to ship.') : table('list', heads, rows)}
+    ${items.length === 0 ? t('Nothing to ship.') : tables}
   </article>`
   return printView(t('Pick list'), [], sheet)
 }

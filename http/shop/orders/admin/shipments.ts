@@ -12,6 +12,7 @@ import {
   secondaryButton,
   table,
   textLink,
+  warningNotice,
 } from '#http/core/ui/components.ts'
 import {
   disclosure,
@@ -28,7 +29,7 @@ import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { canChange } from '#http/shop/orders/permissions.ts'
 import { getCurrentSku, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
 import { isInReview, hasHold } from '#node/shop/orders/ledger/holds.ts'
-import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { isOpenStatus, isSale, getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import { canReopen, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import { trackingLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
@@ -37,6 +38,7 @@ import {
   hasParcel,
   isBackordered,
   isPickup,
+  awaitsPickup,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import {
   countShippable,
@@ -259,6 +261,21 @@ export async function shipCard(
         )
       : '',
     isNext ? form : disclosure(t('Ship it anyway'), form, isTyped),
+  ])
+}
+
+/** Renders the form that records a pickup as collected, after what staff must settle first. */
+export function collectionCard({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
+  if (!awaitsPickup(order) || !canChange(staff, 'shipped')) return ''
+  const due = getAmountDue(order)
+  const amount = shop.i18n.money(due, order.currency)
+  const button = html`<button formaction="${orderHref(order.id)}/collect">${t('Mark as collected')}</button>`
+  return section(t('Ready for pickup'), [
+    due === 0
+      ? ''
+      : warningNotice(t('{amount} is due. Take the payment before you hand over the goods.', { amount })),
+    order.holds ? warningNotice(t('The order is on hold. Check why before you hand over the goods.')) : '',
+    stepForm(shop, order, 'collected', button),
   ])
 }
 

@@ -173,7 +173,7 @@ function toChange(
   return change
 }
 
-function readAuthorship({ shop, context, staff }: AdminRequest): Pick<OrderChange, 'by' | 'revision'> {
+export function readAuthorship({ shop, context, staff }: AdminRequest): Pick<OrderChange, 'by' | 'revision'> {
   return { by: staff.name, ...omitUndefined({ revision: parseRevision(shop, readIfMatch(context)) }) }
 }
 

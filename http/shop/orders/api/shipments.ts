@@ -17,7 +17,9 @@ import {
   referenceBody,
   reportQuery,
   shipmentFields,
+  pathOrder,
 } from '#http/shop/orders/schemas.ts'
+import { respondWithOrder } from '#http/shop/orders/serializers.ts'
 import { exportAddresses, needsLabel } from '#http/shop/orders/shipping/address-file.ts'
 import { createPickList, loadOrders } from '#http/shop/orders/shipping/ready.ts'
 import {
@@ -32,7 +34,7 @@ import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { SoukError } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
-import { commit } from './changes.ts'
+import { commit, readAuthorship } from './changes.ts'
 
 const unitsField = z
   .array(
@@ -77,6 +79,8 @@ const pickListResponse = responseObject('PickList', {
       title: z.string(),
       quantity: z.int(),
       backordered: z.int().describe('Units that were not in stock when ordered'),
+      pickup: z.string().optional().describe('The shipping method of pickups. Their units are listed apart'),
+      releaseDate: z.iso.date().optional().describe('Its release date, if that is still to come'),
       orders: z.record(z.string(), z.int()).describe('The units for each order, by its number'),
     }),
   ),
@@ -163,6 +167,15 @@ export const shipmentRoutes = [
       const shipmentNumber = pathShipment(request.context)
       return commit(request, { to: 'shipment-cancelled', shipmentNumber, onlyOvershipped: true })
     },
+  }),
+  packer.post('/api/admin/orders/{id}/collect', {
+    ...orderChangeSpec,
+    summary: 'Record that the customer has collected all that is ready for pickup. It is idempotent',
+    handler: async (request) =>
+      respondWithOrder(
+        request,
+        await request.shop.node.orders.collect(pathOrder(request.context), readAuthorship(request)),
+      ),
   }),
   packer.post('/api/admin/orders/{id}/returns/receive', {
     ...orderChangeSpec,

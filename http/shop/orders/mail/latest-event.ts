@@ -116,7 +116,7 @@ function parcel(shop: AppContext, order: OrderRecord, shipment: Shipment): Block
 
 const shipped: Compose = (shop, order, number) => {
   const { i18n } = shop
-  const pickup = order.quote?.shippingMethod?.pickup
+  const { name = '', pickup } = order.quote?.shippingMethod ?? {}
   const shipment = listAllShipments(order).at(-1)!
   const isLast = order.status === 'shipped'
   if (pickup === undefined)
@@ -124,10 +124,14 @@ const shipped: Compose = (shop, order, number) => {
       ...opening(i18n, isLast ? 'shipped' : 'partShipped', { number }),
       blocks: parcel(shop, order, shipment),
     }
+  const sold = withSoldTexts(i18n, order)
   return {
     ...opening(i18n, isLast ? 'ready' : 'partReady', { number }),
     blocks: [
-      ...paragraph(withSoldTexts(i18n, order).translate(pickup.instructions, 'shipping')),
+      ...section(
+        sold.translate(name, 'shipping'),
+        paragraph(sold.translate(pickup.instructions, 'shipping')),
+      ),
       ...orderLink(shop, order, 'button'),
       ...howToPay(shop, order, shipment.number),
       ...shipmentItems(shop, order, shipment),
@@ -255,6 +259,7 @@ export const reportLatest: Compose = (shop, order, number) => {
     // and staff who withdraw a refund will send the money another way.
     case 'pending':
     case 'completed':
+    case 'collected':
     case 'contact-changed':
     case 'offset':
     case 'refund-requested':

@@ -7,7 +7,7 @@ import { toOrderQuery } from '#http/shop/orders/filters.ts'
 import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderPage } from '#node/shop/orders/requests.ts'
-import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
+import { listUnshippedLines, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
@@ -74,6 +74,8 @@ export async function readOrdersToShip(shop: AppContext, cursor?: string): Promi
 type PickItem = Pick<OrderRecord['lines'][number], 'variant' | 'sku' | 'title' | 'quantity'> & {
   /** The units that were not in stock when they were ordered. */
   backordered: number
+  /** For the units of pickups: the name of their shipping method. */
+  pickup: string | undefined
   /** The units for each order, by its number. */
   orders: Record<string, number>
 }
@@ -91,11 +93,12 @@ export type PickList = {
 }
 
 /**
- * Creates a pick list, which sums the unshipped units of each variant, sorted by SKU. It covers the
+ * Creates a pick list, which sums the unshipped units of each variant, sorted by SKU. The parcels come
+ * first, and then the pickups of each store. It covers the
  * `selected` orders or, by default, all orders to ship. Those orders are marked as being packed.
  */
 export async function createPickList(shop: AppContext, selected?: OrderRecord[]): Promise<PickList> {
-  const items = new Map<VariantId, PickItem>()
+  const items = new Map<string, PickItem>()
   const leftOut: OrderRecord[] = []
   let orders = 0
   let page = selected === undefined ? await readOrdersToShip(shop) : { items: selected, next: null }
@@ -108,8 +111,10 @@ export async function createPickList(shop: AppContext, selected?: OrderRecord[])
       const lines = packed.has(order) ? listUnshippedLines(order) : []
       if (lines.length === 0) leftOut.push(order)
       else orders += 1
+      const pickup = isPickup(order) ? order.quote!.shippingMethod!.name : undefined
       for (const { variant, sku, title, quantity, backordered = 0 } of lines) {
-        const item = items.getOrInsert(variant, {
+        const item = items.getOrInsert(`${variant} ${pickup ?? ''}`, {
+          pickup,
           variant,
           sku: getCurrentSku(shop, { variant, sku }),
           title,
@@ -126,8 +131,10 @@ export async function createPickList(shop: AppContext, selected?: OrderRecord[])
     page = await readOrdersToShip(shop, page.next)
   }
   const { compare } = new Intl.Collator(shop.i18n.locale, { numeric: true })
-  const sorted = [...items.values()].sort((one, other) =>
-    compare(one.sku ?? one.title, other.sku ?? other.title),
+  const sorted = [...items.values()].sort(
+    (one, other) =>
+      compare(one.pickup ?? '', other.pickup ?? '') ||
+      compare(one.sku ?? one.title, other.sku ?? other.title),
   )
   return { items: sorted, orders, leftOut, isComplete: page.next === null }
 }

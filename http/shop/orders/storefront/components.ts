@@ -49,6 +49,7 @@ import {
   isPickup,
   listUnshippedLines,
   pickLines,
+  isCollected,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import {
@@ -114,8 +115,13 @@ function nameEvent(order: OrderRecord, event: HistoryEvent) {
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
   if (isCancelledExchange(order)) return badge(i18n.t('order.cancelled'), 'cancelled')
   const isOffset = order.status === 'refunded' && findOffsetRecipient(order)
-  const name = order.status === 'shipped' ? nameShipped(order) : isOffset ? 'exchanged' : order.status
-  const part = isPickup(order) ? 'partially-ready' : 'partially-shipped'
+  const shipped = () => (isCollected(order) ? 'collected' : nameShipped(order))
+  const name = order.status === 'shipped' ? shipped() : isOffset ? 'exchanged' : order.status
+  const part = isPickup(order)
+    ? isCollected(order)
+      ? 'partially-collected'
+      : 'partially-ready'
+    : 'partially-shipped'
   const label = i18n.t(`order.${isExpired(order) ? 'expired' : isPartiallyShipped(order) ? part : name}`)
   return badge(label, order.status)
 }
@@ -423,7 +429,9 @@ function shipmentsHtml(shop: AppContext, order: OrderRecord): Html | '' {
       )}`
   const sent = shipments.map((shipment) =>
     part(
-      i18n.t(isPickup(order) ? 'shipment.readyOn' : 'shipment.sentOn', { day: i18n.day(shipment.at) }),
+      shipment.collectedAt
+        ? i18n.labeled(i18n.t('order.collected'), i18n.day(shipment.collectedAt))
+        : i18n.t(isPickup(order) ? 'shipment.readyOn' : 'shipment.sentOn', { day: i18n.day(shipment.at) }),
       pickLines(withLineMetadata(order), listContents(shipment)),
       trackingHtml(i18n, shipment),
     ),

@@ -19,7 +19,7 @@ import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import { countRestocked } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import { isReadyToComplete } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isReadyToComplete, awaitsPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import {
   countOvershipped,
   hasShipment,
@@ -61,6 +61,7 @@ function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, ind
  */
 export function publishEntry(tables: OrderRows, before: OrderRecord['status'], order: OrderRecord): void {
   tables.orders.appendEvent(order, getPublishedName(order))
+  if (getLatest(order).kind === 'collected') tables.orders.appendEvent(order, 'collected')
   const implied = order.status === before ? null : findImpliedStatus(order)
   if (implied !== null) tables.orders.appendEvent(order, implied)
 }
@@ -105,7 +106,9 @@ export function recordChange(
   given: OrderRecord,
   { index, atMs }: EntryPosition,
 ): OrderRecord {
-  const changed = withInvoicedRevision(tables, withMarks(given))
+  const { awaitsPickup: _awaited, ...marked } = withMarks(given)
+  const isAwaited = awaitsPickup(given) && tables.supports({ level: 4 })
+  const changed = withInvoicedRevision(tables, isAwaited ? { ...marked, awaitsPickup: true } : marked)
   const { withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.settings().value
   const due = listDueDocuments(tables, changed, seller !== null && isDueForInvoice(before, changed))

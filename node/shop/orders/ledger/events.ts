@@ -57,6 +57,8 @@ export type HistoryEvent = May<'at' | 'by' | 'name' | 'reference'> & {
     | Is<'pending' | 'placed' | 'refused' | 'expired' | 'reopened' | 'completed' | 'contact-changed'>
     // A delayed payment, such as a direct debit, has failed before it was booked.
     | Is<'payment-failed'>
+    // The customer has collected the earlier shipments of a pickup.
+    | Is<'collected'>
     | (Is<'cancelled'> & May<'restock' | 'voidsReturn'>)
     | (Is<'method-changed'> & Has<'paymentMethod'>)
     | (Is<'credited'> & Crediting & Has<'credit'>)
@@ -105,6 +107,7 @@ function classify(entry: HistoryEntry, voids: HistoryEvent | undefined): EventKi
       return entry.overshipped ? 'overshipment-restocked' : status
     case 'changed':
       if (entry.isPaymentFailure) return 'payment-failed'
+      if (entry.isCollected) return 'collected'
       return entry.paymentMethod ? 'method-changed' : entry.shipment ? 'tracking-changed' : 'contact-changed'
     case 'voided':
       if (voids!.kind === 'written-off') return 'write-off-voided'

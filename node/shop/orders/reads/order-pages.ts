@@ -26,6 +26,7 @@ import {
   formerLocale,
   toOrder,
   type OrderRow,
+  methodField,
 } from '#node/shop/orders/stored-order.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex } from '#util/ids.ts'
@@ -98,6 +99,8 @@ type FilterQuery = Pick<
   | 'payment'
   | 'status'
   | 'discount'
+  | 'shippingMethod'
+  | 'pickup'
 >
 
 function toOpenFilter(
@@ -182,23 +185,14 @@ function toListFilter(keys: readonly LogIndex[]): Filter {
   return { index: null, expression: 'log_index', keys, check, values: [JSON.stringify(keys)] }
 }
 
-/**
- * Matches the orders that have a discount code or a promotion, without their exchanges. No index lists them,
- * so the filter walks the primary key.
- */
-function toDiscountFilter(code: string): Filter {
-  return {
-    index: null,
-    expression: '1',
-    keys: [1],
-    check: hasDiscount,
-    values: [JSON.stringify(code), code, code],
-  }
+/** Returns a filter for orders that no index lists. It walks the primary key. */
+function toScanFilter(check: string, ...values: Value[]): Filter {
+  return { index: null, expression: '1', keys: [1], check, values }
 }
 
 /** Returns the filters of a query, other than its period and its search text. */
 function toFilters(reader: Reader, query: FilterQuery): Filter[] {
-  const { number, user, email, open, payment, status } = query
+  const { number, user, email, open, payment, status, discount, shippingMethod, pickup } = query
   const filters: Filter[] = []
   const add = (index: string, expression: string, key: Value, more: Partial<Filter> = {}): void =>
     void filters.push({ index, expression, keys: [key], check: `${expression} = ?`, values: [key], ...more })
@@ -213,7 +207,15 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   if (query.review === true) add('orders_in_review', typeOf('publishedRevision'), 'integer')
   if (payment !== undefined) add('orders_by_payment', valueOf('payment'), payment)
   if (status !== undefined) add('orders_by_status', 'status', status)
-  if (query.discount !== undefined) filters.push(toDiscountFilter(query.discount))
+  if (discount !== undefined)
+    filters.push(toScanFilter(hasDiscount, JSON.stringify(discount), discount, discount))
+  if (shippingMethod !== undefined) filters.push(toScanFilter(`${methodField('name')} = ?`, shippingMethod))
+  // A pickup is to collect while goods are ready, and also while it is open.
+  const orOpen = {
+    other: toOpenFilter('any'),
+    check: `(${typeOf('awaitsPickup')} = ? OR (${isOpen} AND ${methodField('pickup')} IS NOT NULL))`,
+  }
+  if (pickup) add('orders_awaiting_pickup', typeOf('awaitsPickup'), 'true', pickup === 'ready' ? {} : orOpen)
   return filters
 }
 

@@ -16,7 +16,7 @@ import {
   type OrderPage,
   type OrderPageQuery,
 } from '#node/shop/orders/requests.ts'
-import { hasErrorCode, ignoreExpected, isSoukError, type SoukError } from '#util/errors.ts'
+import { hasErrorCode, ignoreExpected, isSoukError, SoukError } from '#util/errors.ts'
 import { createSearchPageSchema, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
@@ -132,7 +132,11 @@ export class OrderReads {
 
   async list(query: OrderPageQuery): Promise<OrderPage> {
     const { user, status, payment, open, limit, cursor, number, q, from, to } = query
+    const delivery = query.shippingMethod ?? query.pickup
+    if (delivery !== undefined && !this.#context.log.supports({ level: 4 }))
+      throw new SoukError('conflict', 'this filter can be used once the upgrade is finalized')
     const isPlain = [
+      delivery,
       payment,
       open,
       query.email,

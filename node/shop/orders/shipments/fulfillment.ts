@@ -1,8 +1,8 @@
 /** Determines which units of an order go into a parcel, and which are on backorder. */
 
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
-import { isOpenStatus, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
-import { countFulfillable, listShippedLines } from '#node/shop/orders/ledger/units.ts'
+import { isOpenStatus, isUnpaid, isSale } from '#node/shop/orders/ledger/ledger.ts'
+import { countFulfillable, listShippedLines, countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { countBackordered } from '#node/shop/stock/stock.ts'
@@ -89,6 +89,22 @@ export function hasParcel(order: OrderRecord): boolean {
 /** Returns whether the customer collects an order. It is then `shipped` once it is ready for pickup. */
 export function isPickup({ quote }: OrderRecord): boolean {
   return quote?.shippingMethod?.pickup !== undefined
+}
+
+/** Returns whether goods are ready for pickup that were neither collected nor credited. */
+export function awaitsPickup(order: OrderRecord): boolean {
+  if (!isPickup(order) || !isSale(order.status)) return false
+  const kept = countReturnable(order)
+  return listShipments(order).some(
+    ({ collectedAt, lines }) => !collectedAt && lines.some(({ line }) => kept[line]),
+  )
+}
+
+/** Returns whether the customer has collected goods, and no others are ready for pickup. */
+export function isCollected(order: OrderRecord): boolean {
+  return (
+    isPickup(order) && !awaitsPickup(order) && listShipments(order).some(({ collectedAt }) => collectedAt)
+  )
 }
 
 /** Returns whether an order has a parcel that goes to its address. */

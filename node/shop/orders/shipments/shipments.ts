@@ -19,6 +19,8 @@ export type Shipment = Tracking & {
    */
   readonly overshipped?: readonly LineUnits[]
   readonly isCancelled: boolean
+  /** For a pickup: when the customer collected the goods. */
+  readonly collectedAt?: string
 }
 
 /**
@@ -48,11 +50,21 @@ export function isUnshipping(event: HistoryEvent): boolean {
  */
 export function listAllShipments(order: Order, revision?: number): Shipment[] {
   const events = listEvents(order).slice(0, revision)
-  return events.filter(isShipment).map(({ shipment: number, at, lines, overshipped }) => {
+  return events.filter(isShipment).map(({ shipment: number, index, at, lines, overshipped }) => {
     const undoings = events.filter((event) => isShipmentUndo(event) && event.shipment === number)
     const isCancelled = undoings.some((event) => lines.length === 0 || isUnshipping(event))
     const isOut = overshipped !== undefined && (isCancelled || undoings.length === 0)
-    return { number, at, lines, ...(isOut && { overshipped }), isCancelled, ...order.tracking?.[number] }
+    const collection =
+      !isCancelled && events.find((event) => event.kind === 'collected' && event.index > index)
+    return {
+      number,
+      at,
+      lines,
+      ...(isOut && { overshipped }),
+      isCancelled,
+      ...(collection && { collectedAt: collection.at }),
+      ...order.tracking?.[number],
+    }
   })
 }
 

@@ -1,0 +1,129 @@
+/** A pickup is made ready and then collected, and stays apart from the parcels. */
+
+import { expect, test, vi } from 'vitest'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { configure, shippingRate } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
+import { readFormFields } from '#test/http/admin-client.ts'
+import { mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { hire } from '#test/http/staff.ts'
+
+const store = 'Store in Troy'
+
+async function start() {
+  const app = await mailingShop()
+  const pickup = { instructions: '5 River Street' }
+  await configure(app.node, {
+    shippingRates: [shippingRate('Post', 500), shippingRate(store, 0, { pickup })],
+  })
+  const place = (shippingMethod: string) => order(app, { shippingMethod, paymentMethod: 'on-delivery' })
+  const call = (path: string, more: object = {}) =>
+    fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin, ...more })
+  const ready = ({ id }: OrderRecord, quantity = 2, reference = 'first') =>
+    call(`orders/${id}/shipments`, { json: { reference, lines: [{ line: 0, quantity }] } })
+  const collect = ({ id }: OrderRecord) => call(`orders/${id}/collect`, { method: 'POST' })
+  const list = async (query: string) =>
+    (await call(`orders?sort=oldest&${query}`)).json['items']!.map(({ id }) => id)
+  return { app, place, call, ready, collect, list }
+}
+
+test('a pickup is collected once, and only after it was made ready', async () => {
+  const { app, place, ready, collect } = await start()
+  const [pickup, parcel] = [await place(store), await place('Post')]
+  expect((await collect(pickup)).status).toBe(409)
+  await ready(parcel)
+  expect((await collect(parcel)).status).toBe(409)
+  expect((await ready(pickup)).json).toMatchObject({ status: 'shipped', awaitsPickup: true })
+  const { json } = await collect(pickup)
+  expect(json['awaitsPickup']).toBeUndefined()
+  expect(json).toMatchObject({
+    status: 'shipped',
+    shipments: [{ collectedAt: expect.any(String) as string }],
+  })
+  expect((await collect(pickup)).json).toEqual(json)
+  const { events } = await app.node.feed.read({ after: null, types: ['order.collected'], limit: 10 })
+  expect(events.map(({ subject }) => subject)).toEqual([pickup.id])
+})
+
+test('the lists have a pickup until all of it is collected or credited, and can be filtered by shipping method', async () => {
+  const { place, call, ready, collect, list } = await start()
+  const [parcel, open, part, waiting] = [
+    await place('Post'),
+    await place(store),
+    await place(store),
+    await place(store),
+  ]
+  await ready(part, 1)
+  await ready(waiting)
+  expect(await list('pickup=to-collect')).toEqual([open.id, part.id, waiting.id])
+  expect(await list('pickup=ready')).toEqual([part.id, waiting.id])
+  expect(await list('open=to-ship&shippingMethod=Post')).toEqual([parcel.id])
+  await collect(part)
+  const credit = { reference: 'never came', lines: [{ line: 0, quantity: 2 }], restock: true }
+  expect((await call(`orders/${waiting.id}/credits`, { json: credit })).status).toBe(200)
+  expect(await list('pickup=ready')).toEqual([])
+  expect(await list('pickup=to-collect')).toEqual([open.id, part.id])
+  await ready(part, 1, 'second')
+  expect(await list('pickup=ready')).toEqual([part.id])
+  await collect(part)
+  expect(await list('pickup=to-collect')).toEqual([open.id])
+})
+
+test('the pick list has each store’s pickups after the parcels', async () => {
+  const { place, call } = await start()
+  for (const method of [store, 'Post', store]) await place(method)
+  const items = (await call('shipments/pick-list')).json['items']!
+  expect(items.map(({ pickup, quantity }) => ({ pickup, quantity }))).toEqual([
+    { pickup: undefined, quantity: 2 },
+    { pickup: store, quantity: 4 },
+  ])
+})
+
+test('the emails name the store, and a collection sends none', async () => {
+  const { app, place, ready, collect } = await start()
+  const pickup = await place(store)
+  await ready(pickup)
+  await collect(pickup)
+  const mails = await readMails(app)
+  expect(mails).toHaveLength(2)
+  for (const { text } of mails) expect(text).toMatch(/Store in Troy[^]*5 River Street/i)
+})
+
+test('a packer makes a pickup ready, is told what is due, and records it as collected', async () => {
+  const { app, place, list } = await start()
+  const { id, number } = await place(store)
+  const { client } = await hire(app, 'Pat', 'packer')
+  const scan = async () => (await client.get(`/admin/orders/pack?order=${number}`)).text
+  const packed = { ...readFormFields(await scan(), 'shipped'), 'ship-0': '2' }
+  expect((await client.post(`/admin/orders/${id}/pack`, packed)).status).toBe(303)
+  expect((await client.get('/admin/orders?pickup=to-collect')).text).toContain(`Pickup: ${store}`)
+  const page = await scan()
+  expect(page).toContain('$107.80 is due')
+  for (const _click of [1, 2])
+    expect((await client.post(`/admin/orders/${id}/collect`, readFormFields(page, 'collected'))).status).toBe(
+      303,
+    )
+  expect((await client.get(`/admin/orders/${id}`)).text).toContain('Collected by Pat')
+  expect(await list('open=shipped-unpaid')).toEqual([id])
+})
+
+test('the packing page has no form for an order that awaits its payment', async () => {
+  const { app } = await start()
+  const { number } = await order(app, { shippingMethod: 'Post' })
+  const { client } = await hire(app, 'Pat', 'packer')
+  const { text } = await client.get(`/admin/orders/pack?order=${number}`)
+  expect(text).toContain('Don’t pack this order')
+  expect(readFormFields(text, 'shipped')).toEqual({})
+})
+
+test('until the upgrade is finalized, a pickup can be made ready, but neither collected nor listed', async () => {
+  const { app, place, call, ready, collect } = await start()
+  const pickup = await place(store)
+  const { shop } = app.host.stores
+  shop.setClusterLevel({ ...shop.clusterLevel()!, level: 3 })
+  vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 4)
+  expect((await ready(pickup)).status).toBe(200)
+  expect((await app.node.orders.get(pickup.id)).order.awaitsPickup).toBeUndefined()
+  expect((await collect(pickup)).status).toBe(409)
+  expect((await call('orders?pickup=ready')).status).toBe(409)
+})

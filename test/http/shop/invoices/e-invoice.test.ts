@@ -7,8 +7,10 @@ import { I18n } from '#http/core/ui/i18n/messages.ts'
 import { findEInvoiceProblem, toEInvoice } from '#http/shop/invoices/e-invoice.ts'
 import { formatEInvoice } from '#http/shop/invoices/pdf/factur-x.ts'
 import { toSheet } from '#http/shop/invoices/sheet.ts'
+import { bookTaxes } from '#node/shop/invoices/books.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { euSaleSchema, type EuSale } from '#node/shop/quotes/exemption.ts'
+import { sumGross } from '#node/shop/quotes/totals.ts'
 import { buyLamps, configure } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop } from '#test/fixtures/shop.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
@@ -43,6 +45,13 @@ function toEuSale(euSale: EuSale, changes: Partial<Invoice> = {}): Invoice {
     amountDue: 2_300,
     ...changes,
   }
+}
+
+/** Returns a document as if its amounts were in a further currency of a shop in euros. */
+function inCurrency(invoice: Invoice, currency: string, digits: number, bookRate: string): Invoice {
+  const at = { bookRate, digits, ownDigits: 2 }
+  const taxes = bookTaxes(invoice.taxes, [], at)
+  return { ...invoice, currency, books: { ...at, currency: 'EUR', taxes, total: sumGross(taxes) } }
 }
 
 function formatXml(invoice: Invoice): string {
@@ -106,6 +115,7 @@ test('an invoice that cannot meet EN 16931 gets no e-invoice, and the reason is 
   expect(findEInvoiceProblem(withoutIds, 2)).toMatch(/neither a VAT ID/)
   expect(findEInvoiceProblem({ ...base, buyer: { ...company, vatId: '123' } }, 2)).toMatch(/country code/)
   expect(findEInvoiceProblem(base, 3)).toMatch(/three decimals/)
+  expect(findEInvoiceProblem(inCurrency(base, 'KWD', 3, '0.33'), 2)).toMatch(/three decimals/)
   expect(toEInvoice(i18n, withoutIds, toSheet(i18n, withoutIds), 2)).toBeNull()
 })
 
@@ -316,6 +326,9 @@ test(
       detailed,
       ...euSales,
       ...issueRandomDocuments(100, seed),
+      ...[reassignment, detailed, toEuSale('intra-community'), ...issueRandomDocuments(12, seed + 1)].flatMap(
+        (one) => [inCurrency(one, 'PLN', 2, '4.25'), inCurrency(one, 'HUF', 0, '390')],
+      ),
     ].entries()) {
       const pdf = await renderPdf(app, { ...invoice, locale: ['de-DE', 'en', 'fr'][index % 3]! })
       writeFileSync(join(directory, `${index}.pdf`), pdf)

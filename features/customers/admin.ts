@@ -141,7 +141,7 @@ async function customerView(visit: AdminVisit): Promise<View> {
   const rows = page.items.map((order) => [
     withDetail(orderLink(order), relativeTime(shop, order.createdAt)),
     statusBadge(shop, order),
-    formatMoney(shop, getCurrent(order).total),
+    shop.i18n.money(getCurrent(order).total, order.currency),
   ])
   const create = buttonLink(`/admin/orders/new?from=${id}`, t('Create order'))
   const erase = buttonForm(

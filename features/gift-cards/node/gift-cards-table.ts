@@ -21,9 +21,6 @@ const cardPageSql = {
   last4: `${cardsBefore} AND json ->> '$.last4' = ? ORDER BY number DESC LIMIT ?`,
 }
 
-/** The SQL that deletes the personal data of the cards that a following condition selects. */
-export const eraseRecipients = `UPDATE gift_cards SET json = json_remove(json, '$.recipient', '$.emailKey')`
-
 /** Tables `gift_cards`, `gift_card_codes` and `gift_card_movements`. */
 export class GiftCardTable {
   readonly appendEvent: AppendEvent<typeof giftCardEventTypes>
@@ -125,6 +122,7 @@ export class GiftCardTable {
 
   /** Deletes a card's recipient, and ignores an unknown id. */
   erase(id: OrderId): void {
-    this.#connection.run(`${eraseRecipients} WHERE id = ?`, id)
+    const card = this.get(id)
+    if (card !== null) this.put({ ...card, recipient: undefined })
   }
 }

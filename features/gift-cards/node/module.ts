@@ -5,7 +5,7 @@ import { toGiftCard } from './cards.ts'
 import { addCode, closeCard, issueCards, moveBalance, replaceCode } from './commands.ts'
 import { eraseCards, personalData } from './erasure.ts'
 import { giftCardEventTypes, giftCardSchema, storedCardSchema } from './gift-card.ts'
-import { eraseRecipients, GiftCardTable, type GiftCardRows } from './gift-cards-table.ts'
+import { GiftCardTable, type GiftCardRows } from './gift-cards-table.ts'
 import { GiftCardService } from './gift-cards.ts'
 import { attendCard } from './job.ts'
 import { createHooks, payOrder } from './payments.ts'
@@ -45,7 +45,8 @@ export const giftCardsModule = defineModule({
     {
       // A card that waits for its day is paid for, so it keeps its recipient until it has been delivered.
       after: 'DELETE ON order_contacts',
-      run: `${eraseRecipients} WHERE json ->> '$.sendAt' IS NULL
+      run: `UPDATE gift_cards SET json = json_remove(json, '$.recipient', '$.emailKey')
+        WHERE json ->> '$.sendAt' IS NULL
         AND json ->> '$.order' = (SELECT id || '' FROM orders WHERE log_index = old.log_index)`,
     },
   ],

@@ -85,6 +85,7 @@ export const productResponse = responseObject('Product', {
   metadata: metadataResponse.describe('Staff only'),
   seoTitle: z.string(),
   seoDescription: z.string(),
+  isGiftCard: z.boolean().optional().describe('Set if its variants are the amounts of gift cards'),
   catalogVersion: z.int(),
   updatedAt: timeField,
 } satisfies ShapeOf<Product>)

@@ -241,6 +241,7 @@ function formatBooks({ i18n, books, currency, isTaxed }: Source): string {
  */
 export function formatExemption(i18n: I18n, { exemption, requiresShipping }: Invoice): string {
   if (exemption === undefined) return ''
+  if (exemption.isVoucher) return i18n.t('sheet.exempt.voucher')
   if (exemption.euSale) return `${i18n.t(`sheet.exempt.${exemption.euSale}`)} ${exemption.note}`.trim()
   const reason = exemption.reason === 'export' && requiresShipping === false ? 'other' : exemption.reason
   return exemption.note || i18n.t(`sheet.exempt.${reason}`)
@@ -252,10 +253,12 @@ export function formatExemption(i18n: I18n, { exemption, requiresShipping }: Inv
  */
 function formatTerms(source: Source): string {
   const { i18n, money, kind, total, paidAt, amountPaid = 0, amountDue, shippedAt, requiresShipping } = source
+  const { paidByGiftCard = 0 } = source
   if (kind !== 'invoice') return ''
   return compact([
     paidAt !== null && i18n.t('sheet.paid', { day: i18n.day(paidAt) }),
     amountPaid > 0 && i18n.t('sheet.amountPaid', { amount: money(amountPaid) }),
+    paidByGiftCard > 0 && i18n.t('sheet.paidByGiftCard', { amount: money(paidByGiftCard) }),
     amountPaid > total && i18n.t('sheet.overpaid', { amount: money(amountPaid - total) }),
     amountDue !== 0 && i18n.t('sheet.due', { amount: money(amountDue) }),
     shippedAt === null && requiresShipping !== false && i18n.t('sheet.unshipped'),

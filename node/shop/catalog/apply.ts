@@ -17,6 +17,7 @@ import {
   parseStoredProduct,
 } from './canonical.ts'
 import { diffProducts, compareProducts } from './diff.ts'
+import { checkGiftCard } from './gift-cards.ts'
 import { applyImageCopies, hasRemoteImages } from './image-urls.ts'
 import { keepsOtherVariants, mergeFields } from './merge.ts'
 import type {
@@ -246,7 +247,8 @@ function put(
     const owner = created.has(id) ? null : variants.findOwner(id)
     return owner === previousHandle ? null : owner
   })
-  const refusal = rejection ?? checkLevel(batch, before, fields)
+  const refusal =
+    rejection ?? checkLevel(batch, before, fields) ?? checkGiftCard(batch.tables, before?.product, fields)
   if (refusal !== null) return rejected(handle, refusal)
   const earlier = before && { product: before.product, histories: readPriceHistories(before.stored) }
   const trustsCompareAtPrices = change.op === 'merge' && change.trustsCompareAtPrices === true

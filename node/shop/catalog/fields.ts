@@ -51,6 +51,7 @@ export const productRules: Rules<Omit<ProductFields, 'variants'>> = {
   options: { translation: { name: 'name', values: 'name' } },
   attributes: { translation: { name: 'name', values: 'name' } },
   metadata: 'private',
+  isGiftCard: untranslated,
 }
 
 /** The rules of a variant's fields, in the order in which the change history lists the fields. */

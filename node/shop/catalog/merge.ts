@@ -1,5 +1,6 @@
 /** Computes a product's fields after a change. */
 
+import { omitUndefined } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
 import { nested, withValues, type MessageValue } from '#util/message.ts'
@@ -179,6 +180,7 @@ export function mergeFields(
     isDerived && others.length > 0
       ? selectUsedOptions(base.options, variants)
       : (patch.options ?? deriveOptions(variants, base.options))
+  const isGiftCard = (patch.isGiftCard ?? before?.isGiftCard) || undefined
   const fields = {
     ...selectFields<ProductFields>(productNames, patch, base),
     tags: [...new Set(patch.tags ?? base.tags)],
@@ -187,15 +189,18 @@ export function mergeFields(
       values: [...new Set(values)],
     })),
     options,
-    variants,
+    variants: isGiftCard
+      ? variants.map((one) => ({ ...one, taxable: false, requiresShipping: false }))
+      : variants,
+    isGiftCard,
     metadata: mergeMetadata(inherited?.metadata, patch.metadata),
   }
   return { fields, named, othersCount: others.length }
 }
 
 /**
- * Returns a change without the `deliveryFields` that it removes. Below feature level 4, no variant has those
- * fields, and an older primary would refuse a change that names them.
+ * Returns a change without the `deliveryFields` and the `isGiftCard` that it removes. Below feature level 4,
+ * no product has those fields, and an older primary would refuse a change that names them.
  */
 export function omitRemovedDelivery<Change extends ProductChange>(change: Change): Change {
   if (change.op === 'delete') return change
@@ -204,5 +209,10 @@ export function omitRemovedDelivery<Change extends ProductChange>(change: Change
     for (const name of deliveryNames) if (!kept[name]) delete kept[name]
     return kept
   })
-  return variants ? { ...change, fields: { ...change.fields, variants } } : change
+  const fields = omitUndefined({
+    ...change.fields,
+    variants,
+    isGiftCard: change.fields.isGiftCard || undefined,
+  })
+  return { ...change, fields }
 }

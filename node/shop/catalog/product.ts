@@ -73,6 +73,8 @@ export const productFieldsSchema = z.object({
   seoDescription: text().max(2_000),
   metadata: metadataSchema.optional(),
   attributes: z.array(attributeSchema),
+  /** Set if the product sells gift cards. A change that does not name it keeps it, and false removes it. */
+  isGiftCard: z.boolean().optional(),
 })
 /** The editable fields of a product. */
 export type ProductFields = z.infer<typeof productFieldsSchema>
@@ -255,7 +257,7 @@ export const productDefaults = {
   seoTitle: '',
   seoDescription: '',
   attributes: [],
-} satisfies Required<Omit<ProductFields, 'title' | 'variants' | 'metadata'>>
+} satisfies Required<Omit<ProductFields, 'title' | 'variants' | 'metadata' | 'isGiftCard'>>
 
 /**
  * Returns the title of a cart or order line: the product title, followed by the variant title if that adds

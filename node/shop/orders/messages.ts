@@ -16,7 +16,7 @@ import {
   userIdSchema,
 } from '#util/id-schemas.ts'
 import { currencySchema } from '#util/money.ts'
-import { orderRecordSchema, orderUpdateSchema } from './order.ts'
+import { orderRecordSchema, orderUpdateSchema, refusalReasonSchema, type OrderRecord } from './order.ts'
 import { cardPaymentsSchema, choiceFields } from './placing/intent.ts'
 
 const index = nonNegativeInt
@@ -47,10 +47,20 @@ const orderRequestSchema = z.object({
  */
 export type RoutedOrderRequest = z.infer<typeof orderRequestSchema>
 
+/** An order with only the reasons for a refusal that 1.0.0-rc.5 knows, because a message gains no choices. */
+const sentOrderSchema = orderRecordSchema.extend({
+  reason: refusalReasonSchema.exclude(['gift-card-changed']).optional(),
+})
+
 /** Places an order at the user's home server. */
 export const orderPlaceRpc = rpc('order-place', {
   request: z.object({ ...homeRequestFields, request: orderRequestSchema }),
-  response: z.object({ order: orderRecordSchema, cart: cartViewSchema.optional() }),
+  response: z.object({
+    order: sentOrderSchema,
+    cart: cartViewSchema.optional(),
+    /** Stands for the reason `gift-card-changed`. */
+    isCardChanged: optionalTrue,
+  }),
 })
 
 /** The most pending orders of one user that a member reports. */
@@ -59,7 +69,7 @@ export const pendingOrdersMax = 100
 /** Returns the user's pending orders as far as the receiver knows them. */
 export const pendingOrdersRpc = rpc('pending-orders', {
   request: z.object({ user: userIdSchema }),
-  response: z.object({ orders: z.array(orderRecordSchema).max(pendingOrdersMax) }),
+  response: z.object({ orders: z.array(sentOrderSchema as z.ZodType<OrderRecord>).max(pendingOrdersMax) }),
 })
 
 /** Returns the latest status of the orders that changed after log index `afterIndex`, in log order. */

@@ -98,7 +98,13 @@ export class OrderService {
       this.#subscriptions.handleOutcomes(updates)
     })
     this.#callPlace = context.homes.route(orderPlaceRpc, {
-      handle: ({ user, request }) => this.#placeAtHome(user, request),
+      handle: async ({ user, request }) => {
+        const { order, cart } = await this.#placeAtHome(user, request)
+        const { reason, ...rest } = order
+        return reason === 'gift-card-changed'
+          ? { order: rest, isCardChanged: true as const }
+          : { order: { ...rest, ...(reason && { reason }) }, ...(cart && { cart }) }
+      },
     })
     handleSoldOutQuery(context)
     context.raftDriver.applied.on((batch) => this.#onApplied(batch))
@@ -196,12 +202,12 @@ export class OrderService {
   async place(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
     const { nodeConfig, shop } = this.#context
     const call = async (routed: RoutedOrderRequest): Promise<PlaceOrderResult> => {
-      const result = await this.#callPlace(
+      const { isCardChanged, ...result } = await this.#callPlace(
         { user, request: routed },
         { kind: 'keyed', workMs: nodeConfig.orderWaitMs, fencingCode: 'out-of-stock' },
       )
       this.#checkQuote(result.order)
-      return result
+      return isCardChanged ? { order: { ...result.order, reason: 'gift-card-changed' } } : result
     }
     try {
       return await call({ ...request, availabilityIndex: shop.availability.newestIndex() })

@@ -104,6 +104,7 @@ const productFields: { readonly [field: string]: FieldFormat } = {
   variants: { label: msg('Variant order'), format: formatList },
   seoTitle: { label: msg('SEO title') },
   seoDescription: { label: msg('SEO description') },
+  isGiftCard: { label: msg('Gift card') },
 } satisfies Record<Exclude<keyof ProductFields, 'metadata'>, FieldFormat>
 const variantFields: { readonly [field: string]: FieldFormat } = {
   title: { label: msg('Name') },

@@ -81,7 +81,15 @@ export function reissueInvoice(
   const issuedAt = formatInstant(atMs)
   const [invoice, ...creditNotes] = listDocuments(tables, order).map((number) => invoices.get(number)!)
   if (invoice === undefined) return order
-  const { number, payment: _payment, due: _due, replaces: _replaces, amountPaid: _paid, ...content } = invoice
+  const {
+    number,
+    payment: _payment,
+    due: _due,
+    replaces: _replaces,
+    amountPaid: _paid,
+    paidByGiftCard: _cards,
+    ...content
+  } = invoice
   invoices.issue({
     ...content,
     ...computeReversal(invoice, creditNotes),

@@ -21,6 +21,7 @@ import { getQuote, listCredits, listStoredCredits } from './credits.ts'
 import { deductCredits, getCurrent, type CurrentItems } from './current.ts'
 import { getAmountToPay } from './due.ts'
 import { findLatest, getLatest } from './events.ts'
+import { listCardShares, sumCards } from './gift-cards.ts'
 import { getRevision } from './history.ts'
 import { getAmountDue, getLedger, isSale, isUnpaid, listPayments } from './ledger.ts'
 import { getDeadline, isPaidOrShipped } from './lifecycle.ts'
@@ -176,10 +177,17 @@ function findPaidAt(order: OrderRecord): string | null {
   return (findLatest(order, 'paid') ?? listPayments(order).at(-1))?.at ?? null
 }
 
-function toAmountPaid(order: OrderRecord, total: number): Pick<InvoiceDraft, 'amountPaid'> {
+function toAmountPaid(
+  order: OrderRecord,
+  total: number,
+): Pick<InvoiceDraft, 'amountPaid' | 'paidByGiftCard'> {
   const { paid, refunded, credited } = getLedger(order)
   const amountPaid = paid - refunded
-  return amountPaid > 0 && amountPaid !== total && total === order.total - credited ? { amountPaid } : {}
+  const paidByGiftCard = sumCards({ giftCards: listCardShares([order]) })
+  return {
+    ...(amountPaid > 0 && amountPaid !== total && total === order.total - credited && { amountPaid }),
+    ...(paidByGiftCard > 0 && { paidByGiftCard }),
+  }
 }
 
 /**

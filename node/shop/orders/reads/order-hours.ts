@@ -3,6 +3,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { bookOrderAmount } from '#node/shop/orders/ledger/books.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
+import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 
@@ -16,7 +17,7 @@ const upsert = `INSERT INTO order_hours (hour, placed, total, refused, withheld)
 /** Returns what an order adds to the sums of its hour. `total` is in the shop's currency. */
 export function toHourSums(order: OrderRecord): Record<'placed' | 'total' | 'refused', number> {
   const { status } = order
-  return isSale(status)
+  return isSale(status) && !isCardPurchase(order)
     ? { placed: 1, total: bookOrderAmount(order, order.total - sumCredits(order)), refused: 0 }
     : { placed: 0, total: 0, refused: status === 'refused' ? 1 : 0 }
 }

@@ -17,8 +17,11 @@ import { isMoney } from '#util/money.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD', digits: 2 })
 
-/** For each field, a value that is not the field's default. Give each field a text of its own. */
-const productExample: Required<Omit<ProductFields, 'variants'>> = {
+/**
+ * For each field, a value that is not the field's default. Give each field a text of its own. `isGiftCard`
+ * excludes other fields, so it has its tests in `test/features/gift-cards/`.
+ */
+const productExample: Required<Omit<ProductFields, 'variants' | 'isGiftCard'>> = {
   title: 'Green tea',
   description: '<p>From Uji</p>',
   vendor: 'Ippodo',

@@ -70,6 +70,8 @@ const otherTaxCountry = {
 
 function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
   const { base, draft } = subject
+  if (draft.lines.some(({ variant }) => tables.pricing.isGiftCard(variant)))
+    return { problem: 'staff issue gift cards without an order', path: 'lines' }
   if (base === null)
     return draft.currency === undefined || tables.currency.findOffered(draft.currency) !== null
       ? null

@@ -5,6 +5,7 @@ import { findErasureProblem, findErasure } from '#node/shop/orders/erased-custom
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent, type CurrentItems } from '#node/shop/orders/ledger/current.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
+import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { hasHold, isInReview, describeHolds } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
@@ -21,9 +22,12 @@ import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { sum } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 
+const cardProblem = 'an order of gift cards can’t be edited or exchanged'
+
 /** Returns why an order can't be edited, or null. */
 export function findEditProblem(order: OrderRecord): Message | null {
   const { status } = order
+  if (isCardPurchase(order)) return cardProblem
   if (!isOpenStatus(status))
     return withValues("an order that is {status} can't be edited", { status: nested(status) })
   if (isInReview(order) || hasHold(order, 'disputed')) return describeHolds(order)
@@ -57,6 +61,7 @@ export function countExchangeable(order: OrderRecord): readonly number[] {
 
 /** Returns why no item of an order can be exchanged, or null. */
 export function findExchangeProblem(order: OrderRecord): Message | null {
+  if (isCardPurchase(order)) return cardProblem
   if (!isSale(order.status) || sum(countExchangeable(order)) === 0)
     return 'only an item that has shipped can be exchanged'
   // Also refuse an open order whose whole total is credited. Moving its refund to an exchange would end the

@@ -2,14 +2,17 @@
 
 import { sumByVariant } from '#crdt/lines.ts'
 import type { IntentLine, OrderIntent } from '#crdt/types.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell, lowQuantityMax, type Shortage } from '#node/shop/stock/stock.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
+import { sumBy } from '#util/lists.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { computeSubtotal } from './intent.ts'
 import { checkUnpaidUnits } from './unpaid-limits.ts'
+
+/** The most gift cards that one order buys. */
+const boughtCardsMax = 100
 
 type VariantReference = Pick<IntentLine, 'variant' | 'sku'>
 type PriceChange = NonNullable<OrderRecord['changes']>[number]
@@ -52,7 +55,8 @@ export function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | n
   for (const line of intent.lines) {
     if (changes.some(({ variant }) => variant === line.variant)) continue
     const info = tables.variants.get(line.variant)
-    const price = info?.status === 'active' ? convertPrice(info.price, currency) : null
+    const price =
+      info?.status === 'active' ? tables.pricing.convertPrice(line.variant, info.price, currency) : null
     if (price !== line.unitPrice)
       changes.push({ ...toReference(tables, line), old: line.unitPrice, new: price })
   }
@@ -85,11 +89,21 @@ export function findShortages(
   })
 }
 
+/** Refuses an intent that buys too many gift cards, a card without value, or cards together with goods. */
+function checkCardLines({ pricing }: OrderRows, { lines }: OrderIntent): Refusal | null {
+  const cards = lines.filter(({ variant }) => pricing.isGiftCard(variant))
+  if (cards.length === 0) return null
+  if (cards.length < lines.length || cards.some(({ unitPrice }) => unitPrice === 0))
+    return { reason: 'cart-changed' }
+  return sumBy(cards, ({ quantity }) => quantity) > boughtCardsMax ? { reason: 'too-large' } : null
+}
+
 /** Refuses an intent whose cart can't be bought as the shopper saw it. */
 export function checkCart(tables: OrderRows, intent: OrderIntent): Refusal | null {
   if (intent.verdict !== 'agreed') return { reason: intent.verdict }
   if (intent.lines.length === 0 || intent.tags.length === 0) return { reason: 'empty-cart' }
-  const refusal = checkAlreadySold(tables, intent) ?? checkPrices(tables, intent)
+  const refusal =
+    checkAlreadySold(tables, intent) ?? checkPrices(tables, intent) ?? checkCardLines(tables, intent)
   if (refusal !== null) return refusal
   if (computeSubtotal(intent) > orderTotalMax) return { reason: 'too-large' }
   // Check the limit on unpaid units before the stock. Otherwise anybody could measure a large stock by

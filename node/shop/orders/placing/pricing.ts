@@ -57,7 +57,9 @@ function findDiscount(
 function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
   const subtotal = computeSubtotal(intent)
   const { lines } = intent
-  const { total: shown, discountCode: code, shippingMethod } = intent.terms
+  const { total: shown, shippingMethod } = intent.terms
+  const isForCards = tables.pricing.areGiftCards(lines)
+  const code = isForCards ? undefined : intent.terms.discountCode
   const found = code === undefined ? undefined : findDiscount(tables, intent, code, at)
   if (found !== undefined && 'reason' in found) return { reason: 'discount-invalid', discountRefusal: found }
   const currency = tables.currency.resolve(intent.currency)
@@ -70,7 +72,7 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
   const basket = { lines, promotions, countStock }
   const offer = getOffer(intent)
   const choices = { destination: intent.contact, shippingMethod, discount: entered, offer, currency }
-  const isRated = offer !== undefined || hasRates(tables.pricing.settings().value)
+  const isRated = isForCards || offer !== undefined || hasRates(tables.pricing.settings().value)
   const isPlain = !isRated && entered === undefined && promotions.length === 0
   const best = isPlain ? null : findShownQuote(tables, basket, choices, shown)
   if (best === null || (!isRated && best.quote.discountCode === null && !best.quote.promotions))

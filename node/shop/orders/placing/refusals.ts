@@ -5,7 +5,6 @@
  */
 
 import type { OrderIntent } from '#crdt/types.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
 import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
@@ -31,7 +30,7 @@ export function stripIntent(intent: OrderIntent): OrderIntent {
  */
 export function findEvidence(
   intent: OrderIntent,
-  { variants, currency }: Pick<OrderRows, 'variants' | 'currency'>,
+  { variants, currency, pricing }: Pick<OrderRows, 'variants' | 'currency' | 'pricing'>,
   isSold: boolean,
 ): OrderIntent | null {
   if (isSold) return { ...stripIntent(intent), tags: intent.tags.slice(0, 1) }
@@ -40,7 +39,9 @@ export function findEvidence(
   for (const line of indexBy(intent.lines, 'variant').values()) {
     const info = variants.get(line.variant)
     if (info?.status !== 'active') unavailable.push(line)
-    else if (convertPrice(info.price, currency.resolve(intent.currency)) !== line.unitPrice)
+    else if (
+      pricing.convertPrice(line.variant, info.price, currency.resolve(intent.currency)) !== line.unitPrice
+    )
       repriced.push(line)
   }
   // Put unavailable lines first, so that the limit on lines never drops all of them. A single unavailable

@@ -77,14 +77,21 @@ function toRatio(rate: string, { digits, ownDigits }: BookRate): [bigint, bigint
   return [parseRate(rate), 10n ** BigInt(rateDecimals + ownDigits - digits)]
 }
 
+/** The ratio of each price rule. Parsing a rate costs more than converting with it, and a list has many prices. */
+const priceRatios = new WeakMap<SellingCurrency, [bigint, bigint]>()
+
+function getPriceRatio(currency: SellingCurrency): [bigint, bigint] {
+  return priceRatios.getOrInsertComputed(currency, () => toRatio(currency.rate, currency))
+}
+
 /**
  * Converts a price: returns the smallest amount of the form `n × step − less` that is at least the price
  * times the rate. Zero stays zero. For example, €10.00 at 4.40 with the ending .99 is 44.99.
  */
 export function convertPrice(amount: number, currency: SellingCurrency | undefined): number {
   if (amount === 0 || !isFurther(currency)) return amount
-  const { rate, step, less } = currency
-  const [times, per] = toRatio(rate, currency)
+  const { step, less } = currency
+  const [times, per] = getPriceRatio(currency)
   const divisor = BigInt(step) * per
   return Number((BigInt(amount) * times + BigInt(less) * per + divisor - 1n) / divisor) * step - less
 }
@@ -95,7 +102,7 @@ export function convertPrice(amount: number, currency: SellingCurrency | undefin
  */
 export function convertThreshold(amount: number, currency: SellingCurrency | undefined): number {
   if (!isFurther(currency)) return amount
-  const [times, per] = toRatio(currency.rate, currency)
+  const [times, per] = getPriceRatio(currency)
   const exact = Number((BigInt(amount) * times) / per)
   return exact - (exact % 10 ** currency.digits)
 }
@@ -103,8 +110,8 @@ export function convertThreshold(amount: number, currency: SellingCurrency | und
 /** Returns the highest price of the catalog that is converted to at most `max`, which must not be negative. */
 export function findHighestPrice(max: number, currency: SellingCurrency | undefined): number {
   if (!isFurther(currency)) return max
-  const { rate, step, less } = currency
-  const [times, per] = toRatio(rate, currency)
+  const { step, less } = currency
+  const [times, per] = getPriceRatio(currency)
   return Number((BigInt(Math.max(0, max - ((max + less) % step))) * per) / times)
 }
 

@@ -125,6 +125,16 @@ async function revalidate({ persisted }) {
 }
 addEventListener('pageshow', (event) => void revalidate(event))
 
+// Keep the chosen variant in another language or currency. htmx puts it into the URL, but not into the header.
+document.addEventListener('click', ({ target }) => {
+  const link = target.closest('.site-top a')
+  const variant = new URLSearchParams(location.search).get('variant')
+  if (link === null || variant === null) return
+  const query = new URLSearchParams(link.search)
+  query.set('variant', variant)
+  link.search = query.toString()
+})
+
 // Each submit of an htmx form is a new change, so it needs a new idempotency key.
 document.addEventListener('htmx:config:request', ({ detail }) => {
   const body = /** @type {FormData | undefined} */ (detail.ctx.request.body)

@@ -1,59 +1,17 @@
 /** What shoppers, their programs and Google see of a shop with several currencies. */
 
 import { describe, expect, test } from 'vitest'
-import { configure, putCode, shippingRate, taxRate } from '#test/fixtures/checkout.ts'
-import { forints, francs, zloty } from '#test/fixtures/currencies.ts'
-import { setLanguages } from '#test/fixtures/languages.ts'
+import { configure, putCode } from '#test/fixtures/checkout.ts'
+import { zloty } from '#test/fixtures/currencies.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
-import { asAdmin, fetchFrom, guest, startShop, type TestNode } from '#test/fixtures/shop.ts'
+import { fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
 import { skip } from '#test/http/staff.ts'
 import { dayMs } from '#util/durations.ts'
+import { eur, put, settings, start, warsaw } from './german-shop.ts'
 
-const eur = (amount: number) => ({ amount, currency: 'EUR' })
 const pln = (amount: number) => ({ amount, currency: 'PLN', digits: 2 })
-const warsaw = {
-  email: 'ola@example.org',
-  name: 'Ola',
-  address: 'Złota 1',
-  postalCode: '00-001',
-  city: 'Warszawa',
-  country: 'PL',
-}
-const settings = {
-  country: 'DE',
-  region: null,
-  pricesIncludeTax: true,
-  euVat: 'destination' as const,
-  shippingRates: [
-    shippingRate('Standard', 690, { countries: ['DE'], freeFrom: 10_000 }),
-    shippingRate('Standard', 1_290, { countries: ['PL'] }),
-  ],
-  taxRates: [taxRate('DE', '19'), taxRate('DE', '7', { taxClass: 'reduced' }), taxRate('PL', '23')],
-}
-
-async function put(app: TestNode, handle: string, amount: number, more = {}): Promise<void> {
-  const json = { title: handle, variants: [{ sku: handle, price: eur(amount), ...more }] }
-  const { status, text } = await fetchFrom(app, `/api/admin/products/${handle}`, {
-    method: 'PUT',
-    headers: asAdmin,
-    json,
-  })
-  expect(status, text).toBeLessThan(300)
-}
-
-/** Starts a German shop with a sock of €10, a mug of €12 and a jacket of €150. Its Polish pages are in złoty. */
-async function start(currencies: readonly (typeof zloty)[] = [zloty, francs, forints]): Promise<TestNode> {
-  const { app } = await startShop({ nodeConfig: { currency: 'EUR' } })
-  await configure(app.node, settings)
-  await setLanguages(app, { pl: true })
-  for (const one of currencies)
-    await app.node.currency.put({ ...one, languages: one === zloty ? ['pl'] : [] })
-  for (const [handle, amount] of Object.entries({ sock: 1_000, mug: 1_200, jacket: 15_000 }))
-    await put(app, handle, amount)
-  return app
-}
 
 const toText = (markup: string): string => markup.replace(/<[^>]*>/g, ' ').replace(/\s+/g, ' ')
 const readPrice = (page: string): string => toText(/<p class="price"[^]*?<\/p>/.exec(page)![0]).trim()

@@ -6,6 +6,7 @@
 import { decodeProduct } from '#node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
 import { computeCatalogDigest } from '#test/fixtures/catalog-digest.ts'
 import { listCartLines, wasPlaced } from '#test/sim/clients/order-book.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
@@ -58,7 +59,7 @@ class VariantHistory {
 
 /**
  * Checks that every order that a shopper placed had the prices and SKUs of the catalog version that was
- * current at its log index.
+ * current at its log index, converted by the order's rule.
  */
 export function checkOrderPrices(cluster: Cluster): void {
   const incarnation = voters(cluster.incarnations())[0]?.incarnation
@@ -68,10 +69,10 @@ export function checkOrderPrices(cluster: Cluster): void {
     if (!wasPlaced(order) || order.history[0]?.by === 'admin') continue
     for (const line of listCartLines(order)) {
       const variant = history.at(line.variant, order.catalogVersion)
-      if (variant?.price.amount === line.unitPrice && variant.sku === line.sku) continue
+      const price = variant && convertPrice(variant.price.amount, order.conversion)
+      if (price === line.unitPrice && variant?.sku === line.sku) continue
       const sold = `${line.variant} at ${line.unitPrice} with the SKU ${line.sku}`
-      const offered =
-        variant === null ? 'not for sale' : `${variant.price.amount} with the SKU ${variant.sku}`
+      const offered = variant === null ? 'not for sale' : `${price} with the SKU ${variant.sku}`
       cluster.violation(
         `P7: order ${order.id} takes ${sold}, in version ${order.catalogVersion} it is ${offered}`,
       )

@@ -1,6 +1,7 @@
 import type { LineKey } from '#crdt/lines.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRequest } from '#node/shop/orders/requests.ts'
@@ -260,8 +261,14 @@ export class OrderBook {
   #checkPlaced(order: PlacedOrder, record: OrderRecord): void {
     const { cluster, shop } = this.#options
     const { key, hash } = order.request
+    if (record.conversion?.code !== order.request.currency)
+      cluster.violation(`P7: ${key} is in ${record.currency}, which the shopper did not choose`)
     for (const { variant, unitPrice } of record.lines)
-      if (shop.prices.get(variant)?.has(unitPrice) !== true)
+      if (
+        ![...(shop.prices.get(variant) ?? [])].some(
+          (price) => convertPrice(price, record.conversion) === unitPrice,
+        )
+      )
         cluster.violation(`P7: ${key} charges ${unitPrice} for ${variant}, a price that was never set`)
     if (hash === '*') return
     if (record.total !== order.seen.total)

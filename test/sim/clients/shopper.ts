@@ -1,7 +1,9 @@
 import type { LineKey } from '#crdt/lines.ts'
 import type { CartEdit } from '#crdt/types.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
+import { convertCart } from '#node/shop/carts/pricing.ts'
 import type { OrderRequest } from '#node/shop/orders/requests.ts'
+import { zloty } from '#test/fixtures/currencies.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
 import { isSoukError } from '#util/errors.ts'
@@ -25,7 +27,10 @@ export type SimShopperOptions = {
 }
 
 /** What a shopper chooses at checkout. */
-export type Choices = Pick<OrderRequest, 'contact' | 'shippingMethod' | 'discountCode' | 'client'>
+export type Choices = Pick<
+  OrderRequest,
+  'contact' | 'shippingMethod' | 'discountCode' | 'client' | 'currency'
+>
 
 /** Attempts are 500 ms apart. */
 const buyingAttemptsMax = 5
@@ -291,19 +296,26 @@ export class SimShopper {
       ...(random.chance(0.7) ? { contact: { country: random.pick(countries) } } : {}),
       ...(random.chance(0.3) ? { shippingMethod: random.pick(['Standard', 'Express']) } : {}),
       ...(random.chance(0.5) ? { discountCode: random.pick(manager.codes.slice(-2)).code } : {}),
+      ...(random.chance(0.3) ? { currency: zloty.code } : {}),
     }
   }
 
   /**
-   * Returns the cart with the `total` and `hash` that a checkout page shows, or null if the request fails.
+   * Returns the cart with the prices, `total` and `hash` that a checkout page shows, or null if the request fails.
    */
-  async quote(cart: CartView, { contact, ...choices }: Choices = {}): Promise<CartView | null> {
+  async quote(
+    cart: CartView,
+    { contact, currency = cart.currency, ...choices }: Choices = {},
+  ): Promise<CartView | null> {
     const { client, manager } = this.#options
     if (!manager.isOpen) return cart
     const request = { ...choices, destination: contact }
-    const { outcome } = await client.callAnyNode((api) => api.quotes.quote(cart, request))
-    if (outcome.kind !== 'done') return null
-    return { ...cart, total: outcome.value.quote.total, hash: outcome.value.hash }
+    const { outcome } = await client.callAnyNode(async (api) => {
+      const shown = convertCart(cart, api.currency.resolve(currency))
+      const { quote, hash } = await api.quotes.quote(shown, request)
+      return { ...shown, total: quote.total, hash }
+    })
+    return outcome.kind === 'done' ? outcome.value : null
   }
 
   async #readQuotedCart(): Promise<CartView | null> {

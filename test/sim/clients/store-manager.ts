@@ -2,6 +2,7 @@ import type { NodeApi } from '#node/api.ts'
 import { collectionSchema } from '#node/shop/collections/collection.ts'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
 import type { StockChange } from '#node/shop/stock/stock.ts'
+import { zloty } from '#test/fixtures/currencies.ts'
 import type { Cluster } from '#test/sim/machines/cluster.ts'
 import type { SeededRandom } from '#test/sim/machines/random.ts'
 import type { SoukError } from '#util/errors.ts'
@@ -24,7 +25,7 @@ function isLogRefusal({ code }: SoukError): boolean {
 }
 
 /**
- * Sets shipping and tax, keeps some variants scarce, and creates limited codes. A shop without it stays
+ * Sets shipping, tax and the rate of a further currency, keeps some variants scarce, and creates limited codes. A shop without it stays
  * plain.
  */
 export class StoreManager {
@@ -60,6 +61,7 @@ export class StoreManager {
       if (!(await this.track(variant, 1 + this.#random.below(6)))) return false
     return (
       (await this.#insist(() => this.configure())) &&
+      (await this.#insist(() => this.#setRates())) &&
       (await this.#insist(() => this.createCode(1 + this.#random.below(2)))) &&
       (this.#random.chance(0.5) || (await this.#insist(() => this.#promote())))
     )
@@ -71,7 +73,8 @@ export class StoreManager {
       await this.#cluster.sleep(this.#random.between(1_000, 4_000))
       const draw = this.#random.next()
       const variant = this.#random.pick([...this.supplied.keys()])
-      if (draw < 0.25) await this.configure()
+      if (draw < 0.08) await this.#setRates()
+      else if (draw < 0.25) await this.configure()
       else if (draw < 0.3) await this.#renameCollection()
       else if (draw < 0.4) await this.#promote()
       else if (draw < 0.55) await this.createCode(1 + this.#random.below(3))
@@ -106,6 +109,12 @@ export class StoreManager {
     return await this.#call('checkout settings', ({ quotes }) =>
       quotes.configure(settings, quotes.settings().revision),
     )
+  }
+
+  /** Adds złoty, or gives it other rates. Returns true if the change was acknowledged. */
+  async #setRates(): Promise<boolean> {
+    const [rate, bookRate] = [1, 2].map(() => this.#random.pick(['4.2', '4.4', '4.55']))
+    return await this.#call('rates', ({ currency }) => currency.put({ ...zloty, rate, bookRate }))
   }
 
   /** Creates a code for `usesMax` orders. Returns true if it was acknowledged. */

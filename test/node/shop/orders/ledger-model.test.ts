@@ -23,6 +23,7 @@ import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { reportSales, runReport } from '#test/fixtures/reports.ts'
 import { replace, variant, variantId } from '#test/fixtures/stores.ts'
 import { cases, seed } from '#test/harness/settings.ts'
+import { seededRandom } from '#test/sim/machines/random.ts'
 import type { OrderId } from '#util/ids.ts'
 import { sum } from '#util/lists.ts'
 import { CostBook, expectMargins, expectReportLikeOrders } from './ledger-report.ts'
@@ -164,6 +165,38 @@ test('in random order histories, money, goods, documents and sales reports match
   }
   // The few runs of the gate may miss some.
   expect([...missed].slice(cases(0, 3))).toEqual([])
+})
+
+test('in random histories of an order in złoty, money, goods and documents match the model while the rates change, and full credits leave nothing in the books', () => {
+  let emptiedCount = 0
+  for (let run = seed; run < seed + cases(300, 8); run += 1) {
+    const story = new Story(run, undefined, true)
+    const { shop, models } = story
+    const random = seededRandom(run)
+    try {
+      for (let step = 0; step < 30; step += 1) {
+        const [rate, bookRate] = [1, 2].map(() => String((3_000 + random.below(3_000)) / 1_000))
+        shop.run({ kind: 'currency.put', change: { code: 'PLN', rate, bookRate }, isConfirmed: true })
+        story.apply(story.draw([...moneyEvents, ...goodsEvents, ...goodsEvents, ...otherEvents]))
+        expectNoneSoldTwice(story)
+        expectLikeModel(story)
+      }
+      for (const id of [...models.keys()].reverse()) {
+        const amount = getCurrent(shop.get(id)).total
+        if (amount > 0)
+          shop.voter.run({ kind: 'order.transition', order: id, to: 'credited', amount, reference: id })
+      }
+      if ([...models.keys()].some((id) => Object.values(shop.sumDocuments(id)).some(Boolean))) continue
+      expect(runReport(shop.voter.shop, monthReport, { month: '2026' }).total).toMatchObject({
+        net: 0,
+        tax: 0,
+      })
+      if (listDocuments(story).length > 0) emptiedCount += 1
+    } catch (error) {
+      throw new Error(`seed ${run}: ${JSON.stringify(story.applied.slice(-8))}`, { cause: error })
+    }
+  }
+  expect(emptiedCount).toBeGreaterThan(cases(100, 0))
 })
 
 test('in random order histories with a gift, no exchange drops the gift, and the gift costs its cost while it is out of stock', () => {

@@ -13,7 +13,10 @@ type Unit = { name: string; each: number }
 const sizes = ['S', 'M']
 const sum = (amounts: Iterable<number>): number => [...amounts].reduce((total, amount) => total + amount, 0)
 
-/** One order. Amounts are in cents. */
+/** Returns an amount of the shop's currency in the order's. */
+export type Convert = (amount: number) => number
+
+/** One order. Amounts are in cents of its currency. */
 export class ModelOrder {
   readonly lines = new Map<string, Line>()
   shipping = 0
@@ -40,11 +43,13 @@ export class ModelOrder {
   /** The units that the last edit has removed. The next one can put them back. */
   #removed: Unit[] = []
   readonly #isNet: boolean
+  readonly #convert: Convert
   readonly #share: (name: string) => number
 
   /** @param share Returns the part of a variant's price that the order's code leaves. */
-  constructor(isNet: boolean, share = (_name: string) => 1) {
+  constructor(isNet: boolean, convert: Convert, share = (_name: string) => 1) {
     this.#isNet = isNet
+    this.#convert = convert
     this.#share = share
   }
 
@@ -78,7 +83,7 @@ export class ModelOrder {
   /** Applies "2 for 1" to a new order, and spreads the saving over all lines by their value. */
   makeEverySecondFree(): void {
     const listed = [...this.lines]
-      .flatMap(([name, { units }]) => Array<number>(units).fill(prices[name as keyof typeof prices]))
+      .flatMap(([name, { units }]) => Array<number>(units).fill(this.#getPrice(name)))
       .sort((one, other) => other - one)
     const paid = sum(listed.filter((_price, index) => index % 2 === 0))
     for (const line of this.lines.values()) line.value *= paid / sum(listed)
@@ -112,7 +117,7 @@ export class ModelOrder {
 
   /** Returns the exchange of a unit for one item. It has the code, and the goodwill that no longer fits. */
   exchange(name: string, item: string): ModelOrder {
-    const exchange = new ModelOrder(this.#isNet, this.#share)
+    const exchange = new ModelOrder(this.#isNet, this.#convert, this.#share)
     exchange.add({ [item]: 1 }, [{ name, each: this.remove(name, 1, true) }])
     const line = exchange.lines.get(item)!
     line.value = Math.max(0, line.value - Math.max(0, this.goodwill - this.#value))
@@ -123,7 +128,7 @@ export class ModelOrder {
   /** Returns an exchange that was canceled with its return, and so has left this order as it was. */
   exchangeAndUndo(name: string, item: string): ModelOrder {
     const { shipping, goodwill } = this
-    const copy = new ModelOrder(this.#isNet, this.#share)
+    const copy = new ModelOrder(this.#isNet, this.#convert, this.#share)
     Object.assign(copy, { shipping, goodwill, lines: structuredClone(this.lines) })
     return Object.assign(copy.exchange(name, item), { isCancelled: true })
   }
@@ -153,8 +158,12 @@ export class ModelOrder {
       .every(([one, { units, value }]) => Math.abs(value / units - this.#getListed(one)) < 0.001)
   }
 
+  #getPrice(name: string): number {
+    return this.#convert(prices[name as keyof typeof prices])
+  }
+
   #getListed(name: string): number {
-    return this.toGross(prices[name as keyof typeof prices] * this.#share(name), name)
+    return this.toGross(this.#getPrice(name) * this.#share(name), name)
   }
 
   /** Returns the units of a variant that are out of stock for this order. */

@@ -11,6 +11,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { countOvershipped, listAllShipments } from '#node/shop/orders/shipments/shipments.ts'
+import { zloty } from '#test/fixtures/currencies.ts'
 import { exportingSettings } from '#test/fixtures/invoices.ts'
 import { LedgerShop, toLines, type Items } from '#test/fixtures/ledger-shop.ts'
 import { orderId, variantId, type CommandBody } from '#test/fixtures/stores.ts'
@@ -18,7 +19,7 @@ import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { formatMessage } from '#util/message.ts'
-import { ModelOrder } from './ledger-model.ts'
+import { ModelOrder, type Convert } from './ledger-model.ts'
 
 /** The units of each variant in stock at first. */
 export const supplied = 500
@@ -83,12 +84,16 @@ export class Story {
   readonly applied: CommandBody[] = []
   readonly #random: SeededRandom
   readonly #isNet: boolean
+  readonly #convert: Convert
   readonly #paymentMethod: Draft['paymentMethod']
   readonly #payments = { manual: [] as Payment[], stripe: [] as Payment[], lost: [] as Payment[] }
   #count = 0
 
-  /** @param prepare Changes the shop before the first order, which a shopper then places. */
-  constructor(seed: number, prepare?: (shop: LedgerShop) => void) {
+  /**
+   * @param prepare Changes the shop before the first order, which a shopper then places.
+   * @param isInZloty Places the order at a rate of 4.40, with prices that end in .99.
+   */
+  constructor(seed: number, prepare?: (shop: LedgerShop) => void, isInZloty = false) {
     const random = (this.#random = seededRandom(seed))
     this.#isNet = random.chance(0.5)
     this.#paymentMethod = seed % 2 === 0 ? 'on-delivery' : undefined
@@ -96,6 +101,8 @@ export class Story {
     this.shop = new LedgerShop({ pricesIncludeTax: !this.#isNet, taxRates })
     const changes = this.names.map((name) => ({ variant: variantId(name), quantity: supplied }))
     this.shop.run({ kind: 'stock.update', changes })
+    this.#convert = isInZloty ? (cents) => Math.floor((cents * 44) / 1_000) * 100 + 99 : (cents) => cents
+    if (isInZloty) this.shop.sellIn(zloty)
     const items = this.#drawItems()
     const hasCode = random.chance(0.4)
     const isLimited = Object.keys(items).some((name) => name !== 'book') && random.chance(0.5)
@@ -104,12 +111,12 @@ export class Story {
       this.#placePromoted(items, hasCode)
       return
     }
-    const model = new ModelOrder(this.#isNet, (name) =>
+    const model = new ModelOrder(this.#isNet, this.#convert, (name) =>
       hasCode && !(isLimited && name === 'book') ? 0.75 : 1,
     )
     if (isLimited) this.#limitCode(['vase', 'mug', 'shirt'])
     model.add(items)
-    model.shipping = model.toGross(490)
+    model.shipping = model.toGross(this.#convert(490))
     const draft = { discountCode: hasCode ? 'QUARTER' : undefined, paymentMethod: this.#paymentMethod }
     this.models.set(this.shop.create(items, draft), model)
   }
@@ -123,9 +130,9 @@ export class Story {
     const names = Object.keys(items)
     const promoted = wantsCode ? names.filter((name) => ['vase', 'mug'].includes(name)) : names
     const share = promoted.length < names.length ? 0.75 : 1
-    const model = new ModelOrder(this.#isNet, () => share)
+    const model = new ModelOrder(this.#isNet, this.#convert, () => share)
     model.add(items)
-    model.shipping = model.toGross(490)
+    model.shipping = model.toGross(this.#convert(490))
     shop.collect('home', { products: ['vase', 'mug'] })
     if (wantsCode) {
       const value = { type: 'percent', percent: '40' } as const

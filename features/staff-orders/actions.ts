@@ -14,12 +14,17 @@ import { staffOrdersModule } from './node/module.ts'
 
 /**
  * Returns the draft with a payment method. If staff chose none, it gets the first method that the shop offers
- * for the draft's total.
+ * for the draft's total and currency.
  * @throws `invalid-request` for a method that the shop does not offer
  */
-export function withPaymentMethod<Given extends Draft>({ node }: AppContext, draft: Given): Given {
-  const { paymentMethod = node.payments.listMethods({ total: draft.total })[0] } = draft
-  if (paymentMethod !== undefined && !node.payments.listMethods().includes(paymentMethod))
+export async function withPaymentMethod<Given extends Draft>(
+  { node }: AppContext,
+  draft: Given,
+): Promise<Given> {
+  const base = draft.edit ?? draft.exchange
+  const { currency } = base === undefined ? draft : (await node.orders.get(base.order)).order
+  const { paymentMethod = node.payments.listMethods({ total: draft.total, currency })[0] } = draft
+  if (paymentMethod !== undefined && !node.payments.listMethods({ currency }).includes(paymentMethod))
     throw invalidField('paymentMethod', 'must be one of GET /api/payment-methods')
   return { ...draft, paymentMethod }
 }
@@ -37,7 +42,9 @@ export function requireDraftFields(shop: AppContext, { lines, metadata }: Draft)
 /** Returns the payment methods that the shop offers for an order's amount due and its delivery country. */
 export function listOfferedMethods({ node }: AppContext, order: OrderRecord): PaymentMethod[] {
   const country = needsDelivery(order) ? order.contact?.country : undefined
-  return node.payments.listMethods(omitUndefined({ total: getAmountDue(order) || undefined, country }))
+  return node.payments.listMethods(
+    omitUndefined({ total: getAmountDue(order) || undefined, country, currency: order.currency }),
+  )
 }
 
 /**

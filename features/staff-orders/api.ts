@@ -210,7 +210,7 @@ async function create(request: AdminRequest, draft: Draft, isDryRun = false): Pr
   const key = idempotencyKey(context)
   if (key === undefined) throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
   const personalKeys = listDeclaredKeys(shop, draft.metadata)
-  const complete = { ...withPaymentMethod(shop, draft), ...omitUndefined({ personalKeys }) }
+  const complete = { ...(await withPaymentMethod(shop, draft)), ...omitUndefined({ personalKeys }) }
   const { id } = await shop.node.servicesOf(staffOrdersModule).staffOrders.create(complete, key, staff.name)
   return await respond(shop, id, 201)
 }
@@ -261,7 +261,7 @@ export const staffOrderRoutes = [
         throw invalidField('If-Match', 'missing', 'an edit needs the ETag of the order')
       await shop.node
         .servicesOf(staffOrdersModule)
-        .staffOrders.edit(withPaymentMethod(shop, { ...draft, edit: { order, revision } }), staff.name)
+        .staffOrders.edit(await withPaymentMethod(shop, { ...draft, edit: { order, revision } }), staff.name)
       return await respond(shop, order, 200)
     },
   }),

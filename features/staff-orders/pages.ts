@@ -133,7 +133,7 @@ async function findErrors({ node }: AppContext, form: ReadForm): Promise<Errors>
 async function save({ shop, staff }: AdminVisit, given: Draft, typed: FormValues): Promise<OrderId> {
   const { staffOrders } = shop.node.servicesOf(staffOrdersModule)
   const total = /^\d{1,15}$/.test(typed['confirm']!) ? Number(typed['confirm']) : 0
-  const draft = withPaymentMethod(shop, { ...given, total })
+  const draft = await withPaymentMethod(shop, { ...given, total })
   requireDraftFields(shop, draft)
   if (draft.edit === undefined)
     return (await staffOrders.create(draft, check(keyField, typed['key'], 'form'), staff.name)).id

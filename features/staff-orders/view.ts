@@ -275,7 +275,7 @@ function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
 function termsHtml(page: DraftPage): Html {
   const { shop, task, form } = page
   const { shippingPrice, discountCode } = createDraftInputs(shop, page.currency)
-  const methods = task.kind === 'edit' ? [] : shop.node.payments.listMethods()
+  const methods = task.kind === 'edit' ? [] : shop.node.payments.listMethods({ currency: page.currency.code })
   const choices = methods.map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])
   const fields = [
     shippingPrice.definition.render(form, 'shippingPrice'),

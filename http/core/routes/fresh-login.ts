@@ -15,6 +15,7 @@ import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
+import type { Audited } from '#util/audit.ts'
 import { minuteMs } from '#util/durations.ts'
 import { assert, SoukError } from '#util/errors.ts'
 import { contentType } from './input.ts'
@@ -77,14 +78,18 @@ const issuedCookies = new WeakMap<Context, string>()
 
 /**
  * Requires a recent login for this request, as the option `isSensitive` does for a whole route. Use it where
- * the body decides whether a change is sensitive, and call it before changing anything.
+ * the body decides whether a change is sensitive, and call it before changing anything. `entries` are as for
+ * `markSensitive`.
  *
  * On an admin page without a recent login, the user gets the password prompt instead of the handler's
  * response, even if the handler catches the error.
  * @throws `unauthorized` on a page without a recent login
  */
-export function requireFreshLogin(visit: AppRequest & { readonly staff: Staff }): void {
-  markSensitive(visit)
+export function requireFreshLogin(
+  visit: AppRequest & { readonly staff: Staff },
+  entries?: readonly Audited[],
+): void {
+  markSensitive(visit, entries)
   const state = stale.get(visit.context)
   if (state === undefined) return
   state.isNeeded = true

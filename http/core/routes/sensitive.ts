@@ -28,7 +28,7 @@ export type SensitiveChange = Visit & {
  */
 export const sensitiveChanges = defineSlot<{ readonly report: (change: SensitiveChange) => void }>()
 
-const marked = new WeakSet<Context>()
+const marked = new WeakMap<Context, readonly Audited[]>()
 
 /**
  * Collects the record writes of a request. `writes` is null once the request has ended, because a timer or a
@@ -43,9 +43,12 @@ const getCollectors = defineService(({ node }) => {
   return collectors
 })
 
-/** Marks the request as sensitive, so that its changes are reported to `sensitiveChanges`. */
-export function markSensitive({ context }: Visit): void {
-  marked.add(context)
+/**
+ * Marks the request as sensitive, so that its changes are reported to `sensitiveChanges`. `entries` describe
+ * a change that is not one of records or settings.
+ */
+export function markSensitive({ context }: Visit, entries: readonly Audited[] = []): void {
+  marked.set(context, entries)
 }
 
 /**
@@ -75,6 +78,10 @@ export async function reportingChanges<Result>(visit: Visit, run: () => Result):
     const hasEffect = writes.length === 0 ? hasSucceeded : writes.some(({ changes }) => changes.length > 0)
     if (hasEffect && marked.has(context))
       for (const { report } of sensitiveChanges.list(shop))
-        report({ ...visit, entries: writes.flatMap(({ audit }) => audit), peopleBefore })
+        report({
+          ...visit,
+          entries: [...marked.get(context)!, ...writes.flatMap(({ audit }) => audit)],
+          peopleBefore,
+        })
   }
 }

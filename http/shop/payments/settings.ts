@@ -14,18 +14,31 @@ function normalizeAccount({ holder, iban, bic, bank }: BankAccount): BankAccount
   return { holder: toLine(holder), iban: toCode(iban), bic: toCode(bic), bank: toLine(bank) }
 }
 
-function* findErrors({ bankTransfer: { account }, onDelivery }: PaymentSettings): Generator<FieldError> {
-  if (account?.holder === '')
-    yield { path: 'bankTransfer.account.holder', message: t('enter the name exactly as the bank has it') }
-  if (account !== undefined && !isValidIBAN(account.iban))
-    yield { path: 'bankTransfer.account.iban', message: t('not a valid IBAN; check it for a typing error') }
-  else if (account !== undefined && isQRIBAN(account.iban))
+function* findAccountErrors({ holder, iban, bic }: BankAccount, path: string): Generator<FieldError> {
+  if (holder === '') yield { path: `${path}.holder`, message: t('enter the name exactly as the bank has it') }
+  if (!isValidIBAN(iban))
+    yield { path: `${path}.iban`, message: t('not a valid IBAN; check it for a typing error') }
+  else if (isQRIBAN(iban))
     yield {
-      path: 'bankTransfer.account.iban',
+      path: `${path}.iban`,
       message: t('a QR-IBAN can’t be paid with an order number; enter your account’s ordinary IBAN'),
     }
-  if (account !== undefined && account.bic !== '' && !isValidBIC(account.bic))
-    yield { path: 'bankTransfer.account.bic', message: t('not a valid BIC, which has 8 or 11 characters') }
+  if (bic !== '' && !isValidBIC(bic))
+    yield { path: `${path}.bic`, message: t('not a valid BIC, which has 8 or 11 characters') }
+}
+
+/**
+ * Normalizes and validates a bank account that a merchant has entered.
+ * @throws `invalid-request` with `errors` for the fields of `account`
+ */
+export function prepareAccount(typed: BankAccount): BankAccount {
+  const account = normalizeAccount(typed)
+  requireValid([...findAccountErrors(account, 'account')])
+  return account
+}
+
+function* findErrors({ bankTransfer: { account }, onDelivery }: PaymentSettings): Generator<FieldError> {
+  if (account !== undefined) yield* findAccountErrors(account, 'bankTransfer.account')
   const unknown = onDelivery.countries?.find((code) => !isCountry(code))
   if (unknown !== undefined)
     yield {

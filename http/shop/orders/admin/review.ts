@@ -91,7 +91,7 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
     'Look in your mailbox for the copies of lost orders and withdrawals. Their customers may have paid by transfer, or expect a refund.',
   )
   const repeatChanges = tHtml(
-    'Repeat your own lost changes. <strong>API keys that you revoked since the backup are back</strong>, and bank details, webhooks, prices, discount codes and stock are as they were then.',
+    'Repeat your own lost changes. <strong>API keys that you revoked since the backup are back</strong>, and bank details, webhooks, prices, exchange rates, discount codes and stock are as they were then.',
   )
   return html`<p>${intro}</p>
     <ol>

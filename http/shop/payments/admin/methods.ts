@@ -105,24 +105,27 @@ function accountWarning({ node }: AppContext): Html | '' {
   )
 }
 
-function methodInputs(input: InputTypes) {
-  const instructions = (name: string, hint: string) =>
-    input
-      .text(t('payment|Instructions'), { name, lengthMax: instructionsLengthMax, rows: 3, hint })
-      .default('')
+/** Returns the input of a bank account, which `prepareAccount` has yet to check. */
+export function accountInput(input: InputTypes) {
   const account = {
     holder: input.text(t('Account holder'), { lengthMax: 70, marker: '' }).default(''),
     iban: input.text('IBAN', { lengthMax: 50, marker: '' }).default(''),
     bic: input.text('BIC', { lengthMax: 20 }).default(''),
     bank: input.text(t('Bank'), { lengthMax: 100 }).default(''),
   }
+  return input.group(account, ({ holder, iban, bic, bank }) => [pair(holder, iban), pair(bic, bank)])
+}
+
+function methodInputs(input: InputTypes) {
+  const instructions = (name: string, hint: string) =>
+    input
+      .text(t('payment|Instructions'), { name, lengthMax: instructionsLengthMax, rows: 3, hint })
+      .default('')
   const countriesHint = t('Country codes, such as DE, AT. Leave it empty for all countries.')
   return {
     bankTransfer: input.group({
       enabled: input.checkbox(t('Offer bank transfer at checkout'), { name: 'bankTransfer' }),
-      account: input
-        .group(account, ({ holder, iban, bic, bank }) => [pair(holder, iban), pair(bic, bank)])
-        .default(undefined),
+      account: accountInput(input).default(undefined),
       instructions: instructions(
         'bankTransferInstructions',
         t(

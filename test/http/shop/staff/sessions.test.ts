@@ -6,6 +6,7 @@ import { freshLoginMs, idleTimeoutsMs } from '#http/core/auth/staff-sessions.ts'
 import { promptLifetimeMs } from '#http/core/routes/fresh-login.ts'
 import { brandSetting } from '#node/shop/theme/settings.ts'
 import { features } from '#server/features.ts'
+import { zloty } from '#test/fixtures/currencies.ts'
 import { adminToken, asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import {
@@ -304,4 +305,27 @@ test('changing a payment text requires a recent login, and changing another text
   expect(app.node.settings.read(brandSetting).value.texts?.['pay.transferText']).toBeUndefined()
   expect((await answer(client, text, { secret: password })).status).toBe(303)
   expect(app.node.settings.read(brandSetting).value.texts?.['pay.transferText']).toBe('Changed')
+})
+
+test('a currency’s bank account needs an owner with a recent login and is reported, and its rates don’t', async () => {
+  const { app } = await startShop()
+  const { client: owner } = await hire(app, 'Ada', 'owner')
+  const { client: manager } = await hire(app, 'Max', 'manager')
+  await app.node.currency.put(zloty)
+  skip(app, freshLoginMs)
+  vi.spyOn(app.node.mail, 'isConfigured').mockReturnValue(true)
+  const sent = vi.spyOn(app.node.mail, 'sendOnce').mockResolvedValue(true)
+  const path = '/admin/currencies/PLN'
+  const account = { holder: 'Shop', iban: 'PL61109010140000071219812874' }
+  const save = async (client: typeof owner, fields: object) =>
+    await client.post(path, { ...readFormFields((await client.get(path)).text, 'settings-form'), ...fields })
+  expect((await save(owner, { rate: '4.5' })).status).toBe(303)
+  await save(manager, account)
+  const { text } = await save(owner, account)
+  expect(app.node.currency.findFurther('PLN')).not.toHaveProperty('account')
+  expect((await answer(owner, text, { secret: password })).status).toBe(303)
+  expect((await save(manager, { rate: '4.6' })).status).toBe(303)
+  expect(app.node.currency.findFurther('PLN')).toMatchObject({ rate: '4.6', account })
+  const mail = { to: toEmail('Ada'), text: expect.stringContaining(account.iban) }
+  await vi.waitFor(() => expect(sent.mock.calls.map(([one]) => one)).toMatchObject([mail]), waitMs)
 })

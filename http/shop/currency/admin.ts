@@ -1,0 +1,167 @@
+/** The admin pages of the further currencies: a list, and the form that adds, changes and deletes one. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { html } from 'hono/html'
+import { hasPermission } from '#http/core/auth/roles.ts'
+import { listLanguages } from '#http/core/languages.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
+import { readForm } from '#http/core/routes/page.ts'
+import { addLink, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import { paragraph, textLink } from '#http/core/ui/components.ts'
+import { editPages, toRecordPaths, type Edit } from '#http/core/ui/forms/editor.ts'
+import { pair, section } from '#http/core/ui/forms/fields.ts'
+import { doneNotice } from '#http/core/ui/forms/form-page.ts'
+import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { formatDecimal } from '#http/core/ui/forms/numbers.ts'
+import { getAdminLanguage, msg, nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
+import { dashboardTasks, taskLink } from '#http/shop/dashboard/slots.ts'
+import { accountInput } from '#http/shop/payments/admin/methods.ts'
+import { prepareAccount } from '#http/shop/payments/settings.ts'
+import type { FurtherCurrency } from '#node/shop/currency/further.ts'
+import { describeChange } from '#util/audit.ts'
+import { findIsoCurrency } from '#util/currencies.ts'
+import { dayMs } from '#util/durations.ts'
+import { createRuleInputs, previewHtml, rateInput } from './rule-form.ts'
+
+const path = '/admin/currencies'
+/** The dashboard asks for a rate that is older than this. */
+const rateAgeDaysMax = 35
+
+function nameCurrency(code: string): string {
+  return `${code} – ${new Intl.DisplayNames(getAdminLanguage(), { type: 'currency' }).of(code)}`
+}
+
+/** Returns when the older of a currency's two rates was entered. */
+function getRatesSetAt({ setAt: { rate, bookRate } }: FurtherCurrency): string {
+  return rate < bookRate ? rate : bookRate
+}
+
+function listView(visit: AdminVisit): View {
+  const { node, i18n, branding } = visit.shop
+  const rows = node.currency
+    .listFurther()
+    .map((one) => [
+      textLink(`${path}/${one.code}`, nameCurrency(one.code)),
+      one.isEnabled ? formatDecimal(one.rate, i18n.locale) : t('Switched off'),
+      formatDecimal(one.bookRate, i18n.locale),
+      branding.admin.time(getRatesSetAt(one)),
+    ])
+  const title = t('Currencies')
+  const intro = t(
+    'You enter prices and keep your books in {code}. Shoppers can also pay in these currencies.',
+    node.currency.get(),
+  )
+  const heads = [t('Currency'), t('Rate for prices'), t('Rate for the books'), t('Rates entered')]
+  const body = html`${pageHead(title, addLink(`${path}/new`, t('Add {noun}', { noun: t('currency') })))}
+  ${doneNotice(visit, 'Currency')} ${paragraph(intro)}
+  ${listTable('list records', heads, rows, t('Nothing here yet.'))}`
+  return { title, body }
+}
+
+function createInputs(input: InputTypes, { shop, staff, stored }: Edit<{ value: FurtherCurrency } | null>) {
+  const { currency } = shop.node
+  const own = currency.get()
+  const codes = Intl.supportedValuesOf('currency').filter(
+    (code) => findIsoCurrency(code) && code !== own.code,
+  )
+  const locales = [...listLanguages(shop).map(({ i18n }) => i18n.locale), ...(stored?.value.languages ?? [])]
+  return {
+    code: stored
+      ? input.hidden().refine(() => stored.value.code)
+      : input.select(t('Currency'), [['', ''], ...codes.map((code) => [code, nameCurrency(code)] as const)]),
+    isEnabled: input.checkbox(t('Shoppers can order in this currency')),
+    ...createRuleInputs(input, shop, stored?.value.digits),
+    bookRate: rateInput(input, shop, t('Rate for the books')),
+    // Ask for a confirmation only after a rate has been refused, so that nobody gives it out of habit.
+    confirmation: input.group(
+      { isConfirmed: input.checkbox(t('I have checked both rates, and they are right')) },
+      ({ isConfirmed }, { typed, errors = {} }) =>
+        (errors['rate'] ?? errors['bookRate'] ?? typed['isConfirmed']) ? isConfirmed : '',
+    ),
+    preview: input.group({}, (_, { typed }) => previewHtml(shop, typed)),
+    languages: input
+      .group(Object.fromEntries(locales.map((locale) => [locale, input.checkbox(nameLanguage(locale))])))
+      .convert<string[]>(
+        (checked) => Object.keys(checked).filter((locale) => checked[locale]),
+        (languages) => Object.fromEntries(languages.map((locale) => [locale, true])),
+      ),
+    account: hasPermission(staff, 'system') ? accountInput(input).default(undefined) : input.fixed(undefined),
+  }
+}
+
+/** The pages of the further currencies. Only an owner with a fresh login can change a bank account. */
+export const currencyPages = [
+  adminPage('settings:read').get(path, listView),
+  adminPage('settings:read').post(`${path}/preview`, async ({ shop, context }) => ({
+    title: t('Preview'),
+    body: previewHtml(shop, await readForm(context)),
+  })),
+  ...editPages({
+    route: { ...toRecordPaths(path, 'code'), read: 'settings:read', write: 'settings:write' },
+    noun: msg('currency'),
+    load({ shop, context }) {
+      const value = shop.node.currency.findFurther(context.req.param('code')!)
+      return value && { value, revision: value.revision }
+    },
+    initial: () => ({ value: { isEnabled: true } }),
+    inputs: createInputs,
+    async save({ confirmation, preview: _preview, account: typed, ...fields }, submit) {
+      const { shop, stored, revision } = submit
+      const before = stored?.value.account ?? null
+      const account = typed === undefined ? null : prepareAccount(typed)
+      const isNew = hasPermission(submit.staff, 'system') && !isDeepStrictEqual(account, before)
+      if (isNew)
+        requireFreshLogin(submit, describeChange('currency', fields.code, [{ account: before }, { account }]))
+      await shop.node.currency.put({ ...fields, ...(isNew && { account }) }, { revision, ...confirmation })
+    },
+    remove: ({ shop, context }, revision) => shop.node.currency.delete(context.req.param('code')!, revision),
+    layout: (fields, { stored }) => ({
+      ...(stored && { title: nameCurrency(stored.value.code) }),
+      ...(!stored?.value.isUsed && { deleteWarning: msg('This can’t be undone.') }),
+      listLabel: t('Currencies'),
+      fields: html`<div
+          hx-post="${path}/preview"
+          hx-trigger="input delay:200ms"
+          hx-sync="this:replace"
+          hx-target="#prices"
+          hx-select="#prices"
+          hx-swap="outerHTML"
+        >
+          ${section(t('Prices'), [
+            fields.code,
+            fields.isEnabled,
+            pair(fields.rate, fields.bookRate),
+            fields.confirmation,
+            pair(fields.step, fields.less),
+            fields.preview,
+          ])}
+        </div>
+        ${section(t('Languages'), fields.languages, t('Shoppers in these languages see this currency first.'))}
+        ${section(
+          t('Bank transfer'),
+          fields.account,
+          t(
+            'Bank transfer is offered only with an account for this currency, which only an owner can change.',
+          ),
+        )}`,
+    }),
+  }),
+]
+
+/** The dashboard's task to check the rates that have not been entered for `rateAgeDaysMax` days. */
+export const oldRatesTask = dashboardTasks.fill({
+  permission: 'settings:write',
+  render({ shop: { node } }) {
+    const limitMs = node.clusterTime.calendarMs() - rateAgeDaysMax * dayMs
+    const { length: count } = node.currency
+      .listFurther()
+      .filter((one) => one.isEnabled && Date.parse(getRatesSetAt(one)) < limitMs)
+    const text = t(
+      '{count, plural, one {currency has} other {currencies have}} a rate older than {days} days',
+      { count, days: rateAgeDaysMax },
+    )
+    return taskLink(path, count, text)
+  },
+})

@@ -67,6 +67,7 @@ const formatList = (items: readonly string[]): string => new Intl.ListFormat(get
 
 function checkSample(_shop: AppContext, sample: SampleCounts): string | null {
   const names: { readonly [part in (typeof partsExceptRates)[number]]: string } = {
+    currencies: t('the further currency'),
     products: t('{count, plural, one {# product} other {# products}}', { count: sample.products }),
     discounts: t('{count, plural, one {# discount} other {# discounts}}', {
       count: sample.discounts,

@@ -22,7 +22,7 @@ import type { Handle } from '#util/ids.ts'
 import { filterKeys } from '#util/objects.ts'
 
 /** The parts of the sample that live in settings. Their items are recognized by a hash of their content. */
-export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates'] as const
+export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates', 'currencies'] as const
 /** The parts of the sample. */
 export const sampleParts = ['products', 'discounts', 'collections', ...settingParts, 'languages'] as const
 /** A part of the sample. */
@@ -85,6 +85,13 @@ function listFirstCollections({ node: { collections } }: AppContext): Collection
     .flatMap(({ handle }) => collections.find(handle) ?? [])
 }
 
+/** Returns the further currencies that are switched on, with their rates. */
+function listCurrencies({ node }: AppContext) {
+  return node.currency
+    .listFurther()
+    .flatMap(({ code, rate, bookRate, isEnabled }) => (isEnabled ? { code, rate, bookRate } : []))
+}
+
 /**
  * Returns the current items of a part. Each text field is a separate item, so that after the merchant edits
  * one field, the others are still recognized as sample content.
@@ -99,6 +106,7 @@ function listItems(shop: AppContext, part: ContentPart): readonly unknown[] {
     payments: methods.map((name) => node.payments.settings().value[name].instructions),
     shippingRates: checkout.shippingRates,
     taxRates: checkout.taxRates,
+    currencies: listCurrencies(shop),
   }[part]
   return items.filter((item) => (item ?? '') !== '')
 }
@@ -182,6 +190,7 @@ export async function countSample(shop: AppContext): Promise<SampleCounts> {
     payments: countSampleItems(shop, 'payments'),
     shippingRates: countSampleItems(shop, 'shippingRates'),
     taxRates: countSampleItems(shop, 'taxRates'),
+    currencies: countSampleItems(shop, 'currencies'),
     languages: listLanguages(shop).length,
   }
 }
@@ -318,11 +327,21 @@ async function removeLanguages(shop: AppContext): Promise<void> {
   }
 }
 
+/** Deletes the sample's currencies, or switches them off if they have orders. */
+async function removeCurrencies(shop: AppContext, isSample: Test): Promise<void> {
+  const { currency } = shop.node
+  for (const { code } of listCurrencies(shop).filter(isSample)) {
+    const { isUsed, revision } = currency.findFurther(code)!
+    await (isUsed ? currency.put({ code, isEnabled: false }, { revision }) : currency.delete(code, revision))
+  }
+}
+
 async function removeContent(shop: AppContext, part: ContentPart): Promise<void> {
   const { settings, quotes } = shop.node
   const isSample = createTest(shop, part)
   if (part === 'collections') await removeCollections(shop, isSample)
   else if (part === 'home') await removeWelcome(shop, isSample)
+  else if (part === 'currencies') await removeCurrencies(shop, isSample)
   else if (part === 'payments') {
     await settings.update(paymentSetting, (current) => {
       // Clear the sample's instructions and disable the payment method. Leave the method enabled if the

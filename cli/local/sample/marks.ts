@@ -35,7 +35,7 @@ export async function markSampleSettings(client: ClusterClient): Promise<void> {
     collections: Object.keys(sampleCollections),
     settings: [
       'home',
-      ...((await isSample('checkout-settings')) ? ['seller', 'shippingRates', 'taxRates'] : []),
+      ...((await isSample('checkout-settings')) ? ['seller', 'shippingRates', 'taxRates', 'currencies'] : []),
       ...((await isSample('payment-methods')) ? ['payments'] : []),
     ],
   })

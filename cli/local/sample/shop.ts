@@ -74,6 +74,13 @@ const british = {
   taxRates: [{ country: 'GB', rate: '20' }],
 }
 
+/** The further currency of a sample shop, by the shop's own currency. Its prices end in .90. */
+const furtherCurrencies = new Map([
+  ['USD', { code: 'EUR', rate: '0.92', bookRate: '0.9' }],
+  ['GBP', { code: 'EUR', rate: '1.2', bookRate: '1.17' }],
+  ['EUR', { code: 'CHF', rate: '0.98', bookRate: '0.94' }],
+])
+
 /** Returns the sample catalog as CSV. In a currency without decimals, a price of 74.90 becomes 7490. */
 export function readSampleCatalog(digits: number): string {
   const csv = readFileSync(new URL('./catalog.csv', import.meta.url), 'utf8')
@@ -118,7 +125,8 @@ export async function importSampleCatalog(client: ClusterClient, currency: strin
 
 /**
  * Adds the sample's stock, checkout settings, payment methods and discount code, each only if the shop has
- * none yet. @throws CliError
+ * none yet. A further currency comes with the code.
+ * @throws CliError
  */
 export async function addSampleCheckout(client: ClusterClient): Promise<void> {
   const admin = { headers: client.adminHeaders() }
@@ -144,5 +152,7 @@ export async function addSampleCheckout(client: ClusterClient): Promise<void> {
   await initialize('payment-methods', samplePaymentMethods)
   if ((await list('discounts?limit=1')).length > 0) return
   await write('PUT', `discounts/${sampleCode}`, { value: { type: 'percent', percent: '10' } })
+  const { code, ...rates } = furtherCurrencies.get(price.currency) ?? {}
+  if (code !== undefined) await write('PATCH', `currencies/${code}`, { ...rates, step: 100, less: 10 })
   progress(`sample rates and stock added; try the discount code ${sampleCode} at checkout`)
 }

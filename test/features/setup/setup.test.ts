@@ -6,6 +6,7 @@ import { createSampleSettings, samplePaymentMethods } from '#cli/local/sample/sh
 import type { Checklist } from '#features/setup/checklist.ts'
 import { legalPageKinds, legalSetting } from '#node/shop/content/legal.ts'
 import { taxRate } from '#test/fixtures/checkout.ts'
+import { zloty } from '#test/fixtures/currencies.ts'
 import { asAdmin, fetchFrom, lamp, startShop } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
@@ -46,11 +47,12 @@ async function openSample() {
       'products' in collection ? { ...collection, products } : collection,
     )
   await send('PUT', 'home', sampleHome)
+  await shop.app.node.currency.put(zloty)
   await send('POST', 'sample', { products })
   await send('POST', 'sample', {
     discounts: ['ONE', 'TWO'],
     collections: Object.keys(sampleCollections),
-    settings: ['home', 'seller', 'payments', 'shippingRates', 'taxRates'],
+    settings: ['home', 'seller', 'payments', 'shippingRates', 'taxRates', 'currencies'],
   })
   return shop
 }
@@ -81,6 +83,7 @@ test('sample content completes no checklist step, and one click removes all of i
   expect(await listOpen()).toEqual(steps)
   expect([...app.node.catalog.allProducts()]).toEqual([])
   expect(app.node.quotes.settings().value.seller).toBeNull()
+  expect(app.node.currency.listFurther()).toEqual([])
   expect((await app.node.discounts.list('', 10)).items).toEqual([])
   expect((await clerk.get('/admin/payments')).text).not.toContain('Souk Sample Shop')
   expect((await fetchFrom(app, '/', { headers: { accept: 'text/html' } })).text).not.toMatch(

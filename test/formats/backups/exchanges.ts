@@ -204,9 +204,13 @@ export function addChanges(version: string, { route, body }: Exchange): unknown 
   if (version === '1.0.0-rc.5' && route.startsWith('GET /api/admin/reports/sales'))
     return changeSalesReport(body as SalesReport)
   if (route === 'GET /api/admin/setup') {
-    const { steps } = body as { steps: { id: string }[] }
+    const { steps, sample } = body as { steps: { id: string }[]; sample: object }
     const added = ['alerts', 'backups'].filter((id) => steps.every((step) => step.id !== id))
-    return { ...(body as object), steps: [...steps, ...added.map((id) => ({ id, status: 'open' }))] }
+    return {
+      ...(body as object),
+      sample: { ...sample, currencies: 0 },
+      steps: [...steps, ...added.map((id) => ({ id, status: 'open' }))],
+    }
   }
   if (version === '1.0.0-rc.4' && route === 'GET /api/admin/languages/fr/texts?kind=products') {
     // Since 1.0.0-rc.5, the title "Tea" is listed although another kind of text has the same wording. And a

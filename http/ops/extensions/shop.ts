@@ -18,6 +18,7 @@ import { productImage } from '#http/core/ui/image.ts'
 import { readFields } from '#http/shop/carts/fields.ts'
 import { withVendorAttributes } from '#http/shop/catalog/attributes.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
+import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import type { Batch, Line, Order, Product, Shop, WritableShop, Shopper } from '#node/extension.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Product as StoredProduct } from '#node/shop/catalog/product.ts'
@@ -81,16 +82,26 @@ function freeze<Value extends object>(value: Value): Value {
   return Object.freeze(value)
 }
 
+/** Returns a page's product with the prices that a page in the shop's own currency shows. */
+function inOwnCurrency(shop: AppContext, product: StoredProduct): StoredProduct {
+  const { catalog } = shop.node
+  if (product.variants.every(({ price }) => price.currency === catalog.currency().code)) return product
+  const ids = new Set(product.variants.map(({ id }) => id))
+  const variants = catalog.product(product.handle)?.variants.filter(({ id }) => ids.has(id)) ?? []
+  return toShownProduct({ ...shop, currencyCode: undefined }, { ...product, variants })
+}
+
 /** Returns a product as an extension sees it. Its titles are in the language of the context. */
-export function toProduct({ node, i18n }: AppContext, product: StoredProduct): Product {
+export function toProduct(shop: AppContext, given: StoredProduct): Product {
+  const { node, i18n } = shop
+  const product = inOwnCurrency(shop, given)
   const { handle, vendor, category, tags, images } = product
   const title = i18n.translate(product.title, toProductContext(product))
   const variants = product.variants.map((variant) => ({
     id: variant.id,
     sku: variant.sku,
     title: translateVariantTitle(i18n, variant, toProductContext(product)),
-    // Read the price from the catalog, because a page's product may be converted to the shopper's currency.
-    price: node.catalog.variant(variant.id)?.price ?? 0,
+    price: variant.price.amount,
     // Use a getter, so that a cached page depends on the stock only if the extension reads this property.
     get isSoldOut() {
       return node.stock.isSoldOut(variant.id)

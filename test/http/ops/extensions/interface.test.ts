@@ -34,13 +34,13 @@ const frozen = {
   Page: 'title body description image head',
   Slots: 'product productAction head menu footer sitemap cart order adminOrder dashboard card productData',
   Product: 'handle title path vendor category tags attributes image variants',
-  Order: 'id number status createdAt total locale balance lines isPaid fields',
+  Order: 'id number status createdAt total locale balance charged lines isPaid fields',
   Line: 'sku title quantity unitPrice variant product weightGrams requiresShipping fields',
   Shopper: 'id email name isVerified',
   Mail: 'key to subject text links order',
-  QuoteRequest: 'lines subtotal currency address fields client shopper signal',
+  QuoteRequest: 'lines subtotal currency chargedCurrency address fields client shopper signal',
   QuoteResult: 'shipping replacesRates taxExemption vatIdNotice refusal',
-  ShippingOption: 'name code price deliveryDays isPickupPoint',
+  ShippingOption: 'name code price currency deliveryDays isPickupPoint',
   ShopEvent: 'id type timestamp data',
 }
 

@@ -4,7 +4,8 @@ import type { CostFinder } from './cost-finder.ts'
 import type { LineSales, MarginBasis, OrderSales } from './order-sales.ts'
 
 /** The sales of a variant. `title` and `sku` are those of its last order. */
-export type VariantSales = Pick<LineSales, 'title' | 'sku' | 'units' | 'returned' | 'netSales'> & {
+export type VariantSales = Pick<LineSales, 'title' | 'sku' | 'units' | 'returned'> & {
+  netSales: number
   /** The sales to which the variant's current cost applies. */
   readonly current: MarginBasis
   /** The sales to which earlier costs apply, with the sum of those costs. */

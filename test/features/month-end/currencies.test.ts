@@ -171,3 +171,22 @@ test('a report by discount has what a code took off in the shop’s currency', a
     { id: 'THIRTY', orders: 2, discount: eur(3_106 + 3_000) },
   ])
 })
+
+test('the recapitulative statement has a tax-free sale in złoty in the shop’s currency', async () => {
+  const { app, get, pay } = await start()
+  const vatId = 'PL5260250274'
+  const json = {
+    currency: 'PLN',
+    lines: [{ sku: 'JACKET', quantity: 1 }],
+    contact: { ...buyerContact, ...warsaw, vatId },
+    taxExemption: { reason: 'intra-community' },
+  }
+  const placed = await fetchFrom(app, '/api/admin/orders', {
+    headers: { ...asAdmin, 'idempotency-key': 'a' },
+    json,
+  })
+  await pay(String(placed.json['id']) as OrderId)
+  const { total, books } = (await app.node.invoices.get('INV-000001'))!
+  expect(books!.total).toBe(Math.round(total / 4.25))
+  expect((await get('/month-end')).json['euSales']).toMatchObject([{ vatId, net: eur(books!.total) }])
+})

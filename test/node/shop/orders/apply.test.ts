@@ -134,7 +134,7 @@ describe('placing', () => {
         ],
       },
     ],
-    ['another currency', { currency: 'EUR' }, { reason: 'price-changed' }],
+    ['another currency', { currency: 'EUR' }, { reason: 'cart-changed' }],
     [
       'sold entries',
       { tags: [tag('sold'), tag('free')] },

@@ -203,7 +203,7 @@ describe('money is exact', () => {
     shop.change(replace('lamp'))
     expect(shop.place({ currency: 'EUR' }).order).toMatchObject({
       status: 'refused',
-      reason: 'price-changed',
+      reason: 'cart-changed',
     })
     const foreign = { ...variant('E-1', 5), price: { amount: 5, currency: 'EUR' } }
     const { result } = shop.change(replace('foreign', { variants: [foreign] }))

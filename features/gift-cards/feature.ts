@@ -1,8 +1,44 @@
 import { defineFeature } from '#http/core/feature.ts'
+import { tagged } from '#http/core/routes/endpoint.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
+import { cartsFeature } from '#http/shop/carts/feature.ts'
+import { catalogFeature } from '#http/shop/catalog/feature.ts'
+import { ordersFeature } from '#http/shop/orders/feature.ts'
+import { quotesFeature } from '#http/shop/quotes/feature.ts'
+import { cardPages } from './admin/card.ts'
+import { listPages } from './admin/list.ts'
+import { orderGiftCards, payPage } from './admin/order.ts'
+import { adminGiftCardRoutes, balanceRoute } from './api.ts'
+import { deliveryFields } from './buying.ts'
+import { giftCardTender } from './checkout.ts'
+import { importRoutes } from './import/routes.ts'
+import { giftCardMail } from './mail.ts'
 import { giftCardEventTypes } from './node/gift-card.ts'
+import { cardStyles, giftCardLinks, giftCardPages } from './storefront.ts'
 
 /** Gift cards and store credit. */
 export const giftCardsFeature = defineFeature({
-  routes: [],
+  needs: [cartsFeature, catalogFeature, ordersFeature, quotesFeature],
+  routes: [
+    tagged('orders', [balanceRoute]),
+    giftCardPages,
+    adminGiftCardRoutes,
+    importRoutes,
+    listPages,
+    cardPages,
+    payPage,
+  ],
+  menu: [
+    {
+      section: 'finances',
+      position: 30,
+      href: '/admin/gift-cards',
+      label: msg('Gift cards'),
+      otherPaths: ['/admin/gift-card-settings'],
+    },
+  ],
+  assets: [cardStyles],
   events: { subject: 'gift-card', types: giftCardEventTypes, fields: {}, serialize: () => ({}) },
+  mails: [giftCardMail],
+  fills: [...deliveryFields, giftCardTender, ...giftCardLinks, orderGiftCards],
 })

@@ -15,6 +15,7 @@ import { productPath } from '#http/shop/catalog/paths.ts'
 import { toProductPatch } from '#http/shop/catalog/product-input.ts'
 import { handleField, productPatchBody, variantPatchBody } from '#http/shop/catalog/schemas.ts'
 import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
+import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { productChangeSchema, type ProductChange } from '#node/shop/catalog/product.ts'
 import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
@@ -79,7 +80,17 @@ async function* readChanges(
   const findBySku = (sku: Sku) => shop.node.catalog.variantsBySkuInAnyCase(sku, 2).map(({ handle }) => handle)
   await using rows = await Spool.open()
   const { timeZone, locale } = shop.i18n
-  const options = { currency, current, findBySku, ...format, nowMs: shop.now(), timeZone, locale }
+  const sellsGiftCards = shop.node.settings.read(giftCardSetting).value.isMultiPurpose
+  const options = {
+    currency,
+    sellsGiftCards,
+    current,
+    findBySku,
+    ...format,
+    nowMs: shop.now(),
+    timeZone,
+    locale,
+  }
   yield* readCsvProducts(csv, rows, options, tally)
 }
 

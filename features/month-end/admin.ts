@@ -29,6 +29,7 @@ import {
   owedTable,
   salesTable,
   taxesTable,
+  giftCardsTable,
 } from './tables.ts'
 
 const path = '/admin/month-end'
@@ -167,6 +168,19 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
   ${summary.euSales.length > 0 ? card(t('Sales to companies in the EU'), 'eu-sales', euSalesTable(shop, summary)) : ''}`
 }
 
+function giftCardsHtml(shop: AppContext, summary: MonthEnd): Html | '' {
+  if (summary.giftCards.length === 0) return ''
+  return html`<section class="box month-card">
+    ${exportHead(t('Gift cards'), { ...toPeriodQuery(summary), table: 'gift-cards' })}
+    ${giftCardsTable(shop, summary.giftCards)}
+    <p class="muted">
+      <small
+        >${t('A gift card is a debt. Its invoice is among the documents, but not in the sales above.')}</small
+      >
+    </p>
+  </section>`
+}
+
 function downloadHtml(summary: MonthEnd): Html | '' {
   const { month } = summary
   const count = countDocuments(summary)
@@ -245,8 +259,8 @@ async function monthEndView({ shop, context }: AdminVisit): Promise<View> {
       <summary>${t('The twelve months as a table')}</summary>
       ${monthsTable(shop, summary)}
     </details>
-    ${sumsHtml(shop, summary)} ${year === undefined ? downloadHtml(summary) : ''}
-    ${balancesHtml(shop, summary)}`
+    ${sumsHtml(shop, summary)} ${giftCardsHtml(shop, summary)}
+    ${year === undefined ? downloadHtml(summary) : ''} ${balancesHtml(shop, summary)}`
   return { title, body }
 }
 

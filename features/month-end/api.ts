@@ -1,7 +1,8 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { encode } from '#http/core/routes/money.ts'
+import { encode, serializeMoney } from '#http/core/routes/money.ts'
+import { mapValues } from '#util/objects.ts'
 import { downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
 import {
@@ -27,7 +28,11 @@ function toResponse(shop: AppContext, monthEnd: MonthEnd) {
     withheld: withheldAfterRestore,
     currencies: undefined,
   }
-  const body = encode(monthEndResponse, { ...monthEnd, currencies: undefined, balances: renamed }, own)
+  const body = encode(
+    monthEndResponse,
+    { ...monthEnd, currencies: undefined, giftCards: undefined, balances: renamed },
+    own,
+  )
   body.currencies = monthEnd.currencies?.map((row) => ({
     currency: row.currency ?? own.code,
     ...encode(sumsResponse, row, getCurrency(shop, row.currency)),
@@ -37,6 +42,11 @@ function toResponse(shop: AppContext, monthEnd: MonthEnd) {
     currency: row.currency ?? own.code,
     ...encode(owedResponse, row, getCurrency(shop, row.currency)),
   }))
+  if (monthEnd.giftCards.length > 0)
+    body.giftCards = monthEnd.giftCards.map(({ currency, amounts }) => ({
+      currency,
+      ...mapValues(amounts, (amount) => serializeMoney(amount, getCurrency(shop, currency))),
+    }))
   return body
 }
 

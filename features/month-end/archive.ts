@@ -2,6 +2,7 @@
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import type { z } from '@hono/zod-openapi'
+import { giftCardsOf } from '#features/gift-cards/service.ts'
 import { defineService, type AppContext, type AppRequest } from '#http/core/context.ts'
 import type { DecimalMark } from '#http/core/csv/report.ts'
 import { listLimitMax } from '#http/core/limits.ts'
@@ -117,9 +118,10 @@ async function* listEntries(
       )
   }
   if (isMonth)
-    for (const [table, input] of Object.entries(formatSums(shop, summary, decimalMark)))
+    for (const [table, input] of Object.entries(await formatSums(shop, summary, decimalMark)))
       if (
         (table !== 'eu-sales' || summary.euSales.length > 0) &&
+        (table !== 'gift-cards' || giftCardsOf(shop).hasAny()) &&
         (table !== 'currencies' || summary.currencies)
       )
         yield { name: `${table}-${date}.csv`, input }

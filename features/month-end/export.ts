@@ -2,22 +2,35 @@ import type { z } from '@hono/zod-openapi'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { formatHeader, formatRows, type Columns, type DecimalMark } from '#http/core/csv/report.ts'
 import { formatPages } from '#http/core/routes/responses.ts'
+import { capitalize } from '#http/core/ui/admin-components.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import { toMoneyCell } from '#http/shop/invoices/export.ts'
 import { hasForeignOrders } from '#http/shop/orders/export.ts'
 import type { CurrencySums, EuSalesRow, MonthSummary } from '#node/shop/invoices/month.ts'
 import type { BalancePage } from '#node/shop/orders/balances/balances.ts'
+import { loadCardDebts, type CardDebt, debtNames } from './gift-cards.ts'
 import type { sumsExportQuery } from './schemas.ts'
 import { getCurrency, resolveQuery } from './summary.ts'
 
 type Rate = Omit<MonthSummary['taxes'][number], 'name'>
 type Open = BalancePage['items'][number]
 
+function listDebtColumns(shop: AppContext): Columns<CardDebt> {
+  const amounts = debtNames.map(
+    (name) =>
+      [
+        capitalize(name),
+        (debt: CardDebt) => toMoneyCell(debt.amounts[name], getCurrency(shop, debt.currency).digits),
+      ] as const,
+  )
+  return { Currency: ({ currency }) => currency, ...Object.fromEntries(amounts) }
+}
+
 /**
  * Returns the tables of a month or a year as CSV. They have no row of totals, so that each column of
  * amounts can be summed.
  */
-export function formatSums(shop: AppContext, summary: MonthSummary, decimalMark: DecimalMark) {
+export async function formatSums(shop: AppContext, summary: MonthSummary, decimalMark: DecimalMark) {
   const { code, digits } = shop.node.catalog.currency()
   const money = (amount: number) => toMoneyCell(amount, digits)
   const format = <Row>(columns: Columns<Row>, rows: readonly Row[]): string => {
@@ -66,7 +79,9 @@ export function formatSums(shop: AppContext, summary: MonthSummary, decimalMark:
     'Book tax': ({ bookTax }) => money(bookTax),
     'Book gross': ({ bookGross }) => money(bookGross),
   }
+  const period = summary.year ? { year: summary.year } : { month: summary.month }
   return {
+    'gift-cards': format(listDebtColumns(shop), await loadCardDebts(shop, resolveQuery(shop, period))),
     sales: format(sales, summary.rows),
     taxes: format(taxes, summary.taxes),
     'eu-sales': format(euSales, summary.euSales),
@@ -114,6 +129,6 @@ export async function exportSums(
       'csv',
       await formatBalances(shop, asOf, before, decimalMark),
     )
-  const text = formatSums(shop, await shop.node.invoices.summarizeMonth(period), decimalMark)[table]
+  const text = (await formatSums(shop, await shop.node.invoices.summarizeMonth(period), decimalMark))[table]
   return shop.responses.file(context, `${table}-${period}`, 'csv', ReadableStream.from([text]))
 }

@@ -1,3 +1,4 @@
+import { giftCardsFeature } from '#features/gift-cards/feature.ts'
 import { defineFeature } from '#http/core/feature.ts'
 import { appendTo } from '#http/core/ui/assets/sources.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -11,7 +12,14 @@ import { monthEndRoutes } from './api.ts'
 
 /** The sums of a month's invoices and credit notes, the open balances, and the archive of the documents. */
 export const monthEndFeature = defineFeature({
-  needs: [addressesFeature, dashboardFeature, invoicesFeature, ordersFeature, quotesFeature],
+  needs: [
+    addressesFeature,
+    dashboardFeature,
+    giftCardsFeature,
+    invoicesFeature,
+    ordersFeature,
+    quotesFeature,
+  ],
   routes: [monthEndRoutes, monthEndPages],
   menu: [{ section: 'finances', position: 20, href: '/admin/month-end', label: msg('Month-end') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],

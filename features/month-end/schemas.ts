@@ -4,6 +4,8 @@ import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { reportQuery } from '#http/shop/orders/schemas.ts'
 import { monthPattern, monthSummarySchema, yearPattern } from '#node/shop/invoices/month.ts'
 import { euSaleSchema, reasonSchema } from '#node/shop/quotes/exemption.ts'
+import { mapValues } from '#util/objects.ts'
+import { debtLabels } from './gift-cards.ts'
 
 const monthQuery = z.object({
   month: z
@@ -35,7 +37,7 @@ const { decimalMark } = reportQuery.shape
 export const sumsExportQuery = monthEndQuery.extend({
   decimalMark,
   table: z
-    .enum(['sales', 'taxes', 'eu-sales', 'currencies', 'balances'])
+    .enum(['sales', 'taxes', 'eu-sales', 'currencies', 'gift-cards', 'balances'])
     .default('sales')
     .describe('`sales` has the `rows` of the month-end, and `balances` each order with an open balance'),
 })
@@ -106,6 +108,10 @@ export const monthEndResponse = responseObject('MonthEnd', {
     .array(sumsResponse.extend({ currency: z.string(), books: sumsResponse }))
     .optional()
     .describe('Each currency’s own sums, and what they book. Set if a document is in a further currency'),
+  giftCards: z
+    .array(z.object({ currency: z.string(), ...mapValues(debtLabels, () => moneyResponse) }))
+    .optional()
+    .describe('The debt to the holders of gift cards. `closing` is the sum of the other amounts'),
   months: z
     .array(z.object({ month: z.string(), ...amountFields }))
     .describe('The twelve months through this one, oldest first'),

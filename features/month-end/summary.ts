@@ -5,10 +5,14 @@ import { endOfTime } from '#node/shop/invoices/retention.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
 import type { Currency } from '#util/currencies.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { loadCardDebts, type CardDebt } from './gift-cards.ts'
 import type { MonthEndQuery } from './schemas.ts'
 
 /** The sums of a month or a year, and the open balances at the end of the day `asOf`. */
-export type MonthEnd = MonthSummary & { readonly balances: Balances & { readonly asOf: string } }
+export type MonthEnd = MonthSummary & {
+  readonly giftCards: CardDebt[]
+  readonly balances: Balances & { readonly asOf: string }
+}
 
 /** Returns the current day (`YYYY-MM-DD`) in the shop's time zone. */
 export function getToday(shop: AppContext): string {
@@ -56,9 +60,10 @@ export function resolveQuery(shop: AppContext, { month, year, asOf: chosen }: Mo
  */
 export async function loadMonthEnd(shop: AppContext, query: MonthEndQuery): Promise<MonthEnd> {
   const { period, asOf, ...instants } = resolveQuery(shop, query)
-  const [summary, balances] = await Promise.all([
+  const [summary, balances, giftCards] = await Promise.all([
     shop.node.invoices.summarizeMonth(period),
     shop.node.balances.get(instants),
+    loadCardDebts(shop, instants),
   ])
-  return { ...summary, balances: { asOf, ...balances } }
+  return { ...summary, giftCards, balances: { asOf, ...balances } }
 }

@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { textLink, type Cells } from '#http/core/ui/components.ts'
+import { formatSignedMoney } from '#http/core/ui/format.ts'
 import { formatDecimal, formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -10,6 +11,7 @@ import { countryName } from '#http/shop/addresses/countries.ts'
 import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
 import type { MonthAmounts, MonthSummary } from '#node/shop/invoices/month.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
+import { debtLabels, type CardDebt, debtNames } from './gift-cards.ts'
 import { getCurrency } from './summary.ts'
 
 type Rate = Pick<MonthSummary['rows'][number], 'rate' | 'exemption'>
@@ -177,4 +179,14 @@ export function monthsTable(shop: AppContext, { months }: MonthSummary): Html {
     .toReversed()
     .map((row) => [textLink(`?month=${row.month}`, formatMonth(row.month)), ...toCells(row)])
   return sumsTable(t('Sums by month'), [t('Month'), ...titles], body)
+}
+
+/** Renders the debt to the holders of gift cards, with a column for each currency. */
+export function giftCardsTable({ i18n }: AppContext, debts: readonly CardDebt[]): Html {
+  const rows = debtNames.map((name) => [
+    t(debtLabels[name]),
+    ...debts.map(({ currency, amounts }) => formatSignedMoney(i18n, amounts[name], currency)),
+  ])
+  const heads = [t('Movements'), ...debts.map(({ currency }) => currency)]
+  return sumsTable(t('Gift cards'), heads, rows.slice(0, -1), rows.at(-1))
 }

@@ -9,6 +9,7 @@ import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
 import { isTrusted, type AccountRecord } from '#node/shop/accounts/account.ts'
 import { bookOrderAmount } from '#node/shop/orders/ledger/books.ts'
+import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getAmountDue, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { isByStaff, isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -145,6 +146,9 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
   const ledgers = orders.map((order) => ({ order, total: order.total, ...getLedger(order) }))
   const sumBooked = (read: (ledger: (typeof ledgers)[number]) => number): number =>
     sumBy(ledgers, (ledger) => bookOrderAmount(ledger.order, read(ledger)))
+  // A gift card counts when it pays for goods, and not when it is bought.
+  const getSpent = ({ order, total, credited }: (typeof ledgers)[number]): number =>
+    isCardPurchase(order) ? 0 : total - credited
   const ownOrders = orders.filter((one) => ownUsers.has(one.owner) || isByStaff(one))
   const contacts = ownOrders.map((one) => one.contact)
   const locale = (ownOrders[0] ?? ownAccount)?.locale
@@ -165,8 +169,8 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
         }
       : null,
     orderCount: orders.length,
-    spent: sumBooked(({ total, credited }) => total - credited),
-    paid: sumBooked((one) => Math.max(0, Math.min(one.total - one.credited, one.paid - one.refunded))),
+    spent: sumBooked(getSpent),
+    paid: sumBooked((one) => Math.max(0, Math.min(getSpent(one), one.paid - one.refunded))),
     amountDue: sumBooked(({ order }) => getAmountDue(order)),
     refundDue: sumBooked(({ balance }) => Math.max(0, -balance)),
     isComplete: rows.length <= examinedOrdersMax,

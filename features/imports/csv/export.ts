@@ -111,6 +111,7 @@ function formatProduct(product: Product): Cells {
     seoTitle: escapeText(product.seoTitle),
     seoDescription: escapeText(product.seoDescription),
     status: product.status,
+    giftCard: formatBoolean(product.isGiftCard ?? false),
     metadata: formatJson(product.metadata),
   }
 }

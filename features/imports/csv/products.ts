@@ -72,6 +72,7 @@ class CsvImport {
       currency: options.currency,
       checkCurrency: createCurrencyCheck(file.header, options.currency.code),
       timeZone: options.timeZone,
+      sellsGiftCards: options.sellsGiftCards ?? false,
       ambiguities: new Map(),
     }
     this.#unreadColumns = [...file.header.titles.keys()].filter((column) => !file.header.isKept(column))

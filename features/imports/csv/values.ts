@@ -42,6 +42,7 @@ export type FileValues = {
   /** See `createCurrencyCheck`. */
   readonly checkCurrency: (row: Row, column: Column) => void
   readonly timeZone: string
+  readonly sellsGiftCards: boolean
   /** The first ambiguous cell of each column. It stands for the others, so that a column gets one warning. */
   readonly ambiguities: Map<Column, Message>
 }
@@ -175,6 +176,10 @@ export class ValueReader {
     const price = this.#price(row, column, text, rounds)
     if (isMessage(price)) throw new LineError(row.line, price)
     return price
+  }
+
+  get sellsGiftCards(): boolean {
+    return this.#file.sellsGiftCards
   }
 
   zeroPrice(): Money {

@@ -107,6 +107,8 @@ export type FormatContext = {
    */
   readonly isChosen: boolean
   readonly timeZone: string
+  /** Whether the merchant has confirmed how gift cards are taxed. */
+  readonly sellsGiftCards?: boolean
   /** The shop's own language. */
   readonly locale: string
   /** The language that staff chose for a file with several languages, in lowercase. */

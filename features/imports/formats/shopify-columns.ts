@@ -77,6 +77,7 @@ export const shopifyTitles = {
   originCountry: ['Variant Country of Origin', 'Country of origin', 'COO'],
   /** A column that only Souk has. */
   releaseDate: ['Variant Release Date', 'Release date'],
+  giftCard: ['Gift Card'],
 } as const
 
 /** The name of a field that Souk's export writes and its import reads. */
@@ -163,6 +164,5 @@ export function findShopifyColumns(header: Header, chosenMetafields?: string) {
     gender: header.keep('Google Shopping / Gender'),
     age_group: header.keep('Google Shopping / Age Group'),
     hasSeveralBarcodes: !header.has('Variant Barcode', 'Barcode'),
-    giftCard: header.find('Gift Card'),
   }
 }

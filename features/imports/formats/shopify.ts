@@ -41,6 +41,7 @@ const productColumns = [
   'seoTitle',
   'seoDescription',
   'metadata',
+  'giftCard',
 ] as const
 const attributeColumns = [
   'tracker',
@@ -147,9 +148,13 @@ function readMetadata(reading: Reading, head: Row): FileProduct['fields']['metad
 
 function readFields(reading: Reading, head: Row, before: ProductFields | null): FileProduct['fields'] {
   const { columns, values } = reading
-  const isGiftCard = parseBoolean(head.text(columns.giftCard) ?? '') === true
-  if (isGiftCard)
-    values.warn('unsupported', 'Gift cards are imported as drafts, because Souk can’t deliver them.')
+  const isGiftCard = parseBoolean(head.text(columns.giftCard) ?? '')
+  const isHeldBack = isGiftCard === true && !values.sellsGiftCards && !before?.isGiftCard
+  if (isHeldBack)
+    values.warn(
+      'unsupported',
+      'Gift cards are imported as drafts. To sell them, confirm in their settings how they are taxed, and import the file again.',
+    )
   const status = readStatus(reading, head)
   const order = splitLines(head.text(columns.attributeOrder) ?? '')
   const tags = head.text(columns.tags)?.split(',')
@@ -159,7 +164,8 @@ function readFields(reading: Reading, head: Row, before: ProductFields | null): 
     vendor: head.text(columns.vendor),
     category: readCategory(reading, head),
     tags: tags?.map((tag) => tag.trim()).filter(Boolean),
-    status: isGiftCard && status !== 'archived' ? 'draft' : status,
+    status: isHeldBack && status !== 'archived' ? 'draft' : status,
+    ...(!isHeldBack && isGiftCard === !before?.isGiftCard && { isGiftCard }),
     seoTitle: head.verbatim(columns.seoTitle),
     seoDescription: head.verbatim(columns.seoDescription),
     metadata: readMetadata(reading, head),

@@ -33,10 +33,11 @@ const indexesSql = `SELECT log_index FROM orders INDEXED BY orders_by_created
 /**
  * Selects a whole order only if its history matters, or if the caller asks for the orders with a discount.
  * Parsing every order in full would double the cost. A canceled order matters only if a parcel has left
- * anyway.
+ * anyway. The purchase of a gift card is no sale.
  */
 const ordersSql = `SELECT iif(${mayBeAdjusted} OR ? AND ${mayHaveDiscount}, json, ${plainOrder}) AS json
   FROM orders NOT INDEXED WHERE log_index IN (SELECT value FROM json_each(?))
+    AND json NOT GLOB '*"isVoucher":true*'
     AND (status IN ('placed', 'paid', 'shipped', 'refunded') OR status = 'cancelled' AND ${mayBeAdjusted})`
 
 /** Every change that affects an order's sales raises its `changed_index`, and so this sum. */

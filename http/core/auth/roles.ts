@@ -50,6 +50,8 @@ export const rolesByPermission = {
   'shipments:write': [...managers, 'packer', 'orders'],
   // Record payments, refunds and credits, and issue invoices.
   'payments:write': [...managers, 'accountant', 'orders'],
+  // Correct, replace, close and import gift cards. Issuing and debiting one records a payment.
+  'gift-cards:write': managers,
   // Read invoices, sales figures, refund previews, the month-end report and the export of orders.
   'finances:read': [...managers, 'accountant', 'orders', 'reader'],
   // Read customers, their carts, withdrawals and emails, and the event feed.

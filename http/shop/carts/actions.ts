@@ -33,6 +33,11 @@ export async function readCart(shop: AppContext, user: UserId): Promise<CartView
   return convertCart(await shop.node.carts.view(user), getCurrency(shop))
 }
 
+/** Like `readCart`, with only the items that the next order takes. Gift cards come before other items. */
+export async function readNextOrder(shop: AppContext, user: UserId): Promise<CartView> {
+  return shop.node.quotes.selectNextOrder(await readCart(shop, user))
+}
+
 /** Changes a user's cart, once per `key`, and returns it in the currency of the context. */
 export async function changeCart(shop: AppContext, user: UserId, change: CartChange, key?: string) {
   return convertCart((await shop.node.carts.change(user, change, key)).cart, getCurrency(shop))

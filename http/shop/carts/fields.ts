@@ -36,6 +36,8 @@ export type DeclaredField = {
 }
 type Group<Subject> = {
   readonly fields: readonly DeclaredField[]
+  /** If it returns false, the fields apply to nothing, and carts and orders are spared their checks. */
+  readonly isInUse?: (shop: AppContext) => boolean
   readonly appliesTo: (shop: AppContext, subject: Subject) => boolean
 }
 
@@ -50,6 +52,23 @@ export type FieldContext = Pick<SharedContext, 'fills' | 'i18n'>
  * field's label, for display anywhere else.
  */
 export type FieldProblem = { readonly key: string; readonly text: string; readonly message: string }
+
+/**
+ * Matches what a mail client turns into a link: a URL, a domain, an e-mail address or a phone number. Any
+ * punctuation may separate the digits of a phone number, and so may modifier letters, which include a dash.
+ */
+const linkPattern = /:\/|@|[\p{L}\d][.。]\p{L}{2}|\d+(\.\d+){3}|(\p{Nd}[^\p{Lu}\p{Ll}\p{Lo}\p{Nd}]*){9}/u
+
+/** Returns whether a shopper's text has something that a mail client turns into a link. */
+export function hasLink(text: string): boolean {
+  // Remove marks and invisible characters first, because they could hide a link from the pattern.
+  return linkPattern.test(text.normalize('NFKC').replaceAll(/[\p{Cf}\p{M}\p{DI}]/gu, ''))
+}
+
+/** Returns whether a cart line of this shop may have custom fields. */
+export function hasLineFields(shop: AppContext): boolean {
+  return declaredFields.line.list(shop).some(({ isInUse }) => isInUse?.(shop) ?? true)
+}
 
 /** Returns the `name` attribute of the form control for a metadata key. */
 export const toControlName = (key: string): string => `metadata[${key}]`
@@ -149,8 +168,8 @@ export function checkFields(
 
 /** Returns the custom fields that apply to a line of this variant, or null if it is not for sale. */
 export function listLineFields(shop: AppContext, variant: VariantId): DeclaredField[] | null {
+  if (!hasLineFields(shop)) return []
   const groups = declaredFields.line.list(shop)
-  if (groups.length === 0) return []
   const info = shop.node.catalog.variant(variant)
   const product = info && shop.node.catalog.product(info.handle)
   if (product?.status !== 'active') return null
@@ -171,7 +190,7 @@ export function checkLine(shop: AppContext, variant: VariantId, metadata?: Metad
  * again.
  */
 export function checkChange(shop: AppContext, change: CartChange): FieldProblem[] {
-  if (declaredFields.line.list(shop).length === 0 || !('quantity' in change)) return []
+  if (!hasLineFields(shop) || !('quantity' in change)) return []
   if ('variant' in change) return checkLine(shop, change.variant, change.metadata)
   // Resolve the SKU or item id to a variant. The id of an existing line with metadata matches no variant, so
   // `checkLine` reports nothing for it. That is safe, because such a change can't create a line.

@@ -3,7 +3,7 @@ import type { AppRequest } from '#http/core/context.ts'
 import { getLocaleToStore } from '#http/core/languages.ts'
 import { serializeMoney, encode } from '#http/core/routes/money.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
-import { readCart } from '#http/shop/carts/actions.ts'
+import { readCart, readNextOrder } from '#http/shop/carts/actions.ts'
 import { priceChangesResponse } from '#http/shop/carts/schemas.ts'
 import { serializeCart } from '#http/shop/carts/serializers.ts'
 import { requireBillingAddress, requireRecipient, type Attempt } from '#http/shop/orders/order-contact.ts'
@@ -94,7 +94,7 @@ export async function placeOrder(
   const address = shop.clientIps.of(context)
   await requireBillingAddress(attempt, body.contact)
   const isExtended = isCheckoutExtended(shop)
-  const cart = known ?? (isExtended ? await readCart(shop, user) : undefined)
+  const cart = known ?? (isExtended ? await readNextOrder(shop, user) : undefined)
   const extended = isExtended && (await consultExtensions(attempt, body, cart!))
   const defaultPaymentMethod = await requireOfferedMethod(attempt, body, cart)
   const defaults = omitUndefined({

@@ -10,6 +10,7 @@ import {
   declaredFields,
   listCheckoutFields,
   requireFields,
+  hasLineFields,
 } from '#http/shop/carts/fields.ts'
 import { findOrderByKey, type Attempt } from '#http/shop/orders/order-contact.ts'
 import type { OrderBody } from '#http/shop/orders/schemas.ts'
@@ -19,14 +20,14 @@ import { hashContents } from '#node/shop/carts/pricing.ts'
 import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import { SoukError } from '#util/errors.ts'
 
-const slots = [quoteHooks, declaredFields.line, declaredFields.checkout]
+const slots = [quoteHooks, declaredFields.checkout]
 
 /**
- * Returns whether any extension has a quote hook or declares custom fields. Only then must the cart be read
+ * Returns whether the shop has a quote hook or custom fields. Only then must the cart be read
  * before the order is placed.
  */
 export function isCheckoutExtended(shop: AppContext): boolean {
-  return slots.some((slot) => shop.fills.has(slot))
+  return slots.some((slot) => shop.fills.has(slot)) || hasLineFields(shop)
 }
 
 /**

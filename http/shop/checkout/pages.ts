@@ -4,8 +4,10 @@
  */
 
 import { randomUUID } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { pickAddress, type Contact } from '#crdt/order-details.ts'
+import type { AppContext } from '#http/core/context.ts'
 import { withCurrency } from '#http/core/currencies.ts'
 import { check, parseJson } from '#http/core/routes/input.ts'
 import { bestEffort, loadProfile, readForm, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
@@ -18,6 +20,7 @@ import { withProblemStatus, type ErrorMessages } from '#http/core/ui/problem-vie
 import { savedAddresses } from '#http/shop/accounts/storefront/prefill.ts'
 import { changeCart, quantityChange, readCart } from '#http/shop/carts/actions.ts'
 import { checkLine } from '#http/shop/carts/fields.ts'
+import { findTender, planEnteredCards, type CardPayment } from '#http/shop/carts/gift-cards.ts'
 import { saveDelivery } from '#http/shop/carts/saved-delivery.ts'
 import { cartItemTitle, itemCountCookie } from '#http/shop/carts/storefront/components.ts'
 import { wantsFragment } from '#http/shop/carts/storefront/pages.ts'
@@ -27,16 +30,17 @@ import { findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
 import { orderBody } from '#http/shop/orders/schemas.ts'
 import { unpaidLimitText } from '#http/shop/orders/storefront/explanations.ts'
 import { parsePaymentChoice } from '#http/shop/payments/actions.ts'
-import { orderLinesMax, quantityMax } from '#node/shop/carts/cart.ts'
+import { orderLinesMax, quantityMax, type CartView } from '#node/shop/carts/cart.ts'
 import { readShownTotal } from '#node/shop/carts/pricing.ts'
 import { unpaidLimitSchema } from '#node/shop/orders/order.ts'
-import { isSoukError, type SoukError } from '#util/errors.ts'
+import { isSoukError, SoukError } from '#util/errors.ts'
 import { orderIdSchema, variantIdSchema } from '#util/id-schemas.ts'
 import { isGuest } from '#util/ids.ts'
+import { indexBy } from '#util/lists.ts'
 import { placeOrder, readShortages } from './actions.ts'
 import { isForCart, isMethodRefusal } from './payment-methods.ts'
 import { prefillForm, toDraft } from './prefill.ts'
-import { readShown } from './shown.ts'
+import { readShown, toShownCards } from './shown.ts'
 import { checkoutOrders } from './slots.ts'
 import {
   newAddress,
@@ -56,10 +60,13 @@ const controlFields = z.object({
   key: keyField,
   hash: z.string(),
   /**
-   * The button that was pressed: `update` recomputes the total, `apply` and `remove` are for a discount code,
-   * `login` leads to the login, and `enter` is the Enter key. It is absent for the order button.
+   * The button that was pressed: `update` recomputes the total, `apply` and `remove` are for a code,
+   * `remove-ID` is for a gift card, `login` leads to the login, and `enter` is the Enter key. It is absent for the order button.
    */
-  step: z.enum(['update', 'apply', 'remove', 'login', 'enter']).optional(),
+  step: z
+    .string()
+    .regex(/^(update|apply|remove(-\w+)?|login|enter)$/)
+    .optional(),
   adjust: z.string().optional(),
 })
 const quantitiesSchema = z.array(z.tuple([variantIdSchema, z.int().min(0)])).max(orderLinesMax)
@@ -77,6 +84,7 @@ const finalErrors: ErrorMessages = {
   'discount-invalid': 'checkout.discountInvalid',
   'not-shippable': 'checkout.notShippable',
   'total-changed': 'checkout.totalChanged',
+  'gift-card-changed': 'giftCard.changed',
   'too-large': 'checkout.tooLarge',
   'already-sold': 'checkout.ordered',
   'key-reused': 'checkout.ordered',
@@ -87,6 +95,12 @@ const checkoutErrors: ErrorMessages = {
   ...finalErrors,
   'too-many-requests': 'problem.oftenText',
   'outcome-unknown': 'checkout.unknown',
+}
+
+/** Returns the part of a checkout's state that comes from the shopper's whole cart. */
+function selectItems({ node }: AppContext, whole: CartView): Pick<Checkout, 'cart' | 'hasRest'> {
+  const cart = node.quotes.selectNextOrder(whole)
+  return { cart, hasRest: cart.items.length < whole.items.length }
 }
 
 function formatTotal({ shop, cart, quoted }: PricedCheckout): string {
@@ -126,7 +140,11 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
   const { shop, key } = before
   const { user } = before.cart
   const isFinal = error.code in finalErrors
-  const checkout = { ...before, cart: await readCart(shop, user), key: isFinal ? randomUUID() : key }
+  const checkout = {
+    ...before,
+    ...selectItems(shop, await readCart(shop, user)),
+    key: isFinal ? randomUUID() : key,
+  }
   const priced = await priceAfterRefusal(checkout, error)
   const limit = unpaidLimitSchema.safeParse(error.data).data
   // The error `key-reused` means that this form was submitted before with other values, so look up the order
@@ -159,7 +177,7 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
 
 /**
  * Uses a price quote to predict whether the order would be refused because of its discount code, its
- * shipping, a gift or a changed total. If so, returns the form with that error, so that a doomed order isn't
+ * shipping, a gift, a gift card or a changed total. If so, returns the form with that error, so that a doomed order isn't
  * written to the Raft log. Returns null if the order should be submitted.
  */
 async function findObjection(checkout: Checkout, hash: string): Promise<View | null> {
@@ -180,14 +198,18 @@ async function findObjection(checkout: Checkout, hash: string): Promise<View | n
     (priced.enteredCode ?? '') === (checkout.typed['discountCode'] ?? '')
   const mayKeepTotal = quoted.hash === hash || mayHaveNewPromotion
   const problem = codeError ?? quoted.refusal ?? quoted.shippingProblem
-  if (problem === null && mayKeepTotal && priced.lostGifts.length === 0) return null
+  const hasSameCards =
+    mayHaveNewPromotion ||
+    isDeepStrictEqual(toShownCards(priced.entered.cards), readShown(checkout.typed)?.cards)
+  if (problem === null && mayKeepTotal && hasSameCards && priced.lostGifts.length === 0) return null
   // If an order already exists for this idempotency key, the submission is a retry, so let it through. If the
   // lookup fails, the form is shown again with the same key, so the shopper still can't order twice.
   if ((await bestEffort(findOrderByKey({ shop, user: cart.user, key }))) !== null) return null
   const otherwise = quoted.hash === hash ? 'review' : 'totalChanged'
   const reason =
     codeError !== null ? 'discountInvalid' : quoted.shippingProblem === null ? otherwise : 'notShippable'
-  const message = quoted.refusal ?? shop.i18n.t(`checkout.${reason}`, { total: formatTotal(priced) })
+  const name = reason === 'review' && !hasSameCards ? 'giftCard.changed' : (`checkout.${reason}` as const)
+  const message = quoted.refusal ?? shop.i18n.t(name, { total: formatTotal(priced) })
   const view = checkoutView(priced, { message })
   return codeError?.cause === undefined ? { ...view, status: 409 } : withProblemStatus(view, codeError.cause)
 }
@@ -221,6 +243,32 @@ async function invalidLineView(checkout: Checkout, error: SoukError): Promise<Vi
   throw error
 }
 
+/**
+ * Returns the payments by the gift cards that the form showed. The form has no hash of a code, so those come from
+ * the shopper's cookie.
+ * @throws `gift-card-changed` if a card is no longer there, unless the form has been submitted before
+ */
+async function readCardPayments(checkout: Checkout): Promise<CardPayment[] | undefined> {
+  const { shop, cart, key, typed } = checkout
+  const shown = readShown(typed)?.cards
+  if (shown === undefined) return undefined
+  const cards = indexBy((await planEnteredCards(checkout, cart, 0)).cards, 'id')
+  if (shown.every(([id]) => cards.has(id)))
+    return shown.map(([id, amount]) => ({ hash: cards.get(id)!.hash, amount }))
+  const earlier = await findOrderByKey({ shop, user: cart.user, key })
+  throw new SoukError(earlier === null ? 'gift-card-changed' : 'key-reused', 'a gift card is gone')
+}
+
+/** Returns the Set-Cookie values that follow an order. Items that stay in the cart keep their choices. */
+async function forgetChoices(checkout: Checkout): Promise<string[]> {
+  const { shop, context, cart, hasRest } = checkout
+  const rest = hasRest ? await bestEffort(readCart(shop, cart.user)) : { items: [] }
+  const count = rest === null ? [] : [itemCountCookie(shop, context, rest)]
+  if (hasRest) return count
+  const cards = findTender(shop)?.forget(checkout) ?? []
+  return [...count, ...saveCode(checkout, undefined), ...saveDelivery(checkout, {}), ...cards]
+}
+
 async function submitOrder(checkout: Checkout, hash: string): Promise<View | Response> {
   const { shop, context, typed, key } = checkout
   const { user } = checkout.cart
@@ -240,14 +288,14 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
       { hash, contact, metadata, gifts: readShown(typed)?.gifts, ...method, ...Object.fromEntries(choices) },
       'form',
     )
-    const placed = await placeOrder({ shop, context, user, key }, body, checkout.cart)
+    const giftCards = await readCardPayments(checkout)
+    const placed = await placeOrder({ shop, context, user, key }, { ...body, giftCards }, checkout.cart)
     for (const { report } of checkoutOrders.list(shop)) report(checkout, { typed, contact })
     if (typed['save'] === 'true' && typed['to'] === newAddress && !isGuest(user))
       await saveAddress(checkout, contact)
     const isPayable = findPaymentUrl(shop, placed) !== null
-    const forgotten = [...saveCode(checkout, undefined), ...saveDelivery(checkout, {})]
     const next = `/orders/${placed.id}${isPayable ? payPath : '?new=true'}`
-    return seeOther(shop, next, itemCountCookie(shop, context, { items: [] }), ...forgotten)
+    return seeOther(shop, next, ...(await forgetChoices(checkout)))
   } catch (error) {
     if (isMethodRefusal(error)) {
       const priced = await priceCheckout(checkout)
@@ -304,7 +352,10 @@ async function adjustCart(before: Checkout, json: string): Promise<View | Respon
   }
   const cookie = itemCountCookie(shop, context, cart)
   if (cart.items.length === 0) return seeOther(shop, '/cart', cookie)
-  const view = await pricedView({ ...before, cart }, { message: shop.i18n.t('checkout.adjusted') })
+  const view = await pricedView(
+    { ...before, ...selectItems(shop, cart) },
+    { message: shop.i18n.t('checkout.adjusted') },
+  )
   return { ...view, cookies: [cookie, ...(view.cookies ?? [])] }
 }
 
@@ -318,7 +369,7 @@ async function submit({ shop: visited, context, shopper }: Visit): Promise<View 
     readCart(shop, shopper.claims.user),
     savedAddresses(shop, shopper),
   ])
-  const checkout = { shop, context, cart, saved, typed, key }
+  const checkout = { shop, context, ...selectItems(shop, cart), saved, typed, key }
   if (adjust !== undefined) return await adjustCart(checkout, adjust)
   if (step === 'login')
     return seeOther(
@@ -339,8 +390,8 @@ async function show({ shop, context, shopper }: Visit): Promise<View | Response>
     savedAddresses(shop, shopper),
   ])
   if (cart.items.length === 0) return seeOther(shop, '/cart')
-  const typed = await prefillForm({ shop, context, cart, saved }, profile)
-  const checkout = { shop, context, cart, saved, typed, key: randomUUID() }
+  const state = { shop, context, ...selectItems(shop, cart), saved }
+  const checkout = { ...state, typed: await prefillForm(state, profile), key: randomUUID() }
   return { ...checkoutView(await priceCheckout(checkout)), profile }
 }
 

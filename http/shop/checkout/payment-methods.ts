@@ -3,7 +3,8 @@
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
-import { readCart } from '#http/shop/carts/actions.ts'
+import { readNextOrder } from '#http/shop/carts/actions.ts'
+import { getRest } from '#http/shop/carts/gift-cards.ts'
 import { findOrderByKey, type Attempt } from '#http/shop/orders/order-contact.ts'
 import type { OrderBody } from '#http/shop/orders/schemas.ts'
 import { askHooks } from '#http/shop/quotes/hooks.ts'
@@ -71,17 +72,19 @@ async function readPurchase(
     (total === null || payments.listMethods({ total, currency })[0] !== 'online')
   // Without a method for the currency, read the total too, because a free order needs no method.
   const needsCart =
+    body.giftCards !== undefined ||
     wanted === 'on-delivery' ||
     (wanted === 'online' && mayExceedLimits) ||
     (wanted === undefined && !payments.isPayable({ currency }))
   if (!needsCart) return { currency }
-  const cart = known ?? (await readCart(shop, user))
+  const cart = known ?? (await readNextOrder(shop, user))
   // Don't restrict the payment methods for an empty cart. Placing the order reports `empty-cart`, which is
   // the more useful error.
   if (cart.items.length === 0) return {}
   const { offer } = await askHooks(attempt, cart, body)
   const choices = { destination: body.contact, shippingMethod: body.shippingMethod, offer }
-  return toPurchase(shop, cart, await findTotal(attempt, cart, body), choices)
+  const whole = await findTotal(attempt, cart, body)
+  return toPurchase(shop, cart, whole && Math.max(0, getRest(whole, body.giftCards)), choices)
 }
 
 function explainRefusal({ node }: AppContext, method: PaymentMethod | undefined, purchase: Purchase): string {
@@ -106,7 +109,7 @@ export async function requireOfferedMethod(attempt: Attempt & AppRequest, body: 
   const { shop } = attempt
   const { paymentMethod: method } = body
   const purchase = await readPurchase(attempt, body, cart)
-  // Skip the check for a free order, which is placed without a payment method.
+  // Skip the check for an order that is free, or that gift cards pay. It is placed without a payment method.
   if (purchase.total === 0) return undefined
   const methods = shop.node.payments.listMethods(purchase)
   const isOffered = method === undefined ? shop.node.payments.isPayable(purchase) : methods.includes(method)

@@ -1,12 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import { getCurrency } from '#http/core/currencies.ts'
 import { anybody, shopper } from '#http/core/routes/endpoint.ts'
-import { encode } from '#http/core/routes/money.ts'
+import { encode, moneyResponse, serializeMoney } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { invalidAddress } from '#http/shop/addresses/api-input.ts'
 import { isVatIdSuspect } from '#http/shop/addresses/vat-id.ts'
-import { readCart } from '#http/shop/carts/actions.ts'
+import { readNextOrder } from '#http/shop/carts/actions.ts'
+import { cardRefusalSchema, findTender, getRest } from '#http/shop/carts/gift-cards.ts'
 import { listGifts } from '#http/shop/carts/promotions.ts'
 import { listShortages } from '#http/shop/carts/shortages.ts'
 import { readContact } from '#http/shop/orders/order-contact.ts'
@@ -25,6 +26,7 @@ import { listShippingCountries } from '#node/shop/quotes/checkout-settings.ts'
 import { unusedCodeReasonSchema } from '#node/shop/quotes/quote.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
 import { countryCodes } from '#util/countries.ts'
+import { invalidField } from '#util/field-errors.ts'
 import { toPurchase } from './payment-methods.ts'
 import { quoteBody, quoteCart, findShippingRefusal } from './quote.ts'
 
@@ -51,9 +53,21 @@ const quoteResponse = responseObject('Quote', {
       'Why a valid code is not used: a promotion saves at least as much, shipping would cost more than ' +
         'the code saves, or the code saves nothing',
     ),
+  giftCards: z
+    .array(
+      z.object({
+        last4: z.string(),
+        amount: moneyResponse.describe('What the card pays. Send it with the order'),
+        remaining: moneyResponse,
+        refusal: cardRefusalSchema.nullable().describe('Why the card pays nothing'),
+      }),
+    )
+    .optional()
+    .describe('One for each code of the request'),
+  amountDue: moneyResponse.describe('The total, less what gift cards pay'),
   paymentMethods: z
     .array(methodResponse)
-    .describe('The methods that can take this total, these items and this country'),
+    .describe('The methods that can take the amount due, these items and this country'),
   isPayable: z
     .boolean()
     .describe('False if the order would be refused, because none of the shop’s methods can take it'),
@@ -85,10 +99,14 @@ export const quoteRoutes = [
     handler: async ({ shop, context, user, body }) => {
       const { address: contact, errors } = readContact(shop, body.contact ?? {}, { isForQuote: true })
       if (errors.length > 0) throw invalidAddress(errors)
-      const cart = await readCart(shop, user)
+      const cart = await readNextOrder(shop, user)
       const quoted = await quoteCart(shop, context, cart, { ...body, contact })
       const choices = { destination: contact, shippingMethod: body.shippingMethod, offer: quoted.offer }
-      const purchase = toPurchase(shop, cart, quoted.quote.total, choices)
+      const { total } = quoted.quote
+      const codes = body.giftCards
+      const cards = codes && (await findTender(shop)?.planCodes({ shop, context }, cart, total, codes))
+      if (codes && !cards) throw invalidField('giftCards', 'no gift card has this code')
+      const purchase = toPurchase(shop, cart, getRest(total, cards), choices)
       const currency = getCurrency(shop)
       const { shippingOptions, discountRefusal } = quoted
       // Leave the names as they are, because the order sends one of them back.
@@ -103,6 +121,13 @@ export const quoteRoutes = [
         unusedCodeReason: quoted.unusedCodeReason,
         gifts: listGifts(shop, quoted),
         shortages: await listShortages(shop, cart),
+        giftCards: cards?.map(({ last4, refusal, ...card }) => ({
+          last4,
+          amount: serializeMoney(card.amount, currency),
+          remaining: serializeMoney(card.remaining, shop.node.currency.resolve(card.currency)),
+          refusal,
+        })),
+        amountDue: serializeMoney(purchase.total!, currency),
         paymentMethods: shop.node.payments
           .listMethods(purchase)
           .map((id) => describeMethod(shop, id, purchase)),

@@ -4,6 +4,7 @@ import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { omitDelayedDelivery } from '#http/shop/carts/backorders.ts'
+import { cardCodeField } from '#http/shop/carts/gift-cards.ts'
 import { translatePromotions } from '#http/shop/carts/promotions.ts'
 import { orderBody } from '#http/shop/orders/schemas.ts'
 import { quoteWithCode } from '#http/shop/quotes/codes.ts'
@@ -11,6 +12,7 @@ import { askHooks } from '#http/shop/quotes/hooks.ts'
 import { choiceFields, shippingRefusalResponse } from '#http/shop/quotes/schemas.ts'
 import { serializeShippingOption, type CartQuote } from '#http/shop/quotes/serializers.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
+import { cardPaymentsMax } from '#node/shop/orders/order.ts'
 import { listShippingCountries } from '#node/shop/quotes/checkout-settings.ts'
 
 /** The request body of a price quote: the destination, shipping method, discount code and metadata. */
@@ -19,9 +21,14 @@ export const quoteBody = requestObject('QuoteRequest', {
     'As in the order, or just its `country`, `region` and `postalCode`',
   ),
   ...choiceFields,
+  giftCards: z
+    .array(cardCodeField)
+    .max(cardPaymentsMax)
+    .optional()
+    .describe('Codes. The cards pay in this sequence'),
   metadata: orderBody.shape.metadata.describe('As in the order. An extension may price by its fields'),
 })
-type QuoteBody = z.output<typeof quoteBody>
+type QuoteBody = Omit<z.output<typeof quoteBody>, 'giftCards'>
 
 function toQuoteRequest({ contact, shippingMethod, discountCode }: QuoteBody) {
   return { destination: contact, shippingMethod, discountCode }

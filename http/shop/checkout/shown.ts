@@ -5,7 +5,9 @@
 
 import { z } from 'zod'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import type { PlannedCard } from '#http/shop/carts/gift-cards.ts'
 import { giftsSchema } from '#node/shop/discounts/discount.ts'
+import { cardPaymentsMax } from '#node/shop/orders/order.ts'
 import { tryParseJson } from '#util/json.ts'
 
 const shownSchema = z.object({
@@ -17,6 +19,11 @@ const shownSchema = z.object({
   savedCode: z.string().optional(),
   /** The currency of the form's amounts. A form from the previous release has none. */
   currency: z.string().optional(),
+  /** The id of each gift card that pays something, and its amount. */
+  cards: z
+    .array(z.tuple([z.string(), z.int()]))
+    .max(cardPaymentsMax)
+    .optional(),
   /** When the form was priced, in Unix milliseconds. */
   atMs: z.number(),
 })
@@ -27,4 +34,10 @@ export type Shown = z.output<typeof shownSchema>
 /** Returns what the submitted form showed, or undefined for a form without that field. */
 export function readShown({ shown = '' }: FormValues): Shown | undefined {
   return shownSchema.safeParse(tryParseJson(shown)).data
+}
+
+/** Returns the `cards` of a form that shows these cards. */
+export function toShownCards(cards: readonly PlannedCard[]): Shown['cards'] {
+  const paying = cards.filter(({ amount }) => amount > 0)
+  return paying.length === 0 ? undefined : paying.map(({ id, amount }) => [id, amount])
 }

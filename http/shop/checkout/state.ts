@@ -13,6 +13,7 @@ import {
 import { decidesPrice } from '#http/shop/addresses/api-input.ts'
 import { validateBilling } from '#http/shop/addresses/billing.ts'
 import { checkFields, listCheckoutFields, toControlName } from '#http/shop/carts/fields.ts'
+import { getRest, planEnteredCards, type EnteredCards } from '#http/shop/carts/gift-cards.ts'
 import { listShortages } from '#http/shop/carts/shortages.ts'
 import { isFinalRefusal, readSavedCode } from '#http/shop/discounts/link.ts'
 import { readShopperContact } from '#http/shop/orders/order-contact.ts'
@@ -41,7 +42,10 @@ export const newAddress = '+'
 
 /** The state of one request to the checkout page: the shopper's cart, saved addresses and form values. */
 export type Checkout = AppRequest & {
+  /** The items that the order takes. */
   readonly cart: CartView
+  /** Whether further items stay in the cart, because the order takes only its gift cards. */
+  readonly hasRest?: boolean
   readonly saved: readonly SavedAddress[]
   /**
    * The form's values. `discountCode` is the applied code, and `code` is the text in the field for a new one.
@@ -60,6 +64,8 @@ type CodeError = {
   readonly text: string
   readonly cause?: SoukError
   readonly order?: OrderId
+  /** Set if no discount has the code, which may then be that of a gift card. */
+  readonly isUnknown?: boolean
 }
 
 /** A checkout with the quote for its form. */
@@ -75,6 +81,7 @@ export type PricedCheckout = Checkout & {
   /** The code to keep in the shopper's cookie, for the cart and other tabs. */
   readonly savedCode: string | undefined
   readonly codeError: CodeError | null
+  readonly entered: EnteredCards
 }
 
 /** Returns the countries to offer for the cart, or undefined for all. */
@@ -139,7 +146,9 @@ function fromSavedAddress({ id: _id, ...address }: SavedAddress): { address: Con
 export function readNewCode({ code = '', refusedCode, step }: FormValues): string | null {
   const wanted = normalizeCode(code)
   if (step === 'apply') return wanted
-  return wanted === '' || step === 'remove' || (wanted === refusedCode && step !== 'enter') ? null : wanted
+  return wanted === '' || step?.startsWith('remove') || (wanted === refusedCode && step !== 'enter')
+    ? null
+    : wanted
 }
 
 /**
@@ -154,7 +163,12 @@ async function toRefusalError(
   const isTaken = refusal.reason === 'already-used' || refusal.reason === 'used-up'
   const unpaid = isTaken ? await listUnpaidOrders(shop, cart) : []
   const order = unpaid.find(({ quote }) => quote?.discountCode?.code === code)
-  if (order === undefined) return { code, text: discountRefusalText(shop.i18n, refusal, cart.currency) }
+  if (order === undefined)
+    return {
+      code,
+      text: discountRefusalText(shop.i18n, refusal, cart.currency),
+      isUnknown: refusal.reason === 'unknown',
+    }
   return { code, text: shop.i18n.t('discount.unpaidOrder', { number: order.number ?? '' }), order: order.id }
 }
 
@@ -181,7 +195,7 @@ function toPricedContact({ shop }: Checkout, entered: Contact): Contact {
   return isBlank && quoteHooks.list(shop).length === 0 ? { ...entered, ...home } : entered
 }
 
-/** Prices the cart for the form. A new code replaces the applied one only if it is valid. */
+/** Prices the cart for the form. A new code replaces the applied one only if it is valid, or adds a gift card. */
 export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout> {
   const { shop, context, cart, typed } = checkout
   const country = shownCountry(shop.i18n, typed, { countries: listOfferedCountries(checkout) })
@@ -192,34 +206,37 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
     metadata,
     shippingMethod: typed['shippingMethod'],
   }
-  const newCode = readNewCode(typed)
+  const newCode = shop.node.quotes.buysGiftCards(cart) ? null : readNewCode(typed)
   const applied = typed['step'] === 'remove' ? '' : findAppliedCode(checkout)
   let codeError: CodeError | null =
     newCode === '' ? { code: '', text: shop.i18n.t('discount.missing') } : null
   const shortages = await listShortages(shop, cart)
   let kept = typed['step'] === 'remove' ? undefined : readSavedCode(checkout)
-  const toPriced = (quoted: CartQuote, enteredCode?: string): PricedCheckout => {
+  const toPriced = async (quoted: CartQuote, enteredCode?: string): Promise<PricedCheckout> => {
     const { total, shippingMethod } = quoted.quote
-    const purchase = toPurchase(shop, cart, total, {
+    const code = codeError?.isUnknown && codeError.code === newCode ? newCode : undefined
+    const entered = await planEnteredCards(checkout, cart, total, { code, step: typed['step'] })
+    if (code !== undefined) codeError = entered.error === null ? null : { code, text: entered.error }
+    const purchase = toPurchase(shop, cart, getRest(total, entered.cards), {
       destination,
       shippingMethod: shippingMethod?.name,
       offer: quoted.offer,
     })
     const lostGifts = listLostGifts(readShown(typed)?.gifts, quoted.quote)
-    const codes = { enteredCode, savedCode: enteredCode ?? kept, codeError }
+    const codes = { enteredCode, savedCode: enteredCode ?? kept, codeError, entered }
     return { ...checkout, quoted, destination, purchase, shortages, lostGifts, ...codes }
   }
   for (const code of new Set([newCode ?? '', applied].filter((text) => text !== ''))) {
     try {
       const quoted = await quoteCart(shop, context, cart, { ...choices, discountCode: code })
-      if (quoted.discountRefusal === null) return toPriced(quoted, code)
+      if (quoted.discountRefusal === null) return await toPriced(quoted, code)
       if (code === kept && isFinalRefusal(quoted.discountRefusal)) kept = undefined
       codeError ??= await toRefusalError(checkout, code, quoted.discountRefusal)
     } catch (error) {
       codeError ??= { code, text: uncheckedCodeText(shop.i18n, error), cause: error as SoukError }
     }
   }
-  return toPriced(await quoteCart(shop, context, cart, choices))
+  return await toPriced(await quoteCart(shop, context, cart, choices))
 }
 
 /**

@@ -7,6 +7,7 @@ import { privateThumbnail } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { decidesTax } from '#http/shop/addresses/api-input.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
+import { cardsHtml } from '#http/shop/carts/gift-cards.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { codePanel } from '#http/shop/carts/storefront/code-panel.ts'
 import {
@@ -26,7 +27,7 @@ import type { CartItemView } from '#node/shop/carts/cart.ts'
 import { automaticDiscountsMax } from '#node/shop/discounts/discount.ts'
 import { listGiftVariants } from '#node/shop/quotes/best-quote.ts'
 import { findShippingRefusal } from './quote.ts'
-import type { Shown } from './shown.ts'
+import { toShownCards, type Shown } from './shown.ts'
 import type { Checkout, PricedCheckout } from './state.ts'
 
 /** Renders a radio button as a card. With an `id`, it keeps the focus when the script updates the form. */
@@ -122,7 +123,7 @@ export function paymentRefusalText({ shop, cart, purchase }: PricedCheckout): st
  */
 export function paymentRemark(checkout: PricedCheckout): Html {
   const refusal = paymentRefusalText(checkout)
-  const isNext = isOnlineOnly(checkout) && checkout.quoted.quote.total > 0
+  const isNext = isOnlineOnly(checkout) && checkout.purchase.total !== 0
   const marks = brandMarks(checkout.shop.node.gateways.listBrands(checkout.cart.currency))
   const next = isNext
     ? html`<p class="pay-next">${checkout.shop.i18n.t('checkout.payNext')} ${marks}</p>`
@@ -132,11 +133,11 @@ export function paymentRemark(checkout: PricedCheckout): Html {
   </div>`
 }
 
-/** Renders the choice of a payment method, unless the order is free. `checkout.js` replaces it by its id. */
+/** Renders the choice of a payment method, unless nothing is to pay. `checkout.js` replaces it by its id. */
 export function paymentFields(checkout: PricedCheckout): Html {
-  const { shop, typed, quoted, purchase } = checkout
+  const { shop, typed, purchase } = checkout
   const methods = listPaymentChoices(shop, purchase)
-  if (methods.length === 0 || isOnlineOnly(checkout) || quoted.quote.total === 0)
+  if (methods.length === 0 || isOnlineOnly(checkout) || purchase.total === 0)
     return html`<div id="payment"></div>`
   const chosen = methods.find(({ value }) => value === typed['paymentMethod']) ?? methods[0]
   const choice = (method: PaymentChoice): Html => {
@@ -161,7 +162,7 @@ export function discountFields(checkout: PricedCheckout): Html {
   const orderLink =
     codeError?.order && html` ${textLink(`/orders/${codeError.order}`, i18n.t('checkout.orderedLink'))}`
   const refusedCode = codeError?.cause === undefined ? codeError?.code : undefined
-  return codePanel(shop, {
+  return codePanel(shop, checkout.cart, {
     action: '/checkout#discount',
     applied,
     note: applied === undefined ? '' : unusedCodeText(i18n, applied, quoted),
@@ -219,6 +220,7 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   const shown: Shown = {
     gifts,
     savedCode,
+    cards: toShownCards(checkout.entered.cards),
     currency: cart.currency,
     atMs: Math.floor(shop.node.clusterTime.calendarMs()),
   }
@@ -238,6 +240,8 @@ export function summaryTotals(checkout: PricedCheckout): Html {
     ${noTaxNote(checkout.shop)} ${isOpen ? remark(i18n.t('checkout.taxLater')) : ''}
     ${taxRemark ? remark(taxRemark) : ''}
     ${shippingProblem === 'no-rate' ? remark(shippingRefusalText(checkout)) : ''}
+    ${cardsHtml(i18n, { ...cart, total: quote.total }, checkout.entered.cards, '/checkout#totals')}
+    ${checkout.hasRest ? remark(i18n.t('giftCard.first')) : ''}
   </div>`
 }
 
@@ -264,6 +268,9 @@ export function updateStatus(checkout: PricedCheckout): Html {
     shippingRefusalText(checkout),
     paymentRefusalText(checkout),
     total,
+    checkout.entered.cards.length === 0
+      ? ''
+      : i18n.labeled(i18n.t('pay.due'), i18n.money(checkout.purchase.total!, cart.currency)),
   ]
   return html`<p id="checkout-status" class="visually-hidden" role="status">
     ${texts.filter(Boolean).join(' ')}

@@ -294,6 +294,7 @@ export function saveChoices(checkout: PricedCheckout, draft?: FormValues): strin
   const shippingMethod = hasChosenMethod(typed) ? quoted.quote.shippingMethod?.name : undefined
   return [
     ...saveCode(checkout, savedCode),
+    ...checkout.entered.cookies,
     ...saveDelivery(checkout, { contact: destination, shippingMethod, draft }),
   ]
 }

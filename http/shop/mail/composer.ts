@@ -45,7 +45,7 @@ export function createMailComposer(own: AppContext, rules: readonly MailRule[]):
     const shop = inLanguage(own, (await rule?.findLocale?.(own, event)) ?? orderLocale)
     const { brand } = shop.branding
     const isForCustomer = audience === 'customer'
-    const draft = await draftMail(shop, rules, event, audience)
+    const draft = await draftMail(shop, rules, event, audience, purpose)
     if (!draft || (draft.isObsolete && purpose !== 'preview')) return null
     const customer = toAddress(draft.customer)
     const { merchantAddress: merchant } = shop.node.settings.read(mailSetting).value

@@ -77,10 +77,11 @@ export async function draftMail(
   rules: readonly MailRule[],
   event: ShopEvent,
   audience: Audience,
+  purpose?: string,
 ) {
   const findRule = ({ type }: Pick<ShopEvent, 'type'>) =>
     rules.find(({ on, to }) => on === type && to === audience)
-  const draft = (one: ShopEvent) => findRule(one)?.draft(shop, one)
+  const draft = (one: ShopEvent) => findRule(one)?.draft(shop, one, purpose)
   if (audience === 'merchant' || event.batch === undefined) return await draft(event)
   // Choose the event that sends the e-mail by its type alone, which never changes. A choice that depended on
   // the drafts could differ between two attempts, and each event could then leave the e-mail to the other.

@@ -69,6 +69,7 @@ const entryFields = [
   'at',
   'by',
   'amount',
+  'giftCards',
   'credit',
   'isReturn',
   'lines',

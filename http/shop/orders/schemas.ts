@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { contactSchema, orderDetailsSchema } from '#crdt/order-details.ts'
 import { pathId } from '#http/core/routes/input.ts'
-import { moneyResponse, optionalMoneyResponse } from '#http/core/routes/money.ts'
+import { moneyResponse, optionalMoneyResponse, moneyBody } from '#http/core/routes/money.ts'
 import { exportQuery, pageQuery, requestObject, changeHeaders } from '#http/core/routes/request-schemas.ts'
 import {
   timeField,
@@ -11,6 +11,7 @@ import {
   responseObject,
 } from '#http/core/routes/response-schemas.ts'
 import { addressShape } from '#http/shop/addresses/schemas.ts'
+import { cardCodeField, type CardPayment } from '#http/shop/carts/gift-cards.ts'
 import { newMetadataField } from '#http/shop/carts/metadata.ts'
 import { variantFields } from '#http/shop/catalog/response-schemas.ts'
 import { choiceFields, taxesResponse, totalsFields } from '#http/shop/quotes/schemas.ts'
@@ -25,6 +26,7 @@ import {
   referenceLengthMax,
   trackingLengthMax,
   trackingNumbersMax,
+  cardPaymentsMax,
 } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { lowQuantityMax } from '#node/shop/stock/stock.ts'
@@ -69,6 +71,11 @@ export const orderBody = requestObject('NewOrder', {
     .enum(paymentMethodSchema.options)
     .optional()
     .describe('Default: the first of the quote’s `paymentMethods`'),
+  giftCards: z
+    .array(z.strictObject({ code: cardCodeField, amount: moneyBody }))
+    .max(cardPaymentsMax)
+    .optional()
+    .describe('The gift cards that pay, each with its `amount` from the quote'),
   gifts: giftsSchema
     .optional()
     .describe(
@@ -76,8 +83,10 @@ export const orderBody = requestObject('NewOrder', {
     ),
 })
 
-/** A request to place an order. */
-export type OrderBody = z.output<typeof orderBody>
+/** A request to place an order, in which hashes stand for the codes of gift cards. */
+export type OrderBody = Omit<z.output<typeof orderBody>, 'giftCards'> & {
+  readonly giftCards?: CardPayment[] | undefined
+}
 
 /** The reference of a payment, refund or other change. */
 export const referenceBody = z.string().trim().min(1).max(referenceLengthMax)
@@ -363,6 +372,17 @@ export const orderResponse = responseObject('Order', {
         .describe(
           'For `paid`, `refunded`, `refund-requested`, `refund-failed`, `payment-voided` and `written-off`',
         ),
+      giftCards: z
+        .array(
+          z.object({
+            id: z.string(),
+            last4: z.string().optional(),
+            amount: moneyResponse,
+            isStoreCredit: z.literal(true).optional(),
+          }),
+        )
+        .optional()
+        .describe('For `paid` and `refunded`: the parts of `amount` that are gift cards, and not money'),
       isChargeback: z.literal(true).optional().describe('A bank took the money back, or has reversed that'),
       credit: creditResponse.optional(),
       voids: z.int().optional().describe('The index of the entry whose credit or write-off no longer counts'),

@@ -97,8 +97,11 @@ function withDelivery(order: OrderRecord, quote: Quote): Quote {
 
 function serializeHistory({ history }: OrderRecord, currency: Currency): object[] {
   return history.map(
-    ({ amount, credit, wasPending: _wasPending, request: _request, previous, ...entry }) => ({
+    ({ amount, credit, wasPending: _wasPending, request: _request, previous, giftCards, ...entry }) => ({
       ...entry,
+      ...(giftCards && {
+        giftCards: giftCards.map((card) => ({ ...card, amount: serializeMoney(card.amount, currency) })),
+      }),
       ...(previous && { previous: serializeItems(previous, currency) }),
       ...(amount === undefined ? {} : { amount: serializeMoney(amount, currency) }),
       ...(credit === undefined ? {} : { credit: encode(creditResponse, credit, currency) }),

@@ -24,8 +24,10 @@ const rate = `nullif(tax_country, '') AS taxCountry, rate, nullif(exemption, '')
 /** The result of `findRanges` as a table. `CROSS JOIN` makes SQLite search the next table once per range. */
 const ranges = `FROM (SELECT value ->> 0 AS zone, value ->> 1 AS starts_at, value ->> 2 AS ends_at
   FROM json_each(?)) CROSS JOIN`
-const ofMonth = `${ranges} invoice_totals
+const allOfMonth = `${ranges} invoice_totals
   WHERE time_zone = zone AND period >= starts_at AND period < ends_at`
+/** The sale of a gift card is a debt, and no sale. The goods that the card pays for are. */
+const ofMonth = `${allOfMonth} AND invoice_totals.exemption != 'voucher'`
 /**
  * Hides groups whose amounts are all 0. They exist because a credit note lists every tax rate of its invoice,
  * even if it credits nothing at that rate.
@@ -33,7 +35,7 @@ const ofMonth = `${ranges} invoice_totals
 const isUsed = 'HAVING max(net != 0 OR tax != 0 OR shipping_gross != 0)'
 
 const totalSql = `SELECT ${amounts} ${ofMonth} AND scope IN ('unnamed', 'sum')`
-const countsSql = `SELECT ${byKind('documents')} ${ofMonth}`
+const countsSql = `SELECT ${byKind('documents')} ${allOfMonth}`
 const rowsSql = `SELECT nullif(destination_country, '') AS destinationCountry, ${rate}, ${amounts} ${ofMonth}
   AND scope IN ('unnamed', 'sum')
   GROUP BY destination_country, tax_country, rate, exemption ${isUsed}

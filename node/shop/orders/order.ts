@@ -174,6 +174,9 @@ const orderReferenceSchema = z.object({ order: orderIdSchema, number: text() })
 
 const unitsSchema = z.array(z.object({ line: z.int(), quantity: z.int() }))
 
+/** The most gift cards that pay for one checkout. */
+export const cardPaymentsMax = 5
+
 const cardShareSchema = z.object({
   id: orderIdSchema,
   /** The last characters of the card's code. New store credit has no code yet. */

@@ -1,7 +1,7 @@
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
-import { cartTotal, withShownTotal } from '#node/shop/carts/pricing.ts'
+import { cartTotal, withShownTotal, encodeCartToken } from '#node/shop/carts/pricing.ts'
 import type { Measurement } from '#node/shop/catalog/unit-price.ts'
 import {
   getDiscountStatus,
@@ -232,7 +232,8 @@ export class QuoteService {
    * Prices a cart without a code, but with the shop's promotions. With no choices, it estimates the
    * first shipping method to the shop's own location.
    */
-  estimate(cart: CartView, choices: Omit<QuoteRequest, 'discountCode'> = {}): CartQuote {
+  estimate(whole: CartView, choices: Omit<QuoteRequest, 'discountCode'> = {}): CartQuote {
+    const cart = this.selectNextOrder(whole)
     const orderable = this.#omitUnavailable(cart)
     return toCartQuote(cart, orderable, this.#price(orderable, choices))
   }
@@ -241,7 +242,8 @@ export class QuoteService {
    * Prices a cart as the primary will. A valid code is used only if it lowers the total.
    * @throws `no-primary` if there is a code and no voter responds
    */
-  async quote(cart: CartView, request: QuoteRequest): Promise<CartQuote> {
+  async quote(whole: CartView, request: QuoteRequest): Promise<CartQuote> {
+    const cart = this.selectNextOrder(whole)
     const orderable = this.#omitUnavailable(cart)
     const options = { prefersPrimary: true, isLinearizable: false, timeoutMs: primaryTimeoutMs }
     const quoted = this.#mayDifferFromPrimary(orderable)
@@ -250,6 +252,21 @@ export class QuoteService {
           .catch(ignoreExpected)
       : null
     return toCartQuote(cart, orderable, quoted ?? (await this.#quoteLocally(orderable, request)))
+  }
+
+  /** Returns whether a variant is the amount of a gift card. */
+  readonly isGiftCard = (variant: VariantId): boolean => this.#context.shop.pricing.isGiftCard(variant)
+
+  /** Returns whether a cart has a gift card. */
+  buysGiftCards({ items }: CartView): boolean {
+    return items.some(({ variant }) => this.isGiftCard(variant))
+  }
+
+  /** Returns the part of a cart that its next order takes: its gift cards if it has any, and else all of it. */
+  selectNextOrder(cart: CartView): CartView {
+    if (!this.buysGiftCards(cart)) return cart
+    const items = cart.items.filter(({ variant }) => this.isGiftCard(variant))
+    return { ...cart, items, total: cartTotal(items), hash: encodeCartToken(items, cart.currency) }
   }
 
   /** Returns the cart without the items that are sold out or not for sale. */

@@ -93,7 +93,7 @@ test('the import warns of each product that loses or changes a value', async () 
   )
   expect(product('a')).toMatchObject({ status: 'draft', variants: [{ weightGrams: 680, taxable: false }] })
   expect(product('b').variants).toMatchObject([{ barcode: '1', weightGrams: null, taxable: true }])
-  expect(report.ignoredValues).toEqual({ 'Gift card': 1, 'Price / France': 1, 'column 12': 1 })
+  expect(report.ignoredValues).toEqual({ 'Price / France': 1, 'column 12': 1 })
   expect(listWarnings(report)).toMatch(
     /unlisted.* a\n.*barcode.* b\n.*Weight.* b\n.*Charge tax.* b\nGift.* b\nTitles were cut.* c$/,
   )

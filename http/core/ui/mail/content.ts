@@ -105,7 +105,12 @@ export type MailDraft = Content & {
 export type MailRule<Event = ShopEvent> = {
   readonly on: string
   readonly to: Audience
-  readonly draft: (shop: AppContext, event: Event) => MailDraft | null | Promise<MailDraft | null>
+  /** If `purpose` is `preview`, staff see the e-mail. */
+  readonly draft: (
+    shop: AppContext,
+    event: Event,
+    purpose?: string,
+  ) => MailDraft | null | Promise<MailDraft | null>
   /**
    * Returns the language of the e-mail. `draft` then gets the context of that language, and the e-mail's
    * frame is in that language too. If this function is absent or returns undefined, a customer's e-mail is in

@@ -1,10 +1,12 @@
-/** The field for a discount code, which the cart and the checkout share. */
+/** The field for a discount code or a gift card, which the cart and the checkout share. */
 
 import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { strongText } from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { findTender } from '#http/shop/carts/gift-cards.ts'
+import type { CartView } from '#node/shop/carts/cart.ts'
 import { discountCodeLengthMax } from '#node/shop/discounts/discount.ts'
 
 type CodePanel = {
@@ -19,11 +21,15 @@ type CodePanel = {
   readonly hiddenFields?: Content
 }
 
-/** Renders the field for a discount code and the applied code, unless the shop has no codes. */
-export function codePanel({ i18n, node }: AppContext, panel: CodePanel): Html {
+/** Renders the field for a code and the applied discount code, unless no code can apply to the cart. */
+export function codePanel(shop: AppContext, cart: CartView, panel: CodePanel): Html {
+  const { i18n, node } = shop
   const { action, applied, note, error, hiddenFields } = panel
   const isOpen = applied !== undefined || error !== null
-  if (!isOpen && !node.discounts.hasAny()) return html`<div id="discount"></div>`
+  const takesCards = findTender(shop) !== undefined
+  const title = i18n.t(takesCards ? 'giftCard.add' : 'discount.add')
+  if (node.quotes.buysGiftCards(cart) || !(isOpen || takesCards || node.discounts.hasAny()))
+    return html`<div id="discount"></div>`
   const appliedHtml = (code: string): Html =>
     html`<p class="applied-code spread">
       <span class="breakable" id="applied-code"
@@ -41,10 +47,10 @@ export function codePanel({ i18n, node }: AppContext, panel: CodePanel): Html {
       </button>
     </p>`
   return html`<details id="discount-panel" ${isOpen ? 'open' : ''}>
-    <summary>${i18n.t('discount.add')}</summary>
+    <summary>${title}</summary>
     <div id="discount">
       ${hiddenFields}
-      <label for="code" class="visually-hidden">${i18n.t('discount.code')}</label>
+      <label for="code" class="visually-hidden">${takesCards ? title : i18n.t('discount.code')}</label>
       <div class="code-entry">
         <input
           id="code"

@@ -2,6 +2,7 @@
 
 import type { AppRequest } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
+import { planEnteredCards, type PlannedCard } from '#http/shop/carts/gift-cards.ts'
 import { translatePromotions } from '#http/shop/carts/promotions.ts'
 import { readSavedDelivery } from '#http/shop/carts/saved-delivery.ts'
 import { listShortages } from '#http/shop/carts/shortages.ts'
@@ -26,7 +27,8 @@ export type Estimate = {
   readonly code: string | undefined
   /** Why the saved code was not applied, or ''. */
   readonly note: string
-  /** The Set-Cookie values that delete a saved code which can never apply. */
+  readonly cards: readonly PlannedCard[]
+  /** The Set-Cookie values that delete a saved code which can never apply, and update the cards. */
   readonly cookies: string[]
 }
 
@@ -44,28 +46,39 @@ export async function estimateCart(request: AppRequest, cart: CartView): Promise
     listShortages(request.shop, cart),
   ])
   const quoted = translatePromotions(request.shop, found || (await node.quotes.quote(cart, choices)))
-  const estimate = { quoted, country: place?.country, shortages, code, note: '', cookies: [] }
+  const { cards, cookies } = await planEnteredCards(request, cart, quoted.quote.total)
+  const estimate = { quoted, country: place?.country, shortages, code, note: '', cards, cookies }
   if (code === undefined) return estimate
   const explain = (reason: string): string => i18n.t('discount.notApplied', { code, reason })
   if (!found) return { ...estimate, note: explain(i18n.t('discount.later')) }
   const refusal = quoted.discountRefusal
   if (refusal === null) return { ...estimate, note: unusedCodeText(i18n, code, quoted) }
   const note = explain(discountRefusalText(i18n, refusal, cart.currency))
-  const forgotten = isFinalRefusal(refusal) && { code: undefined, cookies: saveCode(request, undefined) }
+  const forgotten = isFinalRefusal(refusal) && {
+    code: undefined,
+    cookies: [...cookies, ...saveCode(request, undefined)],
+  }
   return { ...estimate, note, ...forgotten }
 }
 
-/** Returns why a typed code can't be applied to a cart, or null if it can. */
-export async function findCodeProblem(
+/**
+ * Applies a typed discount code or gift card. Returns the Set-Cookie values that save it, or why it can't be
+ * applied to the cart.
+ */
+export async function enterCode(
   request: AppRequest,
   cart: CartView,
   code: string,
-): Promise<string | null> {
-  const { i18n } = request.shop
+): Promise<string[] | string> {
+  const { i18n, node } = request.shop
   if (code === '') return i18n.t('discount.missing')
+  if (node.quotes.buysGiftCards(cart)) return []
   try {
-    const { discountRefusal } = await quoteWithCode(request, cart, { discountCode: code })
-    return discountRefusal && discountRefusalText(i18n, discountRefusal, cart.currency)
+    const { discountRefusal, quote } = await quoteWithCode(request, cart, { discountCode: code })
+    if (discountRefusal === null) return saveCode(request, code)
+    if (discountRefusal.reason !== 'unknown') return discountRefusalText(i18n, discountRefusal, cart.currency)
+    const { error, cookies } = await planEnteredCards(request, cart, quote.total, { code })
+    return error ?? cookies
   } catch (error) {
     return uncheckedCodeText(i18n, error)
   }

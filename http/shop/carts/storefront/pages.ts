@@ -33,6 +33,7 @@ import {
   toSelector,
 } from '#http/shop/carts/actions.ts'
 import { checkChange } from '#http/shop/carts/fields.ts'
+import { cardsHtml, planEnteredCards } from '#http/shop/carts/gift-cards.ts'
 import {
   chargeMetadata,
   metadataHtml,
@@ -65,7 +66,7 @@ import {
   mergedNotice,
   noticeFragment,
 } from './components.ts'
-import { estimateCart, findCodeProblem, type Estimate } from './estimate.ts'
+import { estimateCart, enterCode, type Estimate } from './estimate.ts'
 
 /** Parses a quantity field to a number, or to null if it is not one to three digits. */
 const quantity = z.string().transform((text) => (/^\s*\d{1,3}\s*$/.test(text) ? Number(text) : null))
@@ -210,6 +211,8 @@ function cartList(shop: AppContext, cart: CartView, estimate: Estimate, { codeEr
   const { i18n } = shop
   const { quoted, code, note } = estimate
   const action = '/cart/code#discount'
+  const isMixed = shop.node.quotes.selectNextOrder(cart).items.length < cart.items.length
+  const cards = cardsHtml(i18n, { ...cart, total: quoted.quote.total }, estimate.cards, action)
   const rows = toShownItems(shop.node, cart).map((shown, index) =>
     itemRow(shop, cart, cart.items[index]!, shown, estimate),
   )
@@ -220,9 +223,11 @@ function cartList(shop: AppContext, cart: CartView, estimate: Estimate, { codeEr
     <div class="cart-end">
       ${note && code === undefined ? html`<p class="notice breakable">${note}</p>` : ''}
       <form method="post" action="/cart/code">
-        ${codePanel(shop, { action, applied: code, note, error: codeError ?? null })}
+        ${codePanel(shop, cart, { action, applied: code, note, error: codeError ?? null })}
       </form>
+      ${isMixed ? quietNotice(i18n.t('giftCard.first')) : ''}
       ${estimateHtml(shop, cart, quoted, estimate.country)} ${noTaxNote(shop)}
+      ${cards && html`<form method="post" action="/cart/code">${cards}</form>`}
       ${
         cart.items.every((item) => isAvailable(shop, item))
           ? html`<a role="button" id="checkout" href="/checkout">${i18n.t('cart.checkout')}</a>`
@@ -432,21 +437,27 @@ async function change({ shop, context, shopper, form }: CartFormRequest<z.output
 }
 
 const codeForm = z.object({
-  step: z.enum(['apply', 'remove']).default('apply'),
+  step: z
+    .string()
+    .regex(/^(apply|remove(-\w+)?)$/)
+    .default('apply'),
   code: z.string().default(''),
 })
 
-/** Saves or removes the shopper's discount code. A new code replaces the saved one only if it applies. */
+/** Saves or removes a discount code or a gift card. A new code replaces the saved one only if it applies. */
 async function changeCode(visit: Visit): Promise<View | Response> {
   const { shop, context, shopper } = visit
   const { step, code: typed } = check(codeForm, await readForm(context), 'form')
   if (shopper === null || step === 'remove') return seeOther(shop, '/cart', ...saveCode(visit, undefined))
   const code = normalizeCode(typed)
   const cart = await readCart(shop, shopper.claims.user)
-  const text = await findCodeProblem(visit, cart, code)
-  if (text === null) return seeOther(shop, '/cart', ...saveCode(visit, code))
+  const result =
+    step === 'apply'
+      ? await enterCode(visit, cart, code)
+      : (await planEnteredCards(visit, cart, 0, { step })).cookies
+  if (typeof result !== 'string') return seeOther(shop, '/cart', ...result)
   return {
-    ...cartView(shop, cart, await estimateCart(visit, cart), { codeError: { code, text } }),
+    ...cartView(shop, cart, await estimateCart(visit, cart), { codeError: { code, text: result } }),
     status: 422,
   }
 }

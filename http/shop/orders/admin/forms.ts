@@ -77,7 +77,10 @@ function readTransfer({ shop, order, typed }: Submission, ownReference?: string)
 const refundForm: OrderForm = {
   read(submission) {
     const { order, typed } = submission
-    return readTransfer(submission, isGatewayRefund(order, typed) ? toRefundReference(typed) : undefined)
+    const isAutomatic = isGatewayRefund(order, typed) || typed['toCards'] === 'true'
+    const reading = readTransfer(submission, isAutomatic ? toRefundReference(typed) : undefined)
+    if (typed['isStoreCredit'] !== 'true' || 'errors' in reading) return reading
+    return { fields: { ...reading.fields, isStoreCredit: true } }
   },
   async send({ shop, order, typed }, change, id) {
     const isAtGateway = isGatewayRefund(order, typed)

@@ -4,6 +4,7 @@ import { capitalize, relativeTime } from '#http/core/ui/admin-components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
 import { describeBefore } from '#http/shop/orders/storefront/components.ts'
 import {
   listEvents,
@@ -133,6 +134,7 @@ function describeGoods(
 
 /** Renders an order's changes, newest first, with their amounts and items. */
 export function historyHtml(shop: AppContext, order: OrderRecord): Html {
+  const { admin } = shop.branding
   const events = listEvents(order)
   // Hide the initial `pending` entry if the history has any later entry. To staff, submitting and placing an
   // order are one event; they are separate steps only inside the cluster.
@@ -147,6 +149,9 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
           ? t('Shipment {number}', { number: event.shipment })
           : describeGoods(shop, order, lines, event)
     const showsReference = reference !== undefined && kind !== 'refund-requested' && kind !== 'edited'
+    const cards = listCardRows(admin, order, 'giftCards' in event ? event.giftCards : []).map(
+      ({ label, value }) => admin.labeled(label, value),
+    )
     const [, sign] = labels[kind]
     const amount = sign && sign * getAmount(event)!
     const money =
@@ -155,7 +160,7 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
       <span>
         ${describeEvent(order, event)} <small>${relativeTime(shop, at)}</small>
         ${showsReference ? html`<small>· ${reference}</small>` : ''}
-        ${goods === '' ? '' : html`<br /><small>${goods}</small>`}
+        ${[goods || [], cards].flat().map((text) => html`<br /><small>${text}</small>`)}
       </span>
       ${money && html`<span class="number">${money}</span>`}
     </li>`

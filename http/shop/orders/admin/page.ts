@@ -52,8 +52,9 @@ import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import { findCustomerTitle } from '#node/shop/orders/customer-texts.ts'
 import { findErasure } from '#node/shop/orders/erased-customer.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
-import { getAmountDue, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
+import { getAmountDue, isOpenStatus, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { countReturnable } from '#node/shop/orders/ledger/units.ts'
 import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { countUnshipped, isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -226,7 +227,7 @@ function cancelForm(
     : msg('You will need to refund the payment.')
   const fields = html`<p>
       ${t('The customer will see the order as canceled.')}
-      ${order.payment === undefined || order.exchangeFor ? '' : t(advice)}
+      ${getLedger(order).paid === sumCardPayments(order) || order.exchangeFor ? '' : t(advice)}
     </p>
     ${order.exchangeFor && returnQuestion(order.exchangeFor, isLimited)} ${restockCheckbox({})}
     ${secondaryButton(t('Yes, cancel order'))}`

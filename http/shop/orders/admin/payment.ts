@@ -37,6 +37,7 @@ import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { isPaidAtGateway, type PaymentRecord } from '#node/shop/payments/payment.ts'
 import { roundRefund } from '#node/shop/payments/rounding.ts'
+import { withCardRefunds } from './card-refunds.ts'
 import { stepForm } from './components.ts'
 
 const paymentMessages = {
@@ -218,7 +219,7 @@ function formsHtml(
   const refund = isAtGateway
     ? gatewayRefundForms(shop, order, { ...refundable, amount }, failed)
     : moneyForm(shop, order, 'refunded', failed, isNext)
-  return html`${refund} ${surplus}`
+  return html`${withCardRefunds(shop, order, due, refund)} ${surplus}`
 }
 
 function voidForm(

@@ -118,8 +118,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
   const errors: Record<string, string> = {}
   const isReturn = typed['isReturn'] === 'true' && isPartiallyShipped(order)
   const quantities = readQuantities(isReturn ? countReturnable(order) : remainder.quantities, typed, errors)
-  const atMost = (text: string, max: number): string =>
-    t(text, { amount: shop.i18n.money(max, order.currency) })
+  const atMost = (text: string, max: number) => t(text, { amount: shop.i18n.money(max, order.currency) })
   const readOptional = (name: string, max = Infinity, tooMuch = ''): number => {
     const amount = readMoney(shop, order, typed[name]?.trim() || '0', 0)
     if (typeof amount === 'number' && amount <= max) return amount
@@ -173,6 +172,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
       alreadyCredited: alreadyCredited || undefined,
       isReturn: isReturn || undefined,
       fee: goods.fee,
+      isStoreCredit: (refund > 0 && typed['isStoreCredit'] === 'true') || undefined,
       // Pass `restock: false` even if no units are selected. Refunding the full amount cancels an open order,
       // which would restock all of its items by default.
       restock: sum(quantities) > 0 || !restock ? restock : undefined,

@@ -33,6 +33,7 @@ import {
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
+import { offersStoreCredit, previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
 import {
   getRefundable,
   isGatewayRefund,
@@ -48,15 +49,17 @@ import type { AdminOrder } from '#http/shop/orders/slots.ts'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
+import { sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { getExpectedLedger, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
-import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
+import { referenceLengthMax, type OrderRecord, type CardShare } from '#node/shop/orders/order.ts'
 import { isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
 import { sum, sumBy } from '#util/lists.ts'
+import { cardSharesHtml, storeCreditLabel } from './card-refunds.ts'
 import {
   describeFailure,
   formatOrderNumber,
@@ -247,13 +250,45 @@ function describeDraft({ change }: RefundDraft, isAtGateway: boolean): string {
   return computeCommandId('draft', [money, isAtGateway])
 }
 
+/** Where a refund goes: the shares of `giftCards`, the `money` that is left, and what gateways can refund. */
+type Route = Refundable & { readonly giftCards: CardShare[]; readonly money: number }
+
+async function splitDraft(shop: AppContext, order: OrderRecord, { refund, change }: RefundDraft) {
+  const giftCards: CardShare[] = await previewCardRefund(shop, order, refund)
+  const money = refund - sumCards({ giftCards })
+  if (!change?.isStoreCredit || money === 0) return { giftCards, money }
+  return {
+    giftCards: [...giftCards, { id: order.id, amount: money, isStoreCredit: true as const }],
+    money: 0,
+  }
+}
+
+/** Renders how a refund reaches the customer. A refund that staff send themselves needs its reference. */
+function methodHtml(shop: AppContext, order: OrderRecord, state: FormState, route: Route): Html {
+  const { amount: refundable, provider, giftCards, money } = route
+  const format = (amount: number): string => shop.i18n.money(amount, order.currency)
+  const isManual = money > 0 && (refundable === 0 || !isGatewayRefund(order, state.typed))
+  const cards = cardSharesHtml(shop, order, giftCards, isManual ? money : 0)
+  if (isManual || money === 0) return html`${cards} ${isManual ? referenceField(state, 'refunded') : ''}`
+  const rest = t('Send the other {amount} yourself, and then record it on the order.', {
+    amount: format(money - refundable),
+  })
+  const gatewayRefund = t(
+    '{provider} returns {amount} to the original payment method. This can’t be undone.',
+    { provider, amount: format(Math.min(money, refundable)) },
+  )
+  return html`<p>${gatewayRefund} ${money > refundable ? rest : ''}</p>
+    ${cards}`
+}
+
 function summaryHtml(
-  { i18n }: AppContext,
+  shop: AppContext,
   order: OrderRecord,
   draft: RefundDraft,
   state: FormState,
-  { amount: refundable, provider }: Refundable,
+  route: Route,
 ): Html {
+  const { i18n } = shop
   const { change, goods, extra, refund, errors } = draft
   // Pressing Enter triggers a form's first button. Put this harmless "Update summary" button before the
   // button that confirms the refund.
@@ -274,25 +309,13 @@ function summaryHtml(
     sumOffset(order) > 0
       ? t('What came from order {number} goes back there, and you refund it there.', order.exchangeFor)
       : ''
-  const isAtGateway = refundable > 0 && isGatewayRefund(order, state.typed)
-  const rest = t('Send the other {amount} yourself, and then record it on the order.', {
-    amount: money(refund - refundable),
-  })
-  const gatewayRefund = t(
-    '{provider} returns {amount} to the original payment method. This can’t be undone.',
-    {
-      provider,
-      amount: money(Math.min(refund, refundable)),
-    },
-  )
-  const method = isAtGateway
-    ? html`<p>${gatewayRefund} ${refund > refundable ? rest : ''}</p>`
-    : referenceField(state, 'refunded')
+  const isAtGateway = route.amount > 0 && isGatewayRefund(order, state.typed)
+  const method = methodHtml(shop, order, state, route)
   const rows = listRows(order, draft).map(([label, amount]) => [label, money(amount)] as const)
   const action =
     refund === 0
       ? msg('Credit {amount}')
-      : isAtGateway
+      : isAtGateway || route.money === 0
         ? msg('Refund {amount}')
         : msg('Record refund of {amount}')
   const noRefund = html`<p>${t('No money is sent back.')} ${total === 0 ? '' : outcome} ${transfer}</p>`
@@ -314,6 +337,8 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
   const refundable = getRefundable(record)
   const draft = readRefundDraft(shop, order, typed)
   const state = { typed, errors: { ...draft.errors, ...failure.errors }, optional: t('(optional)') }
+  const route = { ...refundable, ...(await splitDraft(shop, order, draft)) }
+  const storeCredit = offersStoreCredit(shop, order) && getExpectedLedger(order).paid > sumCardPayments(order)
   const title = nameAction(order)
   const back = breadcrumb(orderHref(order.id), t('Order {number}', { number: formatOrderNumber(order) }))
   const body = html`${back}
@@ -332,10 +357,11 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
           hx-swap="outerMorph"
         >
           ${choicesHtml(shop, order, state)} ${manualField(order, typed, refundable)}
+          ${storeCredit ? untitledSection(flagBox(typed, 'isStoreCredit', t(storeCreditLabel))) : ''}
         </div>
         <section id="summary" class="box">
           <h2>${t('Summary')}</h2>
-          ${summaryHtml(shop, order, draft, state, refundable)}
+          ${summaryHtml(shop, order, draft, state, route)}
         </section>
       </div>
     </form>`
@@ -354,12 +380,14 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
   // Compute the refund against the order as it was when the form was rendered (`revision`), not as it is now.
   // If staff submit the form twice, the first submission has already changed the order. The second must still
   // yield the same change, so that it is recognized as a retry.
-  const draft = readRefundDraft(shop, getOrderAtRevision(order, Math.max(revision, placedRevision)), typed)
+  const shown = getOrderAtRevision(order, Math.max(revision, placedRevision))
+  const draft = readRefundDraft(shop, shown, typed)
   const isAtGateway = isGatewayRefund(order, typed)
   const isConfirmed = !hasErrors(draft.errors) && typed['confirm'] === describeDraft(draft, isAtGateway)
   const message = t('Your selection has changed. Check it, and confirm again.')
   if (draft.change === null || !isConfirmed) return refundView(shop, order, typed, { status: 400, message })
-  const reference = isAtGateway ? toRefundReference(typed) : (typed['reference'] ?? '').trim()
+  const isAutomatic = isAtGateway || (await splitDraft(shop, shown, draft)).money === 0
+  const reference = isAutomatic ? toRefundReference(typed) : (typed['reference'] ?? '').trim()
   if (draft.refund > 0 && (reference === '' || reference.length > referenceLengthMax)) {
     const errors = {
       reference: t('Enter the refund’s reference, in at most {max} characters.', { max: referenceLengthMax }),

@@ -9,6 +9,7 @@ import { flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { readIfMatch } from '#http/core/routes/versions.ts'
 import { invalidAddress, readContactFields } from '#http/shop/addresses/api-input.ts'
+import { previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
 import {
   pathOrder,
   orderBody,
@@ -102,6 +103,10 @@ const refundFields = {
     .describe(
       'Only record money that you have sent back yourself, although the order was paid through a gateway',
     ),
+  isStoreCredit: z
+    .boolean()
+    .optional()
+    .describe('With the customer’s consent: e-mail a new gift card, instead of paying money back'),
   ...goodsFields,
   amount: amountField
     .optional()
@@ -149,7 +154,11 @@ const entryVoidBody = requestObject('EntryVoid', {
 })
 
 const previewResponse = responseObject('RefundPreview', {
-  amount: moneyResponse.describe('The money to send back'),
+  amount: moneyResponse.describe('All that goes back'),
+  giftCards: z
+    .array(z.object({ id: z.string(), last4: z.string().optional(), amount: moneyResponse }))
+    .optional()
+    .describe('The parts of `amount` that return to gift cards. Send only the rest yourself'),
   credit: z.union([creditResponse, z.null()]).describe('What the refund takes off the order'),
   refundable: moneyResponse.describe('What was paid and not yet refunded'),
 })
@@ -160,10 +169,11 @@ const previewResponse = responseObject('RefundPreview', {
  */
 function toChange(
   to: OrderChange['to'],
-  { manual: _manual, lines, ...body }: z.output<typeof previewBody>,
+  { manual: _manual, isStoreCredit, lines, ...body }: z.output<typeof previewBody>,
 ): OrderChange {
   const change = {
     to,
+    ...(isStoreCredit && { isStoreCredit }),
     ...omitUndefined({ ...body, lines: lines?.map((line) => ({ ...line, quantity: line.quantity ?? 0 })) }),
   }
   if (body.amount === undefined && !namesGoods(change))
@@ -268,11 +278,19 @@ export const orderChangeRoutes = [
       const change = toChange('refunded', { ...body, reference: '' })
       const { order } = await shop.node.orders.get(pathOrder(context))
       const currency = shop.node.currency.resolve(order.currency)
-      const plan = body.manual ? planTransition(change, order) : planGatewayRefund(change, order, currency)
+      const plan =
+        body.manual || body.isStoreCredit
+          ? planTransition(change, order)
+          : planGatewayRefund(change, order, currency)
       if ('problem' in plan) throw new SoukError('conflict', plan.problem, toErrorData(plan, order.status))
       const { paid, refunded } = getExpectedLedger(order)
       const amounts = { amount: plan.amount ?? 0, credit: plan.credit ?? null, refundable: paid - refunded }
-      const preview = encode(previewResponse, amounts, currency)
+      const shares = await previewCardRefund(shop, order, amounts.amount)
+      const preview = encode(
+        previewResponse,
+        { ...amounts, ...(shares.length > 0 && { giftCards: shares }) },
+        currency,
+      )
       return new JsonResult(preview, orderHeaders(shop, order))
     },
   }),

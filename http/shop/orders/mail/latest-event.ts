@@ -6,10 +6,12 @@ import { listMetadata } from '#http/shop/carts/metadata.ts'
 import { trackingUrl } from '#http/shop/orders/carriers.ts'
 import { withSoldTexts } from '#http/shop/orders/language.ts'
 import { listOrderFields } from '#http/shop/orders/metadata.ts'
+import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
 import { destinationLines } from '#http/shop/orders/storefront/components.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedTooLate } from '#node/shop/orders/ledger/due.ts'
 import { getLatest, type EventKind, type EventOf } from '#node/shop/orders/ledger/events.ts'
+import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getAmountDue, getCashLedger, getLedger, isAborted } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
@@ -50,10 +52,11 @@ type Report<Kind extends EventKind> = (
   event: EventOf<Kind>,
 ) => Content | null
 
-const paid: Report<'paid'> = (shop, order, number, { amount }) => {
+const paid: Report<'paid'> = (shop, order, number, { amount, giftCards, by }) => {
   const { i18n } = shop
   const { status, currency } = order
-  if (amount === 0) return null
+  // The confirmation already lists the gift cards that have paid at the checkout.
+  if (amount === 0 || (giftCards !== undefined && by !== 'admin')) return null
   const { balance } = getLedger(order)
   const remarks = [
     status === 'paid' && hasParcel(order)
@@ -72,6 +75,7 @@ const paid: Report<'paid'> = (shop, order, number, { amount }) => {
     title: i18n.t('mail.paid.title'),
     intro: i18n.t('mail.paid.text', { number, amount: i18n.money(amount, currency) }),
     blocks: [
+      ...table('amounts', listCardRows(i18n, order, giftCards)),
       ...remarks.flatMap(paragraph),
       ...refundDue(i18n, order),
       ...nextSteps(shop, order),
@@ -172,9 +176,12 @@ const refunded: Report<'refunded'> = (shop, order, number, event) => {
     credit?.fee ? i18n.labeled(i18n.t('sheet.fee'), i18n.money(credit.fee, currency)) : '',
     before.refunded > 0 ? i18n.t('mail.refunded.sum', { amount: sum }) : '',
   ]
+  const values = { number, amount: i18n.money(amount, currency) }
   return {
-    ...opening(i18n, 'refunded', { number, amount: i18n.money(amount, currency) }),
+    ...opening(i18n, 'refunded', values),
+    ...(sumCards(event) === amount && { intro: i18n.t('mail.refunded.toCards', values) }),
     blocks: [
+      ...table('amounts', listCardRows(i18n, order, event.giftCards)),
       ...remarks.flatMap(paragraph),
       ...refundDue(i18n, order),
       ...orderLink(shop, order, 'button'),

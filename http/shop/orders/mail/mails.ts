@@ -16,7 +16,7 @@ import {
   type MailDraft,
   type MailRule,
 } from '#http/core/ui/mail/content.ts'
-import { listFields, omitFreeText } from '#http/shop/carts/fields.ts'
+import { listFields, omitFreeText, hasLink } from '#http/shop/carts/fields.ts'
 import { listLegalTexts } from '#http/shop/content/mail.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
 import { isLinkable } from '#http/shop/orders/order-links.ts'
@@ -29,7 +29,12 @@ import { listExchanges, sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
 import { getPublishedName, getRevision } from '#node/shop/orders/ledger/history.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getLedger, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
-import { getConfirmationDeadline, isByStaff, isUndoneExchange } from '#node/shop/orders/ledger/lifecycle.ts'
+import {
+  getConfirmationDeadline,
+  isByStaff,
+  isUndoneExchange,
+  isPaidOrShipped,
+} from '#node/shop/orders/ledger/lifecycle.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -189,18 +194,9 @@ function refused(shop: AppContext, order: OrderRecord): Content {
   }
 }
 
-/**
- * Matches what a mail client turns into a link: a URL, a domain, an e-mail address or a phone number. Any
- * punctuation may separate the digits of a phone number, and so may modifier letters, which include a dash.
- */
-const linkPattern = /:\/|@|[\p{L}\d][.。]\p{L}{2}|\d+(\.\d+){3}|(\p{Nd}[^\p{Lu}\p{Ll}\p{Lo}\p{Nd}]*){9}/u
-
 /** Returns only the entries of a line's metadata that are valid values of declared fields, and have no link. */
 function keepDeclared(shop: AppContext, metadata: Metadata): Metadata {
   const fields = listFields(shop, 'line')
-  // Remove marks and invisible characters first, because they could hide a link from the pattern.
-  const hasLink = (text: string): boolean =>
-    linkPattern.test(text.normalize('NFKC').replaceAll(/[\p{Cf}\p{M}\p{DI}]/gu, ''))
   const kept = Object.entries(metadata).filter(
     ([key, value]) =>
       fields.find((field) => field.key === key)?.check(shop.i18n, value) === null && !hasLink(value),
@@ -289,7 +285,8 @@ async function withCurrentState({ node }: AppContext, order: OrderRecord): Promi
 export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRule['draft'] {
   return async (shop, { order: record }) => {
     if (record === undefined) return null
-    const shown = getLedger(record).paid > 0 || isByStaff(record) ? record : omitTypedText(shop, record)
+    const isPaid = getLedger(record).paid > 0 && isPaidOrShipped(record)
+    const shown = isPaid || isByStaff(record) ? record : omitTypedText(shop, record)
     const order = await withCurrentState(shop, translateOrder(shop, shown))
     const { isRefusedLate, number } = order
     const content = isRefusedLate ? ifRefused?.(shop, order) : number && ifPlaced(shop, order, number)

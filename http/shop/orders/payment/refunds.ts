@@ -55,10 +55,10 @@ export function getRefundable(record: PaymentRecord | null): Refundable {
 
 /**
  * Returns whether a submitted refund form asks to send the refund through the payment gateway. If not, the
- * form only records a refund that staff have sent themselves.
+ * form issues store credit, or only records a refund that staff have sent themselves.
  */
 export function isGatewayRefund(order: OrderRecord, typed: FormValues): boolean {
-  return isPaidAtGateway(order) && typed['manual'] !== 'true'
+  return isPaidAtGateway(order) && typed['manual'] !== 'true' && typed['isStoreCredit'] !== 'true'
 }
 
 /**

@@ -16,6 +16,8 @@ import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { chooseMethod } from '#http/shop/orders/payment/choice.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { isResumable } from '#node/shop/orders/ledger/due.ts'
+import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
+import { isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { otherMethodSchema } from '#node/shop/payments/choice.ts'
 import { hasErrorCode, ignoreExpected, isSoukError, SoukError } from '#util/errors.ts'
@@ -52,9 +54,11 @@ async function cancel(visit: Visit): Promise<Response> {
   const from = ['cart', 'checkout'].find((page) => page === context.req.query('from'))
   const found = await requireOrder(shop, user, id)
   const { status, payment, number, isMatchedByEmail } = found.order
+  const isAbandoned = sumCardPayments(found.order) > 0 && !isPaidOrShipped(found.order)
   // The second request of a double click finds the order canceled, and must get the same response.
   const isUnpaid =
-    isResumable(found.order) || (status === 'cancelled' && number !== null && payment === undefined)
+    isResumable(found.order) ||
+    (status === 'cancelled' && number !== null && (payment === undefined || isAbandoned))
   // If the order has been paid since the reminder was rendered, show the order instead of canceling it.
   if (from !== undefined && !isUnpaid) return seeOther(shop, `/orders/${id}`)
   try {

@@ -23,25 +23,27 @@ import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
 import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
 import { translateOrder, withSoldTexts } from '#http/shop/orders/language.ts'
 import { nameMethod } from '#http/shop/orders/payment/brands.ts'
+import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
 import { discountRefusalText } from '#http/shop/quotes/codes.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import { withCustomerTitles } from '#node/shop/orders/customer-texts.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { hasFailedTooLate, isWithdrawn } from '#node/shop/orders/ledger/due.ts'
-import { getAmount, listEvents, type HistoryEvent } from '#node/shop/orders/ledger/events.ts'
+import { getAmount, listEvents, type HistoryEvent, listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import {
   isCancelledExchange,
   listExchanges,
   hasLostOffset,
   findOffsetRecipient,
 } from '#node/shop/orders/ledger/exchanges.ts'
+import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import {
   hasParcel,
   isBackordered,
@@ -226,11 +228,20 @@ export function listBalance(i18n: I18n, order: OrderRecord, isAsking = !isWithdr
   if (paid === 0 && offset === 0) return { rows: [], due: [] }
   const row = (key: MessageKey, amount: number, sign = '') =>
     amount === 0 ? [] : [{ label: i18n.t(key), value: sign + i18n.money(Math.abs(amount), order.currency) }]
+  const listCards = (kind: 'paid' | 'refunded') =>
+    listEventsOf(order, kind).flatMap((event) => event.giftCards ?? [])
+  const transferRows = (key: MessageKey, amount: number, giftCards: CardShare[]) => [
+    ...listCardRows(i18n, order, giftCards).map(({ label, value }) => ({
+      label: i18n.labeled(i18n.t(key), label),
+      value,
+    })),
+    ...row(key, amount - sumCards({ giftCards })),
+  ]
   const rows = [
     ...row('order.cancelled', credited - sumCredits(order), '−'),
-    ...row('pay.paid', paid),
+    ...transferRows('pay.paid', paid, listCards('paid')),
     ...row(offset > 0 ? 'pay.fromReturn' : 'pay.forExchange', offset),
-    ...row('pay.refunded', refunded),
+    ...transferRows('pay.refunded', refunded, listCards('refunded')),
     ...row('order.written-off', writtenOff),
   ]
   if (balance > 0 && !isAsking) return { rows, due: [] }

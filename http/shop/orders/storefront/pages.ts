@@ -42,8 +42,9 @@ import {
 } from '#http/shop/orders/slots.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedPayment, isResumable } from '#node/shop/orders/ledger/due.ts'
+import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
-import { isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
+import { isSale, isUnpaid, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { isByStaff } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel, isPickup, needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -117,13 +118,13 @@ function confirmation(shop: AppContext, access: OrderAccess, viewer: Viewer, pay
  * confirmation.
  */
 function cancelForm(i18n: I18n, order: OrderRecord): Html {
-  const { id, payment, exchangeFor } = order
+  const { id, exchangeFor } = order
   const isRequest = needsConsentToCancel(order)
   const request = i18n.t(exchangeFor ? 'order.cancelExchange' : 'order.cancelPacked')
   const isRestored = isResumable(order) && !order.isMatchedByEmail
   const outcome = isRestored
     ? i18n.t('order.cancelBack')
-    : payment === undefined
+    : getLedger(order).paid === sumCardPayments(order)
       ? ''
       : i18n.t('order.cancelPaid')
   return html`<details class="confirm">
@@ -221,9 +222,9 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
     link?.scope === 'payment'
       ? []
       : await Promise.all([shopperOrderDocuments.render(shop, shown), shopperOrderBlocks.render(shop, shown)])
-  // Once an order is paid, show the "thank you" confirmation only on the return from the payment page. Its
+  // Once money has arrived, show the "thank you" confirmation only on the return from the payment page. Its
   // URL stays in the browser's history, and opening it later should show the normal order page.
-  const isPaidEarlier = order.payment !== undefined && order.total > 0 && paying === 0
+  const isPaidEarlier = getLedger(order).paid > sumCardPayments(order) && paying === 0
   const isNew =
     wantsConfirmation &&
     (isOpen(order) || (status === 'shipped' && !hasParcel(order))) &&

@@ -26,7 +26,7 @@ import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import { SoukError, assert } from '#util/errors.ts'
 import { compiled, omitUndefined } from '#util/id-schemas.ts'
-import type { OrderId, Tag, UserId } from '#util/ids.ts'
+import type { OrderId, Tag, UserId, VariantId } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
 import { sumMetadataSizeBytes } from '#util/metadata.ts'
 import { orderTotalMax } from '#util/money.ts'
@@ -81,7 +81,7 @@ type CheckoutInput = {
   readonly id: OrderId
   readonly request: RoutedOrderRequest
   readonly complete: boolean
-  readonly catalog: Pick<OrderRows, 'variants' | 'versions' | 'currency'>
+  readonly catalog: Pick<OrderRows, 'variants' | 'versions' | 'currency' | 'pricing'>
   readonly currency: string
   readonly nowMs: number
   /** See `OrderTerms.isFromHold`. */
@@ -138,7 +138,12 @@ function priceAsShown(lines: readonly CartLine[], input: CheckoutInput): PricedC
 }
 
 function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapshot {
-  const { lines, tags, dots } = document.checkout()
+  const whole = document.checkout()
+  const isCard = (variant: VariantId): boolean => input.catalog.pricing.isGiftCard(variant)
+  // Gift cards are ordered first, and on their own. The other entries stay in the cart.
+  const { lines, tags, dots } = whole.lines.some(({ variant }) => isCard(variant))
+    ? document.checkoutPart(isCard)
+    : whole
   const { matchesShown, ...seen } = priceAsShown(lines, input)
   const { hash, checkedLines } = input.request
   const isChecked = checkedLines === undefined || checkedLines === hashContents(lines)

@@ -6,6 +6,7 @@ import type { OrderIntent } from '#crdt/types.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { discountCodeSchema, giftsSchema } from '#node/shop/discounts/discount.ts'
+import { cardPaymentsMax } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema, type PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { offerSchema, type Offer } from '#node/shop/quotes/offer.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
@@ -31,8 +32,6 @@ export const choiceFields = {
   paymentMethod: paymentMethodSchema.optional(),
 }
 
-/** The most gift cards that pay for one checkout. */
-export const cardPaymentsMax = 5
 /** The gift cards that pay for a checkout. */
 export const cardPaymentsSchema = z
   .array(z.object({ hash: text().max(64), amount: positiveInt }))

@@ -12,6 +12,7 @@ import { attributeInputs } from '#http/shop/catalog/admin/attribute-inputs.ts'
 import { formatProductStatus } from '#http/shop/catalog/admin/status.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
 import { imageSection } from '#http/shop/images/admin/section.ts'
+import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { productStatusSchema } from '#node/shop/catalog/product.ts'
 import type { Handle } from '#util/ids.ts'
 import type { ProductTexts } from './draft.ts'
@@ -61,9 +62,17 @@ function organizationSection(form: Section): Html {
   const statuses = productStatusSchema.options.map(
     (name) => [name, capitalize(formatProductStatus(name))] as const,
   )
+  const kinds = [
+    ['false', t('Goods or a service')],
+    ['true', t('Gift card')],
+  ] as const
+  const offersGiftCards =
+    form.draft.texts.isGiftCard === 'true' ||
+    form.shop.node.settings.read(giftCardSetting).value.isMultiPurpose
   const categories = form.shop.node.search.categories().map(({ name }) => name)
   return html`<section class="box">
     ${text(form, 'status', t('Status'), { choices: statuses })}
+    ${offersGiftCards ? text(form, 'isGiftCard', t('Kind'), { choices: kinds }) : ''}
     ${text(form, 'category', t('Category'), { lengthMax: 255, suggestions: categories })}
     ${text(form, 'vendor', t('Vendor'), { lengthMax: 255 })}
     ${text(form, 'tags', t('Tags, separated by commas'))}

@@ -94,7 +94,7 @@ function convertTexts({ draft: { texts, images }, stored, errors }: Conversion):
   const tags = texts.tags.split(',').flatMap((tag) => tag.trim() || [])
   const description = markdownToHtml(texts.description, stored?.texts.description)
   if (description === null) errors['description'] = t(tooComplex)
-  const values = { ...given, description, tags, images }
+  const values = { ...given, description, tags, images, isGiftCard: texts.isGiftCard === 'true' }
   const edited = Object.entries(values).filter(([name]) =>
     name === 'images'
       ? JSON.stringify(images) !== JSON.stringify(stored?.images)

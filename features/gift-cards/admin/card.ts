@@ -1,0 +1,191 @@
+/** The admin page of a gift card, with its movements and the forms that correct, replace and close it. */
+
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import { z } from 'zod'
+import { pathCard, cardsQuery } from '#features/gift-cards/actions.ts'
+import { revealCode } from '#features/gift-cards/codes.ts'
+import { type GiftCard, type Movement } from '#features/gift-cards/node/gift-card.ts'
+import { giftCardsOf } from '#features/gift-cards/service.ts'
+import { hasPermission } from '#http/core/auth/roles.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { checkForm, computeCommandId, check } from '#http/core/routes/input.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { emailField, keyField } from '#http/core/routes/request-schemas.ts'
+import { seeSecret } from '#http/core/routes/shown-once.ts'
+import { breadcrumb } from '#http/core/ui/admin-components.ts'
+import { pageHead } from '#http/core/ui/admin-lists.ts'
+import {
+  badge,
+  factList,
+  hidden,
+  nextPageLink,
+  secondaryButton,
+  table,
+  textLink,
+  withDetail,
+} from '#http/core/ui/components.ts'
+import { formatSignedMoney } from '#http/core/ui/format.ts'
+import { Editor } from '#http/core/ui/forms/editor.ts'
+import { field, section, untitledSection } from '#http/core/ui/forms/fields.ts'
+import { confirmButton } from '#http/core/ui/forms/form-page.ts'
+import { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { orderHref } from '#http/shop/orders/admin/components.ts'
+
+/** The path of the list of cards. */
+export const listPath = '/admin/gift-cards'
+const path = `${listPath}/:id`
+
+/** Returns the URL of a card's page. */
+export const cardHref = (id: string): string => `${listPath}/${id}`
+
+/** Returns what staff call a card. */
+export const nameCard = ({ last4 = '' }: Pick<GiftCard, 'last4'>): string =>
+  t('Gift card …{last4}', { last4 })
+
+const statusLabels = { active: msg('Active'), frozen: msg('card|Frozen'), closed: msg('card|Closed') }
+
+/** Renders a card's status. */
+export const statusBadge = ({ status }: GiftCard): Html => badge(t(statusLabels[status]), status)
+
+/** The labels of the reasons for which a balance changes. */
+export const reasonLabels = {
+  sold: msg('card|Sold'),
+  imported: msg('card|Imported'),
+  credited: msg('Store credit'),
+  spent: msg('card|Spent'),
+  returned: msg('card|Returned'),
+  corrected: msg('card|Corrected'),
+  closed: msg('card|Closed'),
+  revoked: msg('card|Purchase reversed'),
+} satisfies Record<Movement['reason'], string>
+
+/** Returns the input for the reason of a movement. */
+export const noteInput = (input: InputTypes) => input.text(t('Note'), { lengthMax: 500 })
+
+/** Derives a movement's reference from a form's key, so that a form which is sent twice counts once. */
+export const toReference = (key: string): string => `admin-${computeCommandId('card', [key]).slice(-16)}`
+
+/** Redirects to a card's page, which shows its new code once. */
+export async function seeCode(visit: AdminVisit, id: GiftCard['id']): Promise<Response> {
+  const secret = await revealCode(visit.shop, id)
+  if (secret === null) return seeOther(visit.shop, cardHref(id))
+  const text = t('This is the card’s code. Copy it now, because it is shown only once.')
+  return seeSecret(visit, { path: cardHref(id), text, label: t('Code'), secret })
+}
+
+async function movementsHtml({ shop, context }: AdminVisit, { id, currency }: GiftCard): Promise<Html> {
+  const { i18n, branding } = shop
+  const page = check(cardsQuery, { cursor: context.req.query('cursor') }, 'query')
+  const { items, next } = await giftCardsOf(shop).listMovements({ ...page, card: id })
+  const rows = items.map(({ at, by, reason, order, reference, note, amount, balance }) => [
+    withDetail(branding.admin.time(at), by),
+    withDetail(
+      order === undefined ? t(reasonLabels[reason]) : textLink(orderHref(order), t(reasonLabels[reason])),
+      note ?? reference,
+    ),
+    formatSignedMoney(i18n, amount, currency),
+    i18n.money(balance, currency),
+  ])
+  const heads = [t('Date'), t('Reason'), t('Amount'), t('card|Balance')]
+  return section(t('Movements'), [table('list amounts', heads, rows), nextPageLink(cardHref(id), {}, next)])
+}
+
+function factsHtml({ shop }: AdminVisit, { balance, currency, recipient, sendAt }: GiftCard): Html {
+  return untitledSection(
+    factList('facts', [
+      [t('card|Balance'), shop.i18n.money(balance, currency)],
+      recipient !== undefined && [t('Email'), recipient.email],
+      sendAt !== undefined && [t('To be sent on'), shop.branding.admin.day(sendAt)],
+    ]),
+  )
+}
+
+function actionsHtml({ id, recipient }: GiftCard): Html[] {
+  const email = field(
+    { typed: { email: recipient?.email ?? '' }, optional: t('(optional)') },
+    { name: 'email', type: 'email', label: t('Send the code to'), isOptional: true },
+  )
+  return [
+    confirmButton(
+      `${cardHref(id)}/replace`,
+      [t('Replace code'), t('Yes, replace code')],
+      t('The old code stops working. The balance stays.'),
+      [email, hidden({ key: randomUUID() })],
+    ),
+    confirmButton(
+      `${cardHref(id)}/close`,
+      [t('Close card'), t('Yes, close card')],
+      t('Its balance is taken off, and no money is paid out.'),
+    ),
+  ]
+}
+
+const editor = new Editor({
+  route: { path, donePath: `${path}?done=saved` },
+  noun: msg('gift card'),
+  load: async ({ shop, context }) => ({ value: {}, card: await giftCardsOf(shop).get(pathCard(context)) }),
+  inputs: (input, { shop, stored }) => {
+    const format = { ...shop.node.currency.resolve(stored.card.currency), locale: shop.i18n.locale }
+    return {
+      key: input.idempotencyKey(),
+      sign: input.radios(t('Correction'), [
+        ['-1', t('card|Take off')],
+        ['1', t('card|Add')],
+      ]),
+      amount: new InputTypes(format).money(t('Amount')),
+      note: noteInput(input),
+    }
+  },
+  save: ({ key, sign, amount, note }, { shop, staff, stored }) =>
+    giftCardsOf(shop).move({
+      id: stored.card.id,
+      reason: 'corrected',
+      amount: Number(sign) * amount,
+      reference: toReference(key),
+      note,
+      by: staff.name,
+    }),
+  async layout(fields, visit) {
+    const { card } = visit.stored
+    const canWrite = hasPermission(visit.staff, 'gift-cards:write')
+    const movements = await movementsHtml(visit, card)
+    return {
+      title: nameCard(card),
+      fields: section(t('Correct the balance'), [...Object.values(fields), secondaryButton(t('Save'))]),
+      buttons: '',
+      body: (form, message) =>
+        html`${breadcrumb(listPath, t('Gift cards'))}
+        ${pageHead(html`${nameCard(card)} ${statusBadge(card)}`)} ${message} ${factsHtml(visit, card)}
+        ${canWrite && card.status !== 'closed' ? actionsHtml(card) : ''} ${movements} ${canWrite ? form : ''}`,
+    }
+  },
+})
+
+const replaceForm = z.object({ key: keyField, email: emailField.optional() })
+
+/** The page of a card, and its forms. */
+export const cardPages = [
+  ...editor.routes({ read: 'finances:read', write: 'gift-cards:write' }),
+  adminPage('gift-cards:write').post(`${path}/replace`, (visit) =>
+    editor.act(visit, async () => {
+      const id = pathCard(visit.context)
+      const typed = await readForm(visit.context)
+      const { key, email } = checkForm(replaceForm, { ...typed, email: typed['email'] || undefined })
+      await giftCardsOf(visit.shop).replace(
+        { id, email, by: visit.staff.name },
+        computeCommandId('card', [key, id, email]),
+      )
+      return await seeCode(visit, id)
+    }),
+  ),
+  adminPage('gift-cards:write').post(`${path}/close`, (visit) =>
+    editor.act(visit, async () => {
+      const id = pathCard(visit.context)
+      await giftCardsOf(visit.shop).close({ id, by: visit.staff.name })
+      return seeOther(visit.shop, `${cardHref(id)}?done=saved`)
+    }),
+  ),
+]

@@ -1,0 +1,239 @@
+/** The endpoints of gift cards, for tills, for staff and for shoppers. */
+
+import { z } from '@hono/zod-openapi'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { administrator, anybody, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { computeCommandId, idempotencyKey, check } from '#http/core/routes/input.ts'
+import { createMoneyCodec, encode, moneyResponse, priceBody, inCurrency } from '#http/core/routes/money.ts'
+import { emailField, keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
+import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
+import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { cardCodeField } from '#http/shop/carts/gift-cards.ts'
+import { orderChangeSpec, pathOrder, referenceBody } from '#http/shop/orders/schemas.ts'
+import { respondWithOrder } from '#http/shop/orders/serializers.ts'
+import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
+import { SoukError } from '#util/errors.ts'
+import { orderIdSchema } from '#util/id-schemas.ts'
+import { priceAmountMax } from '#util/money.ts'
+import { issueCard, pathCard, requireCard, cardsQuery } from './actions.ts'
+import { revealCode } from './codes.ts'
+import { findByCode } from './guesses.ts'
+import { giftCardSchema, movementSchema, type GiftCard } from './node/gift-card.ts'
+import { giftCardsOf } from './service.ts'
+
+const path = '/api/admin/gift-cards'
+const sharedFields = {
+  currency: z.string(),
+  order: z.string().optional(),
+  amount: moneyResponse,
+  balance: moneyResponse,
+}
+const cardResponse = responseObject('GiftCard', {
+  ...giftCardSchema.pick({
+    issuedAt: true,
+    status: true,
+    origin: true,
+    last4: true,
+    recipient: true,
+    sendAt: true,
+  }).shape,
+  ...sharedFields,
+  id: z.string(),
+})
+const cardWithCodeResponse = cardResponse.extend({
+  code: z.string().optional().describe('Absent once the card was used, and if you have chosen the code'),
+})
+const movementResponse = responseObject('GiftCardMovement', {
+  ...movementSchema.shape,
+  ...sharedFields,
+  card: z.string(),
+})
+const balanceResponse = cardResponse.pick({ last4: true, status: true, currency: true, balance: true })
+
+const codeBody = requestObject('GiftCardCode', { code: cardCodeField })
+const positiveMoney = createMoneyCodec(priceBody.extend({ amount: priceBody.shape.amount.min(1) }))
+const movementFields = {
+  reference: referenceBody.describe('Your own id, such as a receipt’s number. It makes retries idempotent'),
+  amount: positiveMoney,
+  note: movementSchema.shape.note,
+}
+
+function toJson<Schema extends z.ZodType<{ readonly currency: string }>>(
+  { node }: AppContext,
+  schema: Schema,
+  value: z.output<Schema>,
+) {
+  return encode(schema, value, node.currency.resolve(value.currency))
+}
+const serializeCard = (shop: AppContext, card: GiftCard) => toJson(shop, cardResponse, card)
+
+async function serializeWithCode(shop: AppContext, id: GiftCard['id']) {
+  const code = (await revealCode(shop, id)) ?? undefined
+  return { ...serializeCard(shop, await giftCardsOf(shop).get(id)), code }
+}
+
+/** Returns the handler that adds the body's amount to a card, or takes it off if `sign` is -1. */
+function move(reason: 'spent' | 'returned' | 'corrected', sign = 1) {
+  return async ({ shop, context, staff, body }: AdminRequest<z.ZodObject<typeof movementFields>>) => {
+    const movement = await giftCardsOf(shop).move({
+      ...body,
+      id: pathCard(context),
+      reason,
+      amount: sign * body.amount,
+      by: staff.name,
+    })
+    return toJson(shop, movementResponse, movement)
+  }
+}
+const moveSpec = {
+  findCurrency: async ({ shop, context }: AppRequest) =>
+    shop.node.currency.resolve((await giftCardsOf(shop).get(pathCard(context))).currency),
+  body: requestObject('NewGiftCardMovement', movementFields),
+  responses: { 200: movementResponse },
+  problems: ['not-found', 'gift-card-changed', 'key-reused', 'no-primary', 'outcome-unknown'],
+} as const
+
+/** The endpoints for tills and staff. */
+export const adminGiftCardRoutes = [
+  ...settingEndpoints('/api/admin/gift-card-settings', giftCardSetting, {
+    get: { permission: 'settings:read', summary: 'Get the gift card settings' },
+    put: {
+      permission: 'settings:write',
+      summary: 'Confirm that the shop’s cards are multi-purpose vouchers',
+    },
+    name: 'GiftCardSettings',
+    fields: { isMultiPurpose: z.boolean() },
+  }),
+  administrator('finances:read').get(path, {
+    summary: 'List gift cards, newest first. Give at most one filter',
+    query: cardsQuery.extend({
+      email: emailField.optional(),
+      last4: z.string().max(4).toUpperCase().optional(),
+      order: orderIdSchema.optional(),
+    }),
+    responses: { 200: createListSchema(cardResponse) },
+    problems: ['no-primary'],
+    handler: async ({ shop, query }) => {
+      const { items, next } = await giftCardsOf(shop).list(query)
+      return { items: items.map((card) => serializeCard(shop, card)), next }
+    },
+  }),
+  administrator('payments:write').post(path, {
+    summary: 'Issue a gift card that was paid for elsewhere, such as at a till',
+    body: requestObject('NewGiftCard', {
+      ...movementFields,
+      amount: priceBody.extend({ amount: priceBody.shape.amount.min(1) }),
+      email: emailField.optional().describe('Where to send the new code'),
+      code: cardCodeField.optional().describe('The code of a printed card. By default Souk makes one'),
+    }),
+    responses: { 200: cardWithCodeResponse },
+    handler: async ({ shop, staff, body: { amount: money, email, code, ...rest } }) => {
+      const currency = shop.node.currency.findOffered(money.currency) ?? shop.node.currency.own()
+      const { amount } = inCurrency(currency, () =>
+        check(z.object({ amount: positiveMoney }), { amount: money }, 'body'),
+      )
+      const card = { ...rest, amount, currency: currency.code }
+      const recipient = email === undefined ? undefined : { email }
+      return await serializeWithCode(shop, await issueCard(shop, staff.name, { ...card, recipient }, code))
+    },
+  }),
+  administrator('finances:read').post(`${path}/lookup`, {
+    summary: 'Find a gift card by its code. Changes nothing',
+    body: codeBody,
+    responses: { 200: cardResponse },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, body }) => serializeCard(shop, (await requireCard(shop, body.code)).card),
+  }),
+  administrator('finances:read').get(`${path}/{id}`, {
+    summary: 'Get a gift card',
+    responses: { 200: cardResponse },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context }) => serializeCard(shop, await giftCardsOf(shop).get(pathCard(context))),
+  }),
+  administrator('finances:read').get(`${path}/{id}/movements`, {
+    summary: 'List a gift card’s movements, newest first',
+    query: cardsQuery,
+    responses: { 200: createListSchema(movementResponse) },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context, query }) => {
+      const card = await giftCardsOf(shop).get(pathCard(context))
+      const { items, next } = await giftCardsOf(shop).listMovements({ ...query, card: card.id })
+      return { items: items.map((movement) => toJson(shop, movementResponse, movement)), next }
+    },
+  }),
+  administrator('payments:write').post(`${path}/{id}/debits`, {
+    ...moveSpec,
+    summary: 'Pay with a gift card at a till',
+    handler: move('spent', -1),
+  }),
+  administrator('payments:write').post(`${path}/{id}/returns`, {
+    ...moveSpec,
+    summary: 'Put money back on a gift card at a till',
+    handler: move('returned'),
+  }),
+  administrator('gift-cards:write').post(`${path}/{id}/corrections`, {
+    ...moveSpec,
+    summary: 'Correct a gift card’s balance. A negative amount is taken off',
+    body: requestObject('GiftCardCorrection', {
+      ...movementFields,
+      amount: createMoneyCodec(
+        priceBody.extend({
+          amount: z.int().min(-priceAmountMax).max(priceAmountMax).refine(Boolean, 'must not be 0'),
+        }),
+      ),
+    }),
+    handler: move('corrected'),
+  }),
+  administrator('gift-cards:write').post(`${path}/{id}/replace`, {
+    summary: 'Give a gift card a new code, once per Idempotency-Key. Its earlier codes stop working',
+    headers: keyHeader,
+    body: requestObject('GiftCardReplacement', { email: emailField.optional().describe('Where to send it') }),
+    isBodyOptional: true,
+    responses: { 200: cardWithCodeResponse },
+    handler: async ({ shop, context, staff, body }) => {
+      const id = pathCard(context)
+      const key = idempotencyKey(context)
+      const command = key === undefined ? undefined : computeCommandId('card', [key, id, body])
+      await giftCardsOf(shop).replace({ ...body, id, by: staff.name }, command)
+      return await serializeWithCode(shop, id)
+    },
+  }),
+  administrator('gift-cards:write').post(`${path}/{id}/close`, {
+    summary: 'Close a gift card, and take its balance off. Idempotent',
+    responses: { 200: cardResponse },
+    handler: async ({ shop, context, staff }) => {
+      const id = pathCard(context)
+      await giftCardsOf(shop).close({ id, by: staff.name })
+      return serializeCard(shop, await giftCardsOf(shop).get(id))
+    },
+  }),
+  administrator('payments:write').post('/api/admin/orders/{id}/gift-card-payments', {
+    summary: 'Pay as much as possible of what is due with a gift card',
+    body: codeBody,
+    responses: orderChangeSpec.responses,
+    problems: [...orderChangeSpec.problems, 'gift-card-changed'],
+    handler: async (request) => {
+      const { shop, context, staff, body } = request
+      const { hash } = await requireCard(shop, body.code)
+      return respondWithOrder(
+        request,
+        await giftCardsOf(shop).pay({ order: pathOrder(context), hash, by: staff.name }),
+      )
+    },
+  }),
+]
+
+/** The endpoint with which a shopper checks a balance. */
+export const balanceRoute = anybody.post('/api/gift-cards/balance', {
+  summary: 'Get the balance of a gift card. Changes nothing',
+  cost: costs.remote,
+  body: codeBody,
+  responses: { 200: balanceResponse },
+  problems: ['not-found', 'too-many-requests', 'no-primary'],
+  handler: async (request) => {
+    const { card } = await findByCode(request, undefined, request.body.code)
+    if (card === null) throw new SoukError('not-found', 'no gift card has this code')
+    return toJson(request.shop, balanceResponse, card)
+  },
+})

@@ -1,0 +1,68 @@
+/** Looks up the codes that shoppers type, within the limits on guessing. */
+
+import { defineService, type AppRequest } from '#http/core/context.ts'
+import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
+import { limitGuesses } from '#http/shop/quotes/codes.ts'
+import { hourMs } from '#util/durations.ts'
+import type { UserId } from '#util/ids.ts'
+import { digestCode, parseCardCode } from './codes.ts'
+import type { GiftCard } from './node/gift-card.ts'
+import { giftCardsOf } from './service.ts'
+
+/**
+ * The most near misses in an hour, in the whole cluster. A near miss is a weak code that no card has, although
+ * it ends like a card's code. Only such a guess could have succeeded, and a mistyped discount code rarely is
+ * one. Once the shop has had `attacked` near misses, each IP address gets only one.
+ */
+export const nearMissesMax = { address: 20, attacked: 200, shop: 1_000 }
+const wholeShop = '*'
+
+const getNearMisses = defineService(() => new WindowCounter(hourMs))
+
+/** A code's hash, and its card. `hash` is absent if the text can't be a code. */
+export type Lookup = { readonly hash?: string; readonly card: GiftCard | null }
+
+/**
+ * Counts a near miss in advance, so that concurrent guesses can't exceed the limits. Each node enforces its
+ * share of them, so a guesser gains nothing by asking all nodes. Returns the function that undoes the count.
+ * @throws `too-many-requests`
+ */
+function countNearMiss({ shop, context }: AppRequest): () => void {
+  const misses = getNearMisses(shop)
+  const address = shop.clientIps.of(context)
+  const toShare = (max: number): number => Math.ceil(max / shop.node.cluster.view().members.length)
+  const isAttacked = misses.count(wholeShop) >= toShare(nearMissesMax.attacked)
+  misses.requireBelow(address, isAttacked ? 1 : toShare(nearMissesMax.address))
+  misses.requireBelow(wholeShop, toShare(nearMissesMax.shop))
+  const keys = [address, wholeShop]
+  for (const key of keys) misses.increment(key)
+  return () => keys.forEach((key) => misses.decrement(key))
+}
+
+async function lookUp(request: AppRequest, code: string): Promise<Lookup> {
+  const giftCards = giftCardsOf(request.shop)
+  const uncount = parseCardCode(code)?.isWeak ? countNearMiss(request) : null
+  let isNearMiss = false
+  try {
+    const digest = await digestCode(code)
+    if (digest === null) return { card: null }
+    const { hash, last4 } = digest
+    const card = await giftCards.find(hash)
+    if (card === null && uncount !== null)
+      isNearMiss = (await giftCards.list({ last4, limit: 1 })).items.length > 0
+    return { hash, card }
+  } finally {
+    if (!isNearMiss) uncount?.()
+  }
+}
+
+/**
+ * Finds the card of a shopper's code. A wrong code counts like a wrong discount code.
+ * @throws `too-many-requests`, `no-primary`
+ */
+export function findByCode(request: AppRequest, user: UserId | undefined, code: string): Promise<Lookup> {
+  return limitGuesses(request, user, async () => {
+    const found = await lookUp(request, code)
+    return { ...found, discountRefusal: found.card === null ? { reason: 'unknown' } : null }
+  })
+}

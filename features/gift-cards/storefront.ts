@@ -1,0 +1,134 @@
+/** The pages that show a card, ready to print: to whoever has its code, and to its buyer. */
+
+import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import { bestEffort, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
+import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { coreAssets, defineAsset } from '#http/core/ui/assets/sources.ts'
+import { buttonLink, narrowView, paragraph, quietNotice, textLink } from '#http/core/ui/components.ts'
+import type { Content } from '#http/core/ui/forms/fields.ts'
+import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
+import { hasLink } from '#http/shop/carts/fields.ts'
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { shopperOrderDocuments } from '#http/shop/orders/slots.ts'
+import { mayChange, openOrder, orderPath, withoutReferrer } from '#http/shop/orders/storefront/access.ts'
+import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
+import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
+import { SoukError } from '#util/errors.ts'
+import { revealCode } from './codes.ts'
+import { findByCode } from './guesses.ts'
+import type { GiftCard } from './node/gift-card.ts'
+import { giftCardsOf } from './service.ts'
+
+/** The path of the page that checks a card's balance. */
+export const balancePath = '/gift-card'
+/** The styles of a card. */
+export const cardStyles = defineAsset('gift-card.css', new URL('./storefront.css', import.meta.url))
+
+/** Returns the texts of a card, for its page and its e-mail. A text with a link is left out, as possible spam. */
+export function describeCard({ i18n, branding }: AppContext, card: GiftCard) {
+  const { message, from } = card.recipient ?? {}
+  const [text, name] = [message, from].map((typed) => (typed && !hasLink(typed) ? typed : ''))
+  return {
+    amount: i18n.money(card.balance, card.currency),
+    greeting: [text!, name ? i18n.t('giftCard.from', { name }) : ''].filter(Boolean),
+    advice: i18n.t('giftCard.use', { shop: branding.brand.name }),
+  }
+}
+
+/** Renders a card. `code` is null if it can't be shown any more. */
+function cardHtml(shop: AppContext, card: GiftCard, code: string | null): Html {
+  const { i18n } = shop
+  const { amount, greeting, advice } = describeCard(shop, card)
+  return html`<section class="gift-card breakable">
+    <h2>${shop.branding.brand.name}</h2>
+    <p class="amount"><small>${i18n.t('giftCard.balance')}</small> ${amount}</p>
+    ${greeting.map((text) => paragraph(text))}
+    <p class="code">${code ?? `…${card.last4 ?? ''}`}</p>
+    <small>${card.status === 'active' ? advice : i18n.t('giftCard.blocked')}<br />${shop.shopUrl}</small>
+  </section>`
+}
+
+function cardsView({ i18n }: AppContext, cards: Content, back: Html): View {
+  const content = html`${cards}
+    <p class="toolbar no-print">
+      <button class="print secondary" hidden>${i18n.t('order.print')}</button> ${back}
+    </p>`
+  const view = narrowView(i18n.t('giftCard.title'), content)
+  return { ...view, styles: [cardStyles], scripts: [coreAssets.printScript] }
+}
+
+const balanceForm = shopperForm({
+  inputs: (input, i18n) => {
+    const [missing, invalid] = [i18n.t('cart.field.missing'), i18n.t('giftCard.unknown')]
+    return { code: input.text(i18n.t('giftCard.code'), { lengthMax: 100, missing, invalid }) }
+  },
+  errors: {
+    'not-found': ['code', 'giftCard.unknown'],
+    'too-many-requests': 'giftCard.often',
+    'no-primary': 'discount.later',
+  },
+  async run({ code }, visit) {
+    const { shop, shopper } = visit
+    const { card } = await findByCode(visit, shopper?.claims.user, code)
+    if (card === null) throw new SoukError('not-found', 'no gift card has this code')
+    const shown = cardHtml(shop, card, code.toUpperCase())
+    return cardsView(shop, shown, textLink('/', shop.i18n.t('giftCard.shop')))
+  },
+  view: ({ code }, { shop: { i18n }, message }) =>
+    narrowView(
+      i18n.t('giftCard.check'),
+      html`${message} ${shopperFormHtml(balancePath, i18n.t('giftCard.show'), code)}`,
+    ),
+})
+
+/** Shows the cards that an order has bought, so that its buyer can hand them over. */
+async function showPurchase(visit: Visit): Promise<Response> {
+  const access = await openOrder(visit)
+  if (access === null || !mayChange(access) || !isCardPurchase(access.found.order))
+    return seeOther(visit.shop, `/orders/${pathOrder(visit.context)}`)
+  const { order } = access.found
+  const { items } = await giftCardsOf(visit.shop).list({ order: order.id, limit: 100 })
+  return await renderInOrderLanguage(visit, order, async ({ shop }) => {
+    // A replaced card belongs to whoever got its new code, so the buyer doesn't see it.
+    const own = items.filter(({ isReplaced }) => !isReplaced)
+    const cards = await Promise.all(
+      own.map(async (card) => cardHtml(shop, card, await revealCode(shop, card.id))),
+    )
+    const back = textLink(orderPath(access), shop.i18n.t('order.titleNumber', { number: order.number ?? '' }))
+    return withoutReferrer(access, cardsView(shop, cards, back))
+  })
+}
+
+/** The page that checks a balance, and the page with the cards of an order. */
+export const giftCardPages = [
+  visitors.get(balancePath, { cost: costs.local }, (visit) => balanceForm.show(visit)),
+  visitors.post(balancePath, { cost: costs.remote }, balanceForm.submit),
+  visitors.get('/orders/:id/gift-cards', { cost: costs.orderList }, showPurchase),
+]
+
+/** The links to those pages. The page of a purchase also leads to the goods that have stayed in the cart. */
+export const giftCardLinks = [
+  storefrontNavigation.fill({
+    read: ({ node, i18n }) =>
+      node.settings.read(giftCardSetting).value.isMultiPurpose
+        ? { footerLinks: [{ label: i18n.t('giftCard.check'), href: balancePath }] }
+        : {},
+  }),
+  shopperOrderDocuments.fill({
+    async render({ i18n, node }, access) {
+      const { order } = access.found
+      if (!isCardPurchase(order)) return ''
+      const isOwnConfirmation = access.wantsConfirmation && access.link === null
+      const cart = isOwnConfirmation ? await bestEffort(node.carts.view(order.user)) : null
+      const print = buttonLink(orderPath(access, '/gift-cards'), i18n.t('giftCard.print'), 'secondary')
+      return [
+        order.payment === 'paid' ? paragraph(print) : '',
+        cart?.items.length ? quietNotice(textLink('/cart', i18n.t('giftCard.rest'))) : '',
+      ]
+    },
+  }),
+]

@@ -1,0 +1,52 @@
+/** The parts of the admin's refund forms that concern gift cards and store credit. */
+
+import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
+import { hidden, paragraph, secondaryButton, submitButton } from '#http/core/ui/components.ts'
+import { disclosure } from '#http/core/ui/forms/fields.ts'
+import { formatAmount } from '#http/core/ui/forms/numbers.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { listCardRows, offersStoreCredit, previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
+import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
+import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
+import { stepForm } from './components.ts'
+
+/** What staff confirm by choosing store credit. */
+export const storeCreditLabel = msg(
+  'The customer has agreed to store credit, which is emailed as a gift card.',
+)
+
+/** Renders what a refund gives to each card, and the `manual` rest that staff must send themselves. */
+export function cardSharesHtml(
+  { branding: { admin } }: AppContext,
+  order: OrderRecord,
+  shares: CardShare[],
+  manual = 0,
+): Html[] {
+  const texts = listCardRows(admin, order, shares).map((row) => t('{label} gets {value}.', row))
+  if (texts.length > 0 && manual > 0)
+    texts.push(t('Send only the other {amount} yourself.', { amount: admin.money(manual, order.currency) }))
+  return texts.map((text) => paragraph(text))
+}
+
+/**
+ * Renders the forms for the refund that is `due`. `moneyForms` are left out if gift cards get all of it, and
+ * are otherwise followed by the offer of store credit.
+ */
+export async function withCardRefunds(shop: AppContext, order: OrderRecord, due: number, moneyForms: Html) {
+  const giftCards = await previewCardRefund(shop, order, due)
+  const money = due - sumCards({ giftCards })
+  const amount = formatAmount(due, shop.i18n.locale, shop.node.currency.resolve(order.currency).digits)
+  const form = (isStoreCredit: string, ...content: Html[]): Html =>
+    stepForm(shop, order, 'refunded', hidden({ amount, toCards: 'true', isStoreCredit }), ...content)
+  const label = t('Refund {amount}', { amount: shop.i18n.money(due, order.currency) })
+  const shares = cardSharesHtml(shop, order, giftCards)
+  if (money === 0 && due > 0) return await html`${shares} ${form('', submitButton(label))}`
+  const credit = form('true', paragraph(t(storeCreditLabel)), secondaryButton(label))
+  const offer =
+    due > 0 && offersStoreCredit(shop, order) ? disclosure(t('Refund as store credit'), credit) : ''
+  return await html`${cardSharesHtml(shop, order, giftCards, isPaidAtGateway(order) ? 0 : money)}
+  ${moneyForms} ${offer}`
+}

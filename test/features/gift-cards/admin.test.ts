@@ -1,0 +1,203 @@
+/** What staff and tills do with gift cards, and what the books say about them. */
+
+import { describe, expect, test } from 'vitest'
+import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
+import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { readMails } from '#test/http/shop/mail/mailbox.ts'
+import { callAdmin, euros, issue, order, readBalance, startCardShop, toWords } from './card-shop.ts'
+
+const pay = (app: TestNode, id: string, amount: number) =>
+  callAdmin(app, `orders/${id}/payments`, { reference: 'bank', amount: euros(amount) })
+const lookUp = (app: TestNode, code: string) => callAdmin(app, 'gift-cards/lookup', { code })
+const readSecret = ({ text }: { text: string }): string => /class="secret" value="([^"]+)"/.exec(text)![1]!
+
+/** Fills in the refund form. Returns its summary, and the function that confirms it. */
+async function draftRefund(clerk: AdminClient, id: string, fields: Record<string, string>) {
+  const path = `/admin/orders/${id}/refund`
+  const form = { ...readFormFields((await clerk.get(path)).text, 'refund'), ...fields }
+  const page = await clerk.post(path, form)
+  const confirm = /name="confirm" value="([^"]+)"/.exec(page.text)![1]!
+  return { summary: toWords(page), confirm: (more = {}) => clerk.post(path, { ...form, ...more, confirm }) }
+}
+
+test('staff issue, find, correct, replace and close a card, once each, and the audit log says so', async () => {
+  const { app } = await startCardShop()
+  const clerk = await AdminClient.at(app)
+  const form = { key: 'k', amount: '50', currency: 'EUR', email: 'bo@example.org' }
+  const code = readSecret(await clerk.post('/admin/gift-cards/new', form))
+  expect(readSecret(await clerk.post('/admin/gift-cards/new', form))).toBe(code)
+  const path = (await clerk.post('/admin/gift-cards', { q: code })).headers.get('location')!
+  for (const q of ['bo@example.org', code.slice(-4)])
+    expect((await clerk.get(`/admin/gift-cards?q=${q}`)).text).toContain(path)
+
+  const correction = { key: 'c', sign: '-1', amount: '26.90', note: 'Lost order' }
+  for (const _ of [1, 2]) await clerk.post(path, correction)
+  expect(toWords(await clerk.get(path))).toContain('Corrected Lost order −€26.90 €23.10')
+  expect((await clerk.post(path, { ...correction, key: 'd' })).status).toBe(409)
+
+  const replaced = readSecret(await clerk.post(`${path}/replace`, { key: 'r', email: '' }))
+  expect((await lookUp(app, code)).status).toBe(404)
+  await clerk.post(`${path}/close`, {})
+  expect((await lookUp(app, replaced)).json).toMatchObject({ status: 'closed', balance: euros(0) })
+  expect(toWords(await clerk.get('/admin/audit-log?type=gift-card'))).toMatch(
+    /closed.*code replaced.*corrected.*issued/,
+  )
+})
+
+test('a till’s repeated requests issue and debit once, and a debit needs the balance and the currency', async () => {
+  const { app } = await startCardShop()
+  const card = await issue(app, 5_000, { reference: 'receipt-1' })
+  expect(await issue(app, 5_000, { reference: 'receipt-1' })).toEqual(card)
+  const debit = (reference: string, amount: object) =>
+    callAdmin(app, `gift-cards/${card.id}/debits`, { reference, amount })
+  for (const _ of [1, 2])
+    expect((await debit('receipt-2', euros(2_000))).json).toMatchObject({
+      amount: euros(-2_000),
+      balance: euros(3_000),
+    })
+  expect((await debit('receipt-2', euros(1))).json['type']).toBe('/problems/key-reused')
+  expect((await debit('receipt-3', euros(3_001))).json['type']).toBe('/problems/gift-card-changed')
+  expect((await debit('receipt-3', { amount: 1, currency: 'USD' })).status).toBe(400)
+  await callAdmin(app, `gift-cards/${card.id}/returns`, { reference: 'receipt-4', amount: euros(500) })
+  expect((await callAdmin(app, `gift-cards/${card.id}/movements`)).json['items']).toHaveLength(3)
+  expect(await readBalance(app, card.id)).toBe(3_500)
+})
+
+describe('an order’s page', () => {
+  test('the refund form says what goes to the card, and what staff must send', async () => {
+    const { app } = await startCardShop()
+    const clerk = await AdminClient.at(app)
+    const card = await issue(app, 5_000)
+    const { id } = await order(app, { JACKET: 1 }, [card.code])
+    await pay(app, id, 10_000)
+    const preview = await callAdmin(app, `orders/${id}/refunds/preview`, {
+      lines: [{ line: 0, quantity: 1 }],
+    })
+    expect(preview.json).toMatchObject({ amount: euros(15_000), giftCards: [{ amount: euros(5_000) }] })
+    const { summary, confirm } = await draftRefund(clerk, id, { 'quantity-0': '1' })
+    expect(summary).toContain(`…${card.code.slice(-4)} gets €50.00. Send only the other €100.00 yourself.`)
+    expect((await confirm()).status).toBe(400)
+    expect((await confirm({ reference: 'back' })).status).toBe(303)
+    expect(await readBalance(app, card.id)).toBe(5_000)
+    expect((await readMails(app)).at(-1)!.text).toMatch(new RegExp(`…${card.code.slice(-4)}\\W+€50.00`))
+  })
+
+  test('staff pay what is due with a card, and refund a credit to it with one button', async () => {
+    const { app } = await startCardShop()
+    const clerk = await AdminClient.at(app)
+    const card = await issue(app, 5_000)
+    const { id } = await order(app, { BOOK: 1 })
+    expect((await clerk.post(`/admin/orders/${id}/gift-card`, { key: 'k', code: 'WRONG' })).status).toBe(404)
+    for (const _ of [1, 2]) await clerk.post(`/admin/orders/${id}/gift-card`, { key: 'k', code: card.code })
+    await callAdmin(app, `orders/${id}/credits`, { reference: 'dent', amount: euros(800) })
+    expect(toWords(await clerk.get(`/admin/orders/${id}`))).toContain('gets €8.00. Refund €8.00')
+    await clerk.post(`/admin/orders/${id}`, { status: 'refunded', key: 'r', amount: '8.00', toCards: 'true' })
+    expect(await readBalance(app, card.id)).toBe(3_110)
+  })
+})
+
+test('month-end’s debt equals the balances, and a card’s purchase is in no sum of sales', async () => {
+  const { app } = await startCardShop()
+  const clerk = await AdminClient.at(app)
+  await pay(app, (await order(app, { CARD: 1 })).id, 5_000)
+  const [code] = (await readMails(app)).flatMap(({ text }) => /(?:[\dA-Z]{4}-){3}[\dA-Z]{4}/.exec(text) ?? [])
+  const book = await order(app, { BOOK: 1 }, [code!])
+  await callAdmin(app, `orders/${book.id}/refunds`, { reference: 'mug', amount: euros(800) })
+  const jacket = await order(app, { JACKET: 1 })
+  await pay(app, jacket.id, 15_000)
+  const { summary, confirm } = await draftRefund(clerk, jacket.id, {
+    'quantity-0': '1',
+    isStoreCredit: 'true',
+  })
+  expect(summary).toContain('Store credit gets €150.00.')
+  for (const _ of [1, 2]) expect((await confirm()).status).toBe(303)
+  expect((await readMails(app)).filter(({ subject }) => subject.includes('store credit'))).toHaveLength(1)
+
+  const { json } = await callAdmin(app, 'month-end')
+  expect(json['giftCards']).toMatchObject([
+    {
+      opening: euros(0),
+      sold: euros(5_000),
+      credited: euros(15_000),
+      spent: euros(-2_690),
+      returned: euros(800),
+      closing: euros(18_110),
+    },
+  ])
+  expect((await callAdmin(app, 'gift-cards')).json['items']).toMatchObject([
+    { balance: euros(15_000) },
+    { balance: euros(3_110) },
+  ])
+  expect(json['total']).toMatchObject({ gross: euros(1_890) })
+  expect(JSON.stringify([json['rows'], json['taxes']])).not.toContain('voucher')
+  expect((await callAdmin(app, 'month-end/export?table=gift-cards')).text).toContain(
+    'EUR,0.00,50.00,0.00,150.00,-26.90,8.00,0.00,0.00,181.10',
+  )
+  expect(toWords(await clerk.get('/admin/month-end'))).toContain('Closing €181.10')
+  expect((await callAdmin(app, 'customers')).json['items']).toMatchObject([{ spent: euros(1_890) }])
+  const report = await callAdmin(app, 'reports/sales')
+  expect(report.json['totals']).toMatchObject({ orders: 1, grossSales: euros(1_890) })
+})
+
+describe('imports', () => {
+  const send = (app: TestNode, path: string, body: string) =>
+    fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin, type: 'text/csv', body })
+  const file = [
+    'Code;Initial Balance;Current Balance;Email;Enabled?',
+    'XMAS-2026-A1;50,00;1.012,50 €;;true',
+    '•••• •••• •••• 7k2m;20,00;20,00;bo@example.org;true',
+    'SPENT-000001;20,00;0,00;;true',
+    'OFF-00000001;20,00;20,00;;false',
+  ].join('\r\n')
+
+  test('open cards keep their codes or get new ones by e-mail, and a repeated import adds nothing', async () => {
+    const { app } = await startCardShop()
+    const counts = { created: 2, mailed: 1, unchanged: 0, skipped: 2, ignoredColumns: ['Initial Balance'] }
+    for (const query of ['?dryRun', ''])
+      expect((await send(app, `gift-cards/import${query}`, file)).json).toEqual(counts)
+    const { json: card } = await lookUp(app, 'xmas2026a1')
+    expect(card['balance']).toMatchObject(euros(101_250))
+    expect((await readMails(app)).map(({ to }) => to)).toEqual(['bo@example.org'])
+    const later = file.replace('20,00;bo', '5,00;bo').replace('1.012,50', '3,00')
+    expect((await send(app, 'gift-cards/import', later)).json).toMatchObject({ created: 0, unchanged: 2 })
+    expect((await callAdmin(app, 'gift-cards')).json['items']).toHaveLength(2)
+  })
+
+  test.each([
+    ['XXXX-XXXX-XXXX-1234,5', 'needs its whole code'],
+    ['1.23457E+15,5', 'needs its whole code'],
+    ['GOOD-CODE-1,6', 'also in line 2'],
+    ['OTHER-CODE-1,-5', 'not an amount'],
+    ['OTHER-CODE-1,$5', 'currency'],
+    ['OTHER-CODE-1,1.250', 'can mean'],
+  ])('the line %s stops the whole import, without quoting a code', async (line, reason) => {
+    const { app } = await startCardShop()
+    const { text } = await send(app, 'gift-cards/import', `Code,Balance\nGOOD-CODE-1,5\n${line}\n`)
+    expect(text).toMatch(new RegExp(`line 3: .*${reason}`))
+    expect(text).not.toMatch(/CODE-1|1234/)
+    expect((await callAdmin(app, 'gift-cards')).json['items']).toEqual([])
+  })
+
+  test('a Shopify product becomes a gift card only in a shop that has confirmed how cards are taxed', async () => {
+    const { app } = await startCardShop()
+    const products = 'Handle,Title,Variant Price,Status,Gift Card\nvoucher,Voucher,25.00,active,true\n'
+    for (const isMultiPurpose of [false, true]) {
+      await app.node.settings.update(giftCardSetting, () => ({ isMultiPurpose }))
+      await send(app, 'import', products)
+      const { json } = await callAdmin(app, 'products/voucher')
+      expect(json['status']).toBe(isMultiPurpose ? 'active' : 'draft')
+      expect(json['isGiftCard']).toBe(isMultiPurpose || undefined)
+    }
+    const exported = (await callAdmin(app, 'export?format=csv')).text
+    expect(exported).toMatch(/^voucher,.*,TRUE$/m)
+  })
+})
+
+test('the product form marks a gift card', async () => {
+  const { app } = await startCardShop()
+  const clerk = await AdminClient.at(app)
+  const form = readFormFields((await clerk.get('/admin/products/mug')).text, 'product-edit')
+  await clerk.post('/admin/products/mug', { ...form, isGiftCard: 'true' })
+  expect((await callAdmin(app, 'products/mug')).json['isGiftCard']).toBe(true)
+})

@@ -31,7 +31,13 @@ const optionalCss = new Map(
 )
 
 /** What the scripts may use although an old browser lacks it, and what that browser does instead. */
-const optionalApis = new Map([['http/core/ui/assets/worker.js: keepalive', 'it loads a photo with its page']])
+const optionalApis = new Map([
+  ['http/core/ui/assets/worker.js: keepalive', 'it loads a photo with its page'],
+  ...['serverTiming', 'name', 'description'].map(
+    (api) =>
+      [`http/core/ui/layouts/shop.js: ${api}`, 'after Back, it compares only its cached page'] as const,
+  ),
+])
 
 const files = repositoryFiles().filter((path) => /^(http|features)\//.test(path))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')

@@ -71,6 +71,8 @@ const requiredEvents = [
   'second restores',
   'open orders restored',
   'plain shops',
+  'orders paid by gift card',
+  'refunds to gift cards',
   'slow hosts checked',
   'starts with other rules',
   'documents read twice',

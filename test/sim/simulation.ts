@@ -30,6 +30,7 @@ import { PrivacyOfficer } from './clients/privacy-officer.ts'
 import { RecordEditor } from './clients/record-editor.ts'
 import { SimShopper } from './clients/shopper.ts'
 import { StoreManager } from './clients/store-manager.ts'
+import { Till } from './clients/till.ts'
 import { drawClusterOptions } from './cluster-options.ts'
 import { attachFaultyBucket } from './faults/bucket-faults.ts'
 import { breaksMajority, findSoleReplicas } from './faults/losses.ts'
@@ -103,6 +104,7 @@ class Simulation {
   readonly consumers: EventConsumers
   readonly mailboxes: Mailboxes
   readonly cashier: Cashier
+  readonly till: Till
   readonly clerk: Clerk
   readonly uploader: ImageUploader
   readonly editor: RecordEditor
@@ -123,6 +125,8 @@ class Simulation {
     this.merchant = new Merchant(this.cluster, this.client, random.fork('shop'))
     const office = new Client(this.cluster, random.fork('office'), this.tally)
     this.manager = new StoreManager(this.cluster, office, random.fork('manager'))
+    const store = new Client(this.cluster, random.fork('store’s requests'), this.tally)
+    this.till = new Till(this.cluster, store, random.fork('gift cards'))
     const count = 5 + random.below(4)
     this.shoppers = Array.from({ length: count }, (_, index) =>
       this.#shopper(`s${index + 1}`, index % 3 === 0),
@@ -200,6 +204,7 @@ class Simulation {
     this.editor.check()
     checkOrders(cluster, this.shoppers)
     this.cashier.check()
+    this.till.check()
     this.clerk.check()
     this.officer.check()
     checkCatalogRows(cluster)
@@ -248,6 +253,7 @@ class Simulation {
       this.consumers.run(shouldContinue),
       this.mailboxes.run(shouldContinue),
       this.cashier.run(shouldContinue),
+      this.till.run(() => this.manager.isOpen && shouldContinue()),
       this.clerk.run(shouldContinue),
       this.uploader.run(shouldContinue),
       this.officer.run(shouldContinue),
@@ -382,9 +388,9 @@ class Simulation {
   }
 
   #shopper(name: string, hasAccount: boolean, Shopper = SimShopper): SimShopper {
-    const { cluster, client, merchant: shop, manager } = this
+    const { cluster, client, merchant: shop, manager, till } = this
     const random = cluster.random.fork(name)
-    return new Shopper({ name, cluster, client, shop, manager, random, hasAccount })
+    return new Shopper({ name, cluster, client, shop, manager, till, random, hasAccount })
   }
 
   result(): SimulationResult {

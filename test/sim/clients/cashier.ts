@@ -229,10 +229,11 @@ export class Cashier {
       ...this.#disputes.map(({ id }) => id),
     ])
     for (const { id, history } of orders.values())
-      for (const { status, reference, exchange } of history)
+      for (const { status, reference, exchange, giftCards } of history)
         if (
           ['paid', 'refunded', 'credited'].includes(status) &&
-          exchange === undefined &&
+          // The till checks the entries of gift cards.
+          (exchange ?? giftCards) === undefined &&
           !references.has(reference)
         )
           this.#cluster.violation(`P2: ${id} is ${status} without a request`)

@@ -21,6 +21,8 @@ export type SimShopperOptions = {
   client: Client
   shop: Merchant
   manager: StoreManager
+  /** The source of gift cards, if the shopper uses any. */
+  till?: { drawPayments(total: number): Promise<OrderRequest['giftCards']> }
   random: SeededRandom
   /** Whether the shopper eventually registers an account. */
   hasAccount: boolean
@@ -272,6 +274,7 @@ export class SimShopper {
       hash: random.chance(0.8) ? quoted.hash : '*',
       ...choices,
     }
+    request.giftCards = await this.#options.till?.drawPayments(quoted.total)
     if (random.chance(0.3)) request.note = `for ${this.name}`
     // Only accounts give an e-mail address: erasing a guest's order would also erase the guest.
     if (this.isAccount) request.contact = { ...choices.contact, email: `${request.key}@${this.name}.test` }

@@ -6,7 +6,7 @@
 
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
-import type { AppContext } from '#http/core/context.ts'
+import { hasRoute, type AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
@@ -93,12 +93,17 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
   const repeatChanges = tHtml(
     'Repeat your own lost changes. <strong>API keys that you revoked since the backup are back</strong>, and bank details, webhooks, prices, exchange rates, discount codes and stock are as they were then.',
   )
+  const correctCards = tHtml(
+    '<a>Gift cards</a> have got back what they spent since the backup, so new orders that older cards pay are held too. Take off what your copies of the lost orders name, and let your tills repeat their debits.',
+    { a: linkTo('/admin/gift-cards') },
+  )
   return html`<p>${intro}</p>
     <ol>
       <li>${compareOrders}</li>
       <li>${recordMissing}</li>
       <li>${checkMailbox}</li>
       <li>${repeatChanges}</li>
+      ${hasRoute(shop, '/admin/gift-cards') ? html`<li>${correctCards}</li>` : ''}
       <li>${t('Release the orders. Finish the review when nothing is left to record.')}</li>
     </ol>
     <form method="post" class="selectable" action="${reviewPath}">

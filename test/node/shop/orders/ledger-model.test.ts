@@ -20,9 +20,11 @@ import type { OrderPageQuery } from '#node/shop/orders/requests.ts'
 import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
+import { issueCard, toHash } from '#test/features/gift-cards/node/card-shop.ts'
 import { reportSales, runReport } from '#test/fixtures/reports.ts'
 import { replace, variant, variantId } from '#test/fixtures/stores.ts'
 import { cases, seed } from '#test/harness/settings.ts'
+import { checkCards, toCardOrder } from '#test/sim/checkers/cards.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
 import type { OrderId } from '#util/ids.ts'
 import { sum } from '#util/lists.ts'
@@ -229,6 +231,63 @@ test('in random order histories with a gift, no exchange drops the gift, and the
     }
   }
   expect(movedCount).toBeGreaterThanOrEqual(cases(10, 0))
+})
+
+/** Returns the story's gift cards, and what its orders say about them. */
+function readCardBooks({ shop, models }: Story) {
+  const { giftCards } = shop.voter.shop
+  const cards = giftCards.page({ limit: 100 }).items.map(({ id, balance }) => {
+    return { id, balance, movements: giftCards.pageMovements({ card: id, limit: 100 }).items.toReversed() }
+  })
+  return { cards, orders: [...models.keys()].map((id) => toCardOrder(shop.get(id))), debits: [] }
+}
+
+/** Pays up to `max` of what is due for each order with a new gift card. */
+function payWithCards({ shop, models }: Story, max: number): void {
+  for (const [order, model] of models) {
+    const amount = Math.min(max, getAmountDue(shop.get(order)))
+    if (amount === 0) continue
+    shop.run({ kind: 'gift-card.pay', order, hash: toHash(issueCard(shop, max, shop.get(order).currency)) })
+    model.held += amount
+    model.addChargeback(-amount)
+  }
+}
+
+test('in random order histories with gift cards, the cards match the orders, get a refund only after all money, and never become money', () => {
+  // The story expects to withdraw a refund at Stripe, but what has gone to a card stays there.
+  const events = [...moneyEvents, ...goodsEvents, ...otherEvents, 'refund', 'refund'] as const
+  let returnedCount = 0
+  for (let run = seed; run < seed + cases(300, 16); run += 1) {
+    const story = new Story(run)
+    const sumMoney = (): number =>
+      sum([...story.models.values()].map(({ held }) => held)) -
+      sum(readCardBooks(story).orders.map(({ paid, refunded }) => paid - refunded))
+    for (let step = 0; step < 30; step += 1) {
+      if (step % 6 === 0) payWithCards(story, 1_000 * (1 + ((run + step) % 30)))
+      const event = story.draw(events.filter((name) => name !== 'refundAtStripe'))
+      const [before, money] = [readCardBooks(story).orders, sumMoney()]
+      const isRefund = event.name === 'refund'
+      story.apply(event)
+      try {
+        const books = readCardBooks(story)
+        expect([...checkCards(books)]).toEqual([])
+        for (const [at, { id, refunded }] of books.orders.entries()) {
+          const returned = refunded - (before[at]?.refunded ?? 0)
+          if (returned === 0) continue
+          returnedCount += 1
+          if (!isRefund) story.models.get(id as OrderId)!.held -= returned
+          // Only a cancellation refunds without being asked.
+          const isDue = isRefund ? sumMoney() <= 0 : story.shop.get(id as OrderId).status === 'cancelled'
+          expect(isDue, 'the cards’ turn').toBe(true)
+        }
+        expect(sumMoney(), 'the money').toBeGreaterThanOrEqual(isRefund ? Math.min(0, money) : -Infinity)
+        expectLikeModel(story)
+      } catch (error) {
+        throw new Error(`seed ${run}: ${JSON.stringify(story.applied.slice(-8))}`, { cause: error })
+      }
+    }
+  }
+  expect(returnedCount).toBeGreaterThan(0)
 })
 
 test('a payment event and a goods event, such as a chargeback and a shipment, give the same balances in either sequence', () => {

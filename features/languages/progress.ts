@@ -200,12 +200,13 @@ export class Progress {
       const state: State | null = !row || row.value === 1 ? null : own ? 'translated' : 'outdated'
       return { entryId: row?.id ?? undefined, state }
     }
+    const slice = shop.node.createTimeSlice(productsPerSlice)
     for (const [sharedId, original] of product === undefined ? this.#others : indexProduct(shop, product)) {
+      await slice.step()
       const { id, state, place } = readText(shop, this.locale, original)
       add(id, state, () => findKind(place), match(id).entryId ?? match(sharedId).entryId)
     }
     if (product !== undefined) return listed
-    const slice = shop.node.createTimeSlice(productsPerSlice)
     /** The shared ids of the texts for which some product has its own entry or edit. */
     const owned = new Set<string>()
     for (const rows of [entries, edits])

@@ -34,6 +34,8 @@ const textLimits = [
   ['seoDescription', 'SEO descriptions', 2_000],
 ] as const
 const listLengthMax = 250
+/** No more tags of a cell are read, because far fewer are kept. */
+const tagsReadMax = 10_000
 const urlLengthMax = 2_000
 
 function shorten(text: string, lengthMax: number, name: string, warn: Warn): string {
@@ -92,7 +94,9 @@ function fitFields(given: FileProduct['fields'], before: ProductFields | null, w
       'Texts have characters such as "Ã©", which were kept. A program has probably misread the file as it opened it.',
     )
   if (tags !== undefined)
-    fields.tags = fitList([...new Set(tags)], 'tags', warn).map((tag) => shorten(tag, 255, 'Tags', warn))
+    fields.tags = fitList([...new Set(tags.slice(0, tagsReadMax))], 'tags', warn).map((tag) =>
+      shorten(tag, 255, 'Tags', warn),
+    )
   return fields
 }
 

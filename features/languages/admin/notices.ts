@@ -17,6 +17,8 @@ import { describeProgress, toTextsHref } from './languages.ts'
 
 /** The most edits of one language that the dashboard looks at. */
 const checkedEditsMax = 200
+/** How many texts of a product are looked up between yields to the event loop. */
+const textsPerSlice = 1_000
 
 /**
  * Asks after a form was saved whether the translations of the texts that it has edited are still right. The
@@ -60,11 +62,15 @@ export const productTranslations = productSections.fill({
     save: async () => null,
     async render({ handle }) {
       const originals = [...indexProduct(shop, handle).values()]
-      const items = listLocales(shop).map((locale) => {
+      const slice = shop.node.createTimeSlice(textsPerSlice)
+      const items = await Array.fromAsync(listLocales(shop), async (locale) => {
         const counts = { missing: 0, outdated: 0, translated: 0, unused: 0 }
-        for (const original of originals) counts[readText(shop, locale, original).state] += 1
+        for (const original of originals) {
+          await slice.step()
+          counts[readText(shop, locale, original).state] += 1
+        }
         const link = textLink(toTextsHref(locale, { product: handle }), nameLanguage(locale))
-        return html`<li>${link}: ${describeProgress(counts)}</li>`
+        return await html`<li>${link}: ${describeProgress(counts)}</li>`
       })
       const list = html`<ul class="plain-list">
         ${items}

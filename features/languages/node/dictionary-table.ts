@@ -81,6 +81,15 @@ export class DictionaryTable {
     )
   }
 
+  /** Returns the `locales` for which `findId` finds an entry. It takes one query, however many they are. */
+  listHaving(locales: readonly string[], id: string): string[] {
+    const sql =
+      'SELECT DISTINCT kind FROM records WHERE kind IN (SELECT value FROM json_each(?)) AND id IN (?, ?)'
+    const generalId = toSharedId(id) === id ? toGeneralId(id) : id
+    const kinds = this.#connection.column<string>(sql, JSON.stringify(locales.map(toKindName)), id, generalId)
+    return kinds.map((kind) => kind.slice(kindPrefix.length))
+  }
+
   /** Returns whether a language has an entry for this id, or for an earlier wording of its text. */
   hasOwn(locale: string, id: string): boolean {
     return [id, ...(this.getEdit(id)?.earlier ?? [])].some((one) => this.findId(locale, one))

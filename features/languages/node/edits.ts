@@ -210,7 +210,7 @@ export class EditRecorder {
     const dictionaries = this.#dictionaries
     const { earlier: older = [], corrected = [] } = dictionaries.getEdit(previous) ?? {}
     const isMissed = (one: string): boolean =>
-      locales.some((locale) => dictionaries.findId(locale, one) && !dictionaries.findId(locale, id))
+      dictionaries.listHaving(locales, one).some((locale) => !dictionaries.findId(locale, id))
     const missed = [previous, ...older].filter(isMissed).slice(0, earlierMax)
     // Another product may already read its translations through an edit to the same wording.
     const earlier = missed.length > 0 && dictionaries.getEdit(id)?.corrected.length ? [] : missed

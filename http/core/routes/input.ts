@@ -4,7 +4,13 @@ import { hash } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Context } from 'hono'
 import { z } from 'zod'
-import { formFieldsMax, jsonDepthMax, jsonFieldsMax, jsonSizeBytesMax } from '#http/core/limits.ts'
+import {
+  formFieldsMax,
+  jsonDepthMax,
+  jsonFieldsMax,
+  jsonSizeBytesMax,
+  largeJsonSizeBytesMax,
+} from '#http/core/limits.ts'
 import { stripBom } from '#util/bom.ts'
 import { SoukError } from '#util/errors.ts'
 import {
@@ -268,6 +274,12 @@ export function decodeText(bytes: Uint8Array, what: string): string {
  * infinite numbers, or strings that cannot be stored.
  */
 export function parseJson(text: string, what: string): unknown {
+  // A longer text is a line of an import. JSON.parse would take most of a second for its millions of values.
+  if (
+    text.length > largeJsonSizeBytesMax &&
+    text.replaceAll(/\\./g, '').replaceAll(/"[^"]*"|\s+/g, '').length > largeJsonSizeBytesMax
+  )
+    throw invalidRequest(withValues('{what} has too many values', { what: nested(what) }))
   let value: unknown
   try {
     value = JSON.parse(stripBom(text))
@@ -281,7 +293,10 @@ export function parseJson(text: string, what: string): unknown {
   }
   const invalid = findForbidden(value, [])
   if (invalid !== null)
-    throw invalidRequest(atField(nested(what), atField(invalid.path, invalid.message)), [invalid])
+    throw invalidRequest(
+      atField(nested(what), invalid.path ? atField(invalid.path, invalid.message) : invalid.message),
+      [invalid],
+    )
   return value
 }
 

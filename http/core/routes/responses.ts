@@ -19,7 +19,7 @@ export type FileFormat = keyof typeof fileTypes
 export type ExportPart = string | { readonly id: string; readonly format: () => string }
 /** Smaller pieces of a download are joined into chunks of at least this length. */
 const chunkLengthMin = 16 * 1024
-/** A download yields to the event loop after this many pieces. An order as CSV takes up to 0.5 ms. */
+/** A download yields to the event loop after this many pieces, and after each long piece. */
 const textsPerTick = 25
 
 /**
@@ -30,7 +30,7 @@ export async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Ui
   let count = 0
   let waiting = ''
   for await (const text of texts) {
-    if (++count % textsPerTick === 0) await setImmediate()
+    if (++count % textsPerTick === 0 || text.length >= chunkLengthMin) await setImmediate()
     waiting += text
     if (waiting.length < chunkLengthMin) continue
     yield Buffer.from(waiting)

@@ -28,9 +28,12 @@ export function toNameKey(name: string): string {
   return name.toLowerCase().replaceAll(/\s+/g, ' ').trim()
 }
 
+/** No more lines of a text are read, because far fewer values are already refused. */
+const linesMax = 10_000
+
 /** Splits a text that has one value on each line. Commas can't separate values, because "0,5 l" has one. */
 export function splitLines(lines: string): string[] {
-  return lines.split(/[\r\n]/).flatMap((line) => line.trim() || [])
+  return lines.split(/[\r\n]+/, linesMax).flatMap((line) => line.trim() || [])
 }
 
 function checkAttribute({ name, values }: Attribute): Message | null {

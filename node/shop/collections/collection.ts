@@ -101,7 +101,7 @@ type Normalize = (name: string) => string
  * Caches the normalized form of each list in a filter (categories, vendors or tags), per normalization
  * function.
  */
-const normalizedLists = new WeakMap<Normalize, WeakMap<readonly string[], readonly string[]>>()
+const normalizedLists = new WeakMap<Normalize, WeakMap<readonly string[], ReadonlySet<string>>>()
 
 /**
  * Returns a function that tests whether a collection's filter matches `product`. It does not check the
@@ -112,13 +112,12 @@ export function createFilterTest(
   fold: Normalize = normalize,
 ): (filter: ScopeFilter) => boolean {
   const lists = normalizedLists.getOrInsertComputed(fold, () => new WeakMap())
+  const toSet = (names: readonly string[]) => new Set(names.map(fold))
   const allows = (wanted: readonly string[], names: ReadonlySet<string>): boolean =>
-    wanted.length === 0 ||
-    lists.getOrInsertComputed(wanted, () => wanted.map(fold)).some((one) => names.has(one))
-  const toSet = (...names: string[]) => new Set(names.map(fold))
-  const categories = toSet(product.category)
-  const vendors = toSet(product.vendor)
-  const tags = toSet(...product.tags)
+    wanted.length === 0 || !lists.getOrInsertComputed(wanted, toSet).isDisjointFrom(names)
+  const categories = toSet([product.category])
+  const vendors = toSet([product.vendor])
+  const tags = toSet(product.tags)
   const amounts = [...new Set(product.variants.map(({ price }) => price.amount))]
   return (filter) =>
     allows(filter.categories, categories) &&

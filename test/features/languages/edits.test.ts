@@ -2,6 +2,7 @@
 
 import { expect, test, vi } from 'vitest'
 import { Dictionary, editRecords } from '#features/languages/dictionary.ts'
+import { DictionaryTable } from '#features/languages/node/dictionary-table.ts'
 import { toEntryId } from '#features/languages/node/entry-ids.ts'
 import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
@@ -356,4 +357,24 @@ test('an edit reaches a non-voter, and survives a restore', async () => {
   await vi.waitFor(() => expect(readAll()).toEqual(new Set([lamp.translation])), waitTimeoutMs)
   const restored = await restoredCluster(await takeBackup(app.host), { nodes: 1 })
   expect(find({ node: restored.hosts[0]!.api }, 'Brass  Lamp')).toBe(lamp.translation)
+})
+
+test('renaming values takes as many queries with six dictionaries as with one', async () => {
+  const { app } = await start()
+  const rename = (word: string) =>
+    putProduct(app, 'sock', {
+      variants: Array.from({ length: 200 }, (_, at) => ({ price, options: { Size: `${word} ${at}` } })),
+    })
+  await rename('First')
+  using each = vi.spyOn(DictionaryTable.prototype, 'findId')
+  using all = vi.spyOn(DictionaryTable.prototype, 'listHaving')
+  const countQueries = async (word: string): Promise<number> => {
+    for (const spy of [each, all]) spy.mockClear()
+    await rename(word)
+    return each.mock.calls.length + all.mock.calls.length
+  }
+  const withOne = await countQueries('Second')
+  for (const locale of ['de', 'es', 'it', 'nl', 'sv']) await translate(app, locale, { Mug: locale })
+  expect(withOne).toBeGreaterThanOrEqual(200)
+  expect(await countQueries('Third')).toBe(withOne)
 })

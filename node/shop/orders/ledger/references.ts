@@ -39,22 +39,23 @@ export function findByReference(order: HasHistory, change: Named) {
   )
   if (event === undefined) return { index: -1, isUndone: false }
   // A refund whose credit alone was voided still stands, because its money has moved.
-  const isVoided = (event.isVoided && to !== 'refunded') || isMoneyVoided(order, event)
+  const isVoided = (event.isVoided && to !== 'refunded') || listVoidedMoney(order).has(event)
   return {
     index: event.index,
     isUndone: 'reverses' in event ? findVoidable(order, change) !== undefined : isVoided,
   }
 }
 
-function isMoneyVoided(order: HasHistory, event: HistoryEvent): boolean {
-  return listEvents(order).some((one) => 'reverses' in one && one.reverses === event && one.by === 'admin')
+function listVoidedMoney(order: HasHistory): Set<HistoryEvent | undefined> {
+  return new Set(
+    listEvents(order).map((one) => ('reverses' in one && one.by === 'admin' ? one.reverses : undefined)),
+  )
 }
 
 /** Returns an order's payments, refunds and chargebacks, except those that staff have voided. */
 export function listTransfers(order: HasHistory) {
-  return listEventsOf(order, 'paid', 'refunded', 'charged-back').filter(
-    (event) => !isMoneyVoided(order, event),
-  )
+  const voided = listVoidedMoney(order)
+  return listEventsOf(order, 'paid', 'refunded', 'charged-back').filter((event) => !voided.has(event))
 }
 
 /**

@@ -10,7 +10,7 @@ import { isAborted, isOpenStatus, getLedger, replayCurrent, type LedgerOrder } f
  * `returned` after that. `removed` are the dropped units of an order that stayed open, and `takenBack` are
  * the returned units that their credit has restocked. `restocked` are all units that a credit has restocked.
  */
-function countCredited(order: LedgerOrder) {
+function replayCredited(order: LedgerOrder) {
   const counts = order.lines.map(({ quantity }) => ({
     quantity,
     credited: 0,
@@ -44,6 +44,14 @@ function countCredited(order: LedgerOrder) {
     }
   }
   return counts
+}
+
+/** The counts of each order that is still in memory. A change copies an order, and never mutates it. */
+const counted = new WeakMap<LedgerOrder, ReturnType<typeof replayCredited>>()
+
+/** Like `replayCredited`, but replays each order only once. An order's page asks dozens of times. */
+function countCredited(order: LedgerOrder) {
+  return counted.getOrInsertComputed(order, replayCredited)
 }
 
 /** Returns how many units of each line were returned or canceled. */

@@ -50,12 +50,13 @@ export function isUnshipping(event: HistoryEvent): boolean {
  */
 export function listAllShipments(order: Order, revision?: number): Shipment[] {
   const events = listEvents(order).slice(0, revision)
+  const undoingsByNumber = Map.groupBy(events.filter(isShipmentUndo), ({ shipment }) => shipment)
+  const collections = events.filter(({ kind }) => kind === 'collected')
   return events.filter(isShipment).map(({ shipment: number, index, at, lines, overshipped }) => {
-    const undoings = events.filter((event) => isShipmentUndo(event) && event.shipment === number)
+    const undoings = undoingsByNumber.get(number) ?? []
     const isCancelled = undoings.some((event) => lines.length === 0 || isUnshipping(event))
     const isOut = overshipped !== undefined && (isCancelled || undoings.length === 0)
-    const collection =
-      !isCancelled && events.find((event) => event.kind === 'collected' && event.index > index)
+    const collection = !isCancelled && collections.find((event) => event.index > index)
     return {
       number,
       at,
@@ -81,10 +82,13 @@ export function hasShipment(order: Order, revision?: number): boolean {
   return listShipments(order, revision).some(({ lines }) => lines.length > 0)
 }
 
-/** Returns the sum of `units` for each of the order's lines. */
-export function sumByLine({ lines }: Pick<OrderRecord, 'lines'>, units: readonly LineUnits[]): number[] {
+/** Returns the sum of the units in all `lists`, for each of the order's lines. */
+export function sumByLine(
+  { lines }: Pick<OrderRecord, 'lines'>,
+  ...lists: (readonly LineUnits[])[]
+): number[] {
   const sums = lines.map(() => 0)
-  for (const { line, quantity } of units) sums[line]! += quantity
+  for (const units of lists) for (const { line, quantity } of units) sums[line]! += quantity
   return sums
 }
 
@@ -95,10 +99,7 @@ export function toLineUnits(counts: readonly number[]): LineUnits[] {
 
 /** Returns how many units of each line are in shipments that are not canceled. A return does not lower it. */
 export function countShipped(order: Order, revision?: number): number[] {
-  return sumByLine(
-    order,
-    listShipments(order, revision).flatMap(({ lines }) => lines),
-  )
+  return sumByLine(order, ...listShipments(order, revision).map(({ lines }) => lines))
 }
 
 /**

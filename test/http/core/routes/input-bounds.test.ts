@@ -1,6 +1,7 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { formFieldsMax, jsonFieldsMax } from '#http/core/limits.ts'
+import { parseJson } from '#http/core/routes/input.ts'
 import { parseInput } from '#http/core/routes/parse-input.ts'
 import { asAdmin, fetchFrom, shareStockedShop } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
@@ -76,6 +77,14 @@ describe.for([
     const { text } = await fetchFrom(getShop().app, '/api/admin/import?dryRun=true', request)
     expect(text).toMatch(reason)
   })
+})
+
+test('a long line with millions of values is refused unparsed, and a long line of escaped text is parsed', () => {
+  using parse = vi.spyOn(JSON, 'parse')
+  const line = `[${'{},'.repeat(1_000_000)}0]`
+  expect(() => parseJson(line, 'the line')).toThrow('the line has too many values')
+  expect(parse.mock.calls.filter(([text]) => text === line)).toHaveLength(0)
+  expect(parseJson(`"${'\\u00e9\\"{'.repeat(300_000)}"`, 'the line')).toHaveLength(900_000)
 })
 
 describe('a form with too many fields is refused before it is parsed', () => {

@@ -5,7 +5,7 @@ import { isQRIBAN } from 'ibantools'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { factList, paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
+import { paragraph, table, textLink, warningNotice } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { pair, section } from '#http/core/ui/forms/fields.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
@@ -51,10 +51,12 @@ function currenciesHtml({ node }: AppContext): Html | '' {
       const none = node.payments.isPayable({ currency })
         ? '–'
         : warningNotice(t('No payment method takes this currency, so its orders are refused.'))
-      return [currency, names.join(', ') || none] as const
+      return [currency, names.join(', ') || none]
     })
   const hint = t('Bank transfer is offered only in a currency that has a bank account.')
-  return rows.length === 0 ? '' : section(t('Further currencies'), factList('facts', rows), hint)
+  return rows.length === 0
+    ? ''
+    : section(t('Further currencies'), table('list', [t('Currency'), t('Payment methods')], rows), hint)
 }
 
 function describeDeadline(minutes: number | null): string {

@@ -1,24 +1,26 @@
 /** Stripe moves only amounts in KWD that end in 0, although prices and typed amounts can end in any digit. */
 
 import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, followLink, guest, startShop } from '#test/fixtures/shop.ts'
+import { putCode } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, followLink, guest, startShop, type TestNode } from '#test/fixtures/shop.ts'
 import { signEvent, StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
 
 const kwd = (amount: number) => ({ amount, currency: 'KWD' })
 
-/** Starts a shop in KWD that takes only Stripe, with a paid order of three vases at 4.255. */
-async function start() {
+/** Starts a shop in KWD that takes only Stripe, with a paid order of three vases at `price`. */
+async function start(price = 4_255, prepare: (app: TestNode) => Promise<object> = async () => ({})) {
   const stripe = new StripeConnection()
   await stripe.gateway.load()
   const { account } = stripe
   const { app } = await startShop({ nodeConfig: { currency: 'KWD' }, stripe: stripe.gateway })
-  const vase = { title: 'Vase', variants: [{ sku: 'VASE', price: kwd(4_255) }] }
+  const vase = { title: 'Vase', variants: [{ sku: 'VASE', price: kwd(price) }] }
   await fetchFrom(app, '/api/admin/products/vase', { method: 'PUT', headers: asAdmin, json: vase })
+  const more = await prepare(app)
   const { token } = await guest(app)
   await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'VASE', quantity: 3 } })
-  const body = { hash: '*', paymentMethod: 'online', contact: { email: 'ada@example.org' } }
+  const body = { ...more, hash: '*', paymentMethod: 'online', contact: { email: 'ada@example.org' } }
   const { json } = await fetchFrom(app, '/api/orders', {
     token,
     headers: { 'idempotency-key': 'key' },
@@ -52,6 +54,18 @@ test('refunds of single items are rounded up, and together return exactly the pa
     expect((await call('/refunds', { reference, lines })).status).toBeLessThan(300)
   await expect.poll(read).toMatchObject({ status: 'refunded', refunded: kwd(12_760), balance: kwd(0) })
   expect(listRefunds()).toEqual([4_260, 4_260, 4_240])
+})
+
+test('an order from before feature level 4, whose discount is not rounded, is paid and refunded too', async () => {
+  const { account, call, read, listRefunds } = await start(4_250, async ({ host, node }) => {
+    host.stores.shop.pricing.amountStep = () => undefined
+    await putCode(node, 'SALE', { value: { type: 'percent', percent: '15' } })
+    return { discountCode: 'SALE' }
+  })
+  expect(await read()).toMatchObject({ status: 'paid', discount: kwd(1_913), credited: kwd(7) })
+  expect(account.sessions).toMatchObject([{ amount_total: 10_830 }])
+  await call('/refunds', { reference: 'a', lines: [{ line: 0, quantity: 1 }] })
+  await expect.poll(listRefunds).toEqual([3_620])
 })
 
 test('the API refuses an amount that Stripe can’t refund, unless staff have sent it themselves', async () => {

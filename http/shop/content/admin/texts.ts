@@ -35,6 +35,7 @@ const groupTitles: { readonly [group in TextGroup]: string } = {
   checkout: msg('Checkout'),
   shipping: msg('Shipping methods'),
   discount: msg('Discount codes'),
+  giftCard: msg('Gift cards'),
   address: msg('Addresses'),
   billing: msg('Company and billing address'),
   order: msg('Order page'),

@@ -43,7 +43,7 @@ function disagreement(cluster: ChaosCluster, views: readonly (View | null)[]): s
 }
 
 /** Reads all pages of a list from one node. */
-async function allPages<T>(cluster: ChaosCluster, host: Host, path: string): Promise<T[]> {
+export async function allPages<T>(cluster: ChaosCluster, host: Host, path: string): Promise<T[]> {
   const found: T[] = []
   let cursor: string | null = ''
   while (cursor !== null) {

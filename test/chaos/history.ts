@@ -3,6 +3,7 @@
  * the nodes' states and the final state. It is the checkers' only input.
  */
 
+import type { CardBooks } from '#test/sim/checkers/cards.ts'
 import type { TimelineRecord } from '#test/sim/checkers/timelines.ts'
 import type { AbilityName } from './harness/abilities.ts'
 import type { MailRecord, PaymentRecord } from './provider-records.ts'
@@ -40,6 +41,8 @@ export type Kind =
   | 'order.refund'
   /** A change of rates or stock. */
   | 'store.change'
+  /** The sale or the debit of a gift card at a till. */
+  | 'card.change'
   | 'guest'
   | 'register'
   | 'login'
@@ -298,6 +301,7 @@ type FinalLine =
       readonly atMs: number
     }
   | { readonly type: 'final'; readonly of: 'payments'; readonly record: PaymentRecord; readonly atMs: number }
+  | { readonly type: 'final'; readonly of: 'cards'; readonly record: CardBooks; readonly atMs: number }
   | { readonly type: 'final'; readonly of: 'mail'; readonly record: MailRecord; readonly atMs: number }
   | {
       readonly type: 'final'

@@ -31,6 +31,7 @@ import { Buyers, staple } from './workload/buyers.ts'
 import { ChaosCatalog } from './workload/catalog.ts'
 import { Client } from './workload/client.ts'
 import { EventConsumers } from './workload/event-consumers.ts'
+import { CardHolders } from './workload/gift-cards.ts'
 import { ImageUploader } from './workload/images.ts'
 import { Mailboxes } from './workload/mailboxes.ts'
 import { Pace } from './workload/pace.ts'
@@ -88,6 +89,7 @@ class Run {
   readonly #payer: Payer
   readonly #mailboxes: Mailboxes
   readonly #buyers: Buyers
+  readonly #cards: CardHolders
   #isOver = false
 
   constructor(options: RunOptions, cluster: ChaosCluster) {
@@ -104,6 +106,7 @@ class Run {
     const createGuest = (name: string, ip: string): ChaosShopper =>
       this.#createShopper(name, { hasAccount: false, ip })
     this.#buyers = new Buyers(cluster, this.#client('auditor'), createGuest)
+    this.#cards = new CardHolders(this.#staff('till'), this.#buyers)
   }
 
   readonly #over = (): boolean => this.#isOver
@@ -163,6 +166,7 @@ class Run {
       this.#shoppers.push(this.#createShopper(`s${index + 1}`, { hasAccount: index % 3 === 0 }))
     await Promise.all(this.#shoppers.slice(0, earlyShoppersCount).map((shopper) => shopper.open()))
     await this.#payer.open()
+    await this.#cards.open()
     print('Injecting faults while shoppers order')
     const scene = new Scene({
       cluster: this.#cluster,
@@ -185,6 +189,7 @@ class Run {
     print('Waiting for the last e-mails and webhooks')
     await this.#mailboxes.record()
     await this.#providers.record()
+    await this.#cards.record()
     await this.#images.record()
     await this.#programs.record()
     if (minutes === null) return
@@ -211,6 +216,7 @@ class Run {
       ...administrators.map((administrator) => administrator.work()),
       this.#manager.work(),
       this.#payer.work(),
+      this.#cards.work(),
       this.#providers.work(this.#over),
       observe(this.#cluster, this.#pace, this.#over),
       this.#programs.work(this.#pace, this.#over),

@@ -32,6 +32,8 @@ export type Summary = {
   /** How many processes the faults ended with SIGKILL. */
   readonly kills: number
   readonly sales: Sales
+  /** How often orders and the till have paid with gift cards, and how often a card had too little. */
+  readonly cards: { readonly payments: number; readonly refusals: number }
   readonly isShortRun: boolean
   readonly hadPriority: boolean
   /** Why the run tested too little, if it did. */
@@ -131,6 +133,14 @@ function providerRow(history: History): Row {
   }
 }
 
+function countCardUses(history: History): Summary['cards'] {
+  const movements = history.final('cards')[0]?.record.cards.flatMap((card) => card.movements) ?? []
+  return {
+    payments: movements.filter(({ reason }) => reason === 'spent').length,
+    refusals: history.operations.filter(({ last }) => last.problem === 'gift-card-changed').length,
+  }
+}
+
 /** Leaves out the kills after the first final record, which belong to the scenarios and the cleanup. */
 function countKills({ exits, finals }: History): number {
   const endMs = finals[0]?.atMs ?? Infinity
@@ -160,6 +170,7 @@ export function summarize(history: History, abilities: Abilities | null, violati
     shopFaults: countShopFaults(history),
     kills: countKills(history),
     sales: measureSales(history, timeline),
+    cards: countCardUses(history),
     isShortRun: history.run.minutes === null,
     hadPriority: history.run.lacks?.includes('priority') !== true,
     shortfalls: [...findShortfalls(history), ...findVolumeShortfalls(history)],

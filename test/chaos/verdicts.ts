@@ -9,7 +9,15 @@ import type { Summary } from './summary.ts'
 /** The parts of a summary that the verdicts depend on. */
 export type Findings = Pick<
   Summary,
-  'faults' | 'kills' | 'sales' | 'isShortRun' | 'hadPriority' | 'shortfalls' | 'latency' | 'violations'
+  | 'faults'
+  | 'kills'
+  | 'sales'
+  | 'cards'
+  | 'isShortRun'
+  | 'hadPriority'
+  | 'shortfalls'
+  | 'latency'
+  | 'violations'
 >
 
 type Verdict = {
@@ -85,7 +93,7 @@ function renderVerdict(label: string, { result, reason, details }: Verdict): str
   return [`${label} ${result.toUpperCase()}. ${reason}`, ...shown.map((detail) => `  - ${detail}`)]
 }
 
-function renderFigures({ faults, kills, sales, isShortRun }: Findings, safety: Verdict): string[] {
+function renderFigures({ faults, kills, sales, cards, isShortRun }: Findings, safety: Verdict): string[] {
   if (faults === 0) return []
   const orders = [String(sales.confirmed)]
   if (sales.lost > 0) orders.push(`at least ${sales.lost} lost`)
@@ -94,6 +102,8 @@ function renderFigures({ faults, kills, sales, isShortRun }: Findings, safety: V
     `Faults injected:      ${faults}`,
     `Nodes killed:         ${kills}`,
     `Orders confirmed:     ${orders.join(', ')}`,
+    `Gift card payments:   ${cards.payments}, and ${cards.refusals} refused` +
+      (safety.result === 'passed' ? ', none spent twice' : ''),
     `Longest gap in sales: ${formatSeconds(sales.gapWithMajorityMs)} with a majority of the nodes up, ` +
       `${formatSeconds(sales.gapMs)} overall`,
     ...(isShortRun ? [] : ['                      (including times in which no shopper sent a valid order)']),

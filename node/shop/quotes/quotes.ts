@@ -106,6 +106,7 @@ export class QuoteService {
     },
     read: (variant: VariantId): Advertised[] => {
       const { shop } = this.#context
+      if (shop.pricing.isGiftCard(variant)) return []
       const scope = createScope(shop, [{ variant }])
       const canEarn = ({ value }: Discount): boolean => {
         if (value.type === 'free-shipping') return shop.pricing.requiresShipping(variant)
@@ -329,7 +330,8 @@ export class QuoteService {
    */
   #countKnownStock(variant: VariantId): number {
     const { availability, variants } = this.#context.shop
-    if (!canBeGift(variants.get(variant)) || availability.isSoldOut(variant)) return 0
+    if (!canBeGift(variants.get(variant)) || this.isGiftCard(variant) || availability.isSoldOut(variant))
+      return 0
     return availability.getBackorderThreshold(variant) ?? Infinity
   }
 

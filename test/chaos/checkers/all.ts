@@ -2,6 +2,7 @@ import type { History } from '#test/chaos/history.ts'
 import { Timeline } from '#test/chaos/timeline.ts'
 import { access } from './access.ts'
 import { availability } from './availability.ts'
+import { cards } from './cards.ts'
 import { carts } from './carts.ts'
 import { catalog } from './catalog.ts'
 import { eventConsumers } from './event-consumers.ts'
@@ -23,6 +24,7 @@ const checkers: readonly Checker[] = [
   sales,
   stock,
   payments,
+  cards,
   mail,
   carts,
   access,

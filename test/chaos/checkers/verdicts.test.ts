@@ -13,6 +13,7 @@ describe('the verdicts on safety and latency, and the exit code', () => {
   const clean: Findings = {
     faults: 8,
     kills: 5,
+    cards: { payments: 40, refusals: 6 },
     sales: { confirmed: 90, lost: 0, gapMs: 4_000, gapWithMajorityMs: 900 },
     isShortRun: false,
     hadPriority: true,

@@ -170,8 +170,11 @@ export class ChaosProviders {
   async #read(): Promise<PaymentRecord> {
     const orders = await readPlacedOrders(this.#cluster)
     const entries = orders.flatMap(({ id: order, history }) =>
-      history.flatMap(({ status, by, reference = '', amount, isChargeback }) =>
-        amount === undefined ? [] : [{ order, status, by, reference, amount: amount.amount, isChargeback }],
+      history.flatMap(({ status, by, reference = '', amount, isChargeback, giftCards }) =>
+        // What the shop returns to gift cards by itself passes no provider.
+        amount === undefined || (giftCards && by === 'system')
+          ? []
+          : [{ order, status, by, reference, amount: amount.amount, isChargeback }],
       ),
     )
     const deliveries = this.#servers.flatMap((server) => server.deliveries)

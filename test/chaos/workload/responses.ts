@@ -27,7 +27,14 @@ export type OrderDocument = {
 export type AdminOrderDocument = OrderDocument & {
   holds?: string[]
   contact?: { email?: string }
-  history: { status: string; isChargeback?: true; by: string; reference?: string; amount?: Money }[]
+  history: {
+    status: string
+    isChargeback?: true
+    by: string
+    reference?: string
+    amount?: Money
+    giftCards?: { amount: Money }[]
+  }[]
 }
 type ProductDocument = { handle: string; catalogVersion: number; variants: { price: Money }[] }
 export type SessionDocument = {

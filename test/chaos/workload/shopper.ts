@@ -116,17 +116,21 @@ export class ChaosShopper {
     if (this.#token !== null) await this.#change('cart.add', 'POST', '/api/cart/items', { sku, quantity })
   }
 
-  /** Orders the cart. With `at`, sends one request to that node, and does not retry. */
-  async checkOut(at?: Host): Promise<OrderSeen | null> {
+  /** Orders the cart. With `at`, sends one request to that node, and does not retry. `more` extends it. */
+  async checkOut(at?: Host, more: object = {}): Promise<OrderSeen | null> {
     const seen = this.#lastCart
     if (seen === null) return null
-    const choices = { contact: { email: this.#address } }
+    const choices = { contact: { email: this.#address }, ...more }
     const ordered: Ordered = { key: this.#key(), hash: '*', total: seen.total, seen, choices, id: null }
     const { attempt } = await this.#place(
       ordered,
       at === undefined ? { chases: true } : { at, insists: false },
     )
     return attempt.output.order ?? null
+  }
+
+  async cancel(order: string): Promise<void> {
+    await this.#send('order.cancel', 'POST', `/api/orders/${order}/cancel`, { order }, 'order', userTimeoutMs)
   }
 
   async shop(): Promise<void> {

@@ -1,4 +1,4 @@
-/** The promotions, attributes and costs of the recorded shop. */
+/** The promotions, attributes, costs and gift cards of the recorded shop. */
 
 import assert from 'node:assert/strict'
 import { call, privateReads } from './client.ts'
@@ -51,4 +51,19 @@ export async function runPromotions(): Promise<void> {
     privateReads.push({ route: `GET /api/admin/${path}` })
   for (const by of ['variant', 'discount'])
     privateReads.push({ route: `GET /api/admin/reports/sales?from=2026-01-01&to=2026-03-01&by=${by}` })
+}
+
+/** Sells a gift card, pays a part of an order with a till's card, and refunds that order as store credit. */
+export async function sellGiftCards(): Promise<void> {
+  await call('PUT admin/gift-card-settings', { isMultiPurpose: true }, { headers: { 'if-match': '*' } })
+  const variants = [{ sku: 'CARD', price: usd(5_000) }]
+  await call('PUT admin/products/card', { title: 'Gift card', isGiftCard: true, variants })
+  await (await order({ CARD: 1 }, { shippingMethod: undefined })).pay()
+  const { id, code } = await call('POST admin/gift-cards', { reference: 'till-1', amount: usd(900) })
+  await call(`POST admin/gift-cards/${id}/debits`, { reference: 'till-2', amount: usd(100) })
+  const { staff, pay } = await order({ LAMP: 1 }, { giftCards: [{ code, amount: usd(500) }] })
+  await pay()
+  await staff('POST /refunds', { reference: 'credit', storeCredit: true })
+  for (const path of ['gift-cards', `gift-cards/${id}/movements`])
+    privateReads.push({ route: `GET /api/admin/${path}` })
 }

@@ -30,7 +30,7 @@ import {
   sellWithStripe,
   usd,
 } from './orders.ts'
-import { describeProducts, runPromotions } from './selling.ts'
+import { describeProducts, runPromotions, sellGiftCards } from './selling.ts'
 
 const erika = { email: 'erika.m@example.org', password }
 const farFuture = '2099-01-01T00:00:00.000Z'
@@ -339,6 +339,7 @@ export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
     await step()
   await describeProducts()
   await runPromotions()
+  await sellGiftCards()
   // The audit log needs more entries to fill a row of `audit_ranges`.
   const { connections } = february.app.host.stores
   const entries = connections.shop.numbers('SELECT count(*) FROM audit_log')[0]!

@@ -6,7 +6,7 @@
 
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
-import { hasRoute, type AppContext } from '#http/core/context.ts'
+import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
@@ -16,6 +16,7 @@ import { nextPageLink, table, textLink } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { findTender } from '#http/shop/carts/gift-cards.ts'
 import { adminOrdersQuery } from '#http/shop/orders/filters.ts'
 import { pathPayment } from '#http/shop/orders/payment/refunds.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
@@ -103,7 +104,7 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
       <li>${recordMissing}</li>
       <li>${checkMailbox}</li>
       <li>${repeatChanges}</li>
-      ${hasRoute(shop, '/admin/gift-cards') ? html`<li>${correctCards}</li>` : ''}
+      ${findTender(shop) ? html`<li>${correctCards}</li>` : ''}
       <li>${t('Release the orders. Finish the review when nothing is left to record.')}</li>
     </ol>
     <form method="post" class="selectable" action="${reviewPath}">

@@ -103,6 +103,8 @@ async function* readJsonLines(
   let line = 0
   for await (const raw of lines) {
     line += 1
+    // Yield here too, because rejected lines never reach the caller.
+    if (line % productsPerTick === 0) await setImmediate()
     const text = line === 1 ? raw.replace(/^\uFEFF/, '') : raw
     if (text.trim() === '') continue
     const product = parseJsonChange(text, shop)

@@ -96,12 +96,9 @@ type Amounts = number[][]
  * for a rate that an edit added later.
  */
 function toAmounts(totals: Totals, taxes: readonly TaxLine[]): Amounts {
+  const byRate = Map.groupBy(taxes, ({ rate }) => rate)
   return totals.taxes.map(({ rate, parts: names }) => {
-    const {
-      net = 0,
-      tax = 0,
-      parts = names?.map(() => ({ tax: 0 })),
-    } = taxes.find((one) => one.rate === rate) ?? {}
+    const { net = 0, tax = 0, parts = names?.map(() => ({ tax: 0 })) } = byRate.get(rate)?.[0] ?? {}
     return [...(parts?.map((part) => part.tax) ?? [tax]), net]
   })
 }

@@ -105,3 +105,20 @@ describe('a form with too many fields is refused before it is parsed', () => {
     expect(text).toContain(`more than ${formFieldsMax} fields`)
   })
 })
+
+test('an import lets the event loop turn between its invalid lines', async () => {
+  let count = 0
+  let countMax = 0
+  const { parse } = JSON
+  using _parse = vi.spyOn(JSON, 'parse').mockImplementation((text, reviver) => {
+    if (text === '{"a":0}') {
+      if (count === 0) setImmediate(() => (count = 0))
+      countMax = Math.max(countMax, (count += 1))
+    }
+    return parse(text, reviver) as unknown
+  })
+  const request = { headers: asAdmin, body: '{"a":0}\n'.repeat(1_000), type: 'application/jsonl' }
+  await fetchFrom(getShop().app, '/api/admin/import?dryRun=true', request)
+  expect(countMax).toBeGreaterThan(0)
+  expect(countMax).toBeLessThanOrEqual(200)
+})

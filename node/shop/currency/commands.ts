@@ -29,7 +29,7 @@ export type CurrencyChange = z.infer<typeof currencyChangeSchema>
 const revision = nonNegativeInt.optional()
 
 /** Returns whether a rate differs from the `last` one by more than a fifth. */
-export function isJump(rate: string, last: string): boolean {
+function isJump(rate: string, last: string): boolean {
   const [now, before] = [parseRate(rate), parseRate(last)]
   return 5n * now > 6n * before || 5n * now < 4n * before
 }

@@ -89,6 +89,7 @@ const requiredResponses = [
   'lost responses',
   'orders reported pending',
   'orders decided placed',
+  'orders in a further currency',
   'orders decided refused cart-changed',
   'orders decided refused not-for-sale',
   'orders decided refused price-changed',

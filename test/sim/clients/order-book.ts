@@ -236,6 +236,7 @@ export class OrderBook {
       return
     }
     const lines = listCartLines(record)
+    if (record.conversion !== undefined) client.count('orders in a further currency')
     this.#checkPlaced(order, { ...record, lines })
     const stamp = { node: served?.node ?? ('none' as NodeName), epoch: served?.epoch ?? 0 }
     model.orderPlaced(orderKey, lines, {

@@ -176,11 +176,18 @@ function describeLines(
     const info = tables.variants.get(variant)
     const { sku, title } = old ?? { sku: info?.sku ?? null, title: info === null ? variant : fullTitle(info) }
     const reserved = old === undefined ? 0 : Math.min(taken, kept[origin]!)
-    return { variant, sku, title, quantity: quantity - reserved, unitPrice: prices[index]! }
+    return {
+      variant,
+      sku,
+      title,
+      quantity: quantity - reserved,
+      unitPrice: prices[index]!,
+      isGift: part.isGift,
+    }
   })
   return planFulfillment(tables, added).lines.map(
-    ({ backordered: late = 0, requiresShipping, ...line }, index) => {
-      const { quantity, origin, taken, isGift } = parts[index]!
+    ({ backordered: late = 0, requiresShipping, releaseDate, catalogPrice, isGift, ...line }, index) => {
+      const { quantity, origin, taken } = parts[index]!
       const old = findOld(parts[index]!)
       const waiting = Math.max(0, (old?.backordered ?? 0) - Math.max(0, (kept[origin] ?? 0) - taken))
       const backordered = Math.min(quantity, late + waiting) || undefined
@@ -191,6 +198,8 @@ function describeLines(
           requiresShipping: old ? old.requiresShipping : requiresShipping,
           backordered,
           isGift,
+          releaseDate: old ? old.releaseDate : releaseDate,
+          catalogPrice: old ? old.catalogPrice : catalogPrice,
         }),
       }
     },

@@ -18,11 +18,12 @@ export function findBackorder({ node }: AppContext, item: CartItemView): 'all' |
 }
 
 /**
- * Removes the delivery time estimates from a cart's quote if any item is on backorder, because the shop could
+ * Removes the delivery time estimates from a cart's quote if any item is on backorder or pre-ordered, because the shop could
  * not deliver within those times.
  */
 export function omitDelayedDelivery(shop: AppContext, cart: CartView, quoted: CartQuote): CartQuote {
-  if (cart.items.every((item) => findBackorder(shop, item) === null)) return quoted
+  if (!cart.items.some((item) => findBackorder(shop, item) ?? shop.node.orders.findRelease(item.variant)))
+    return quoted
   const { quote, shippingOptions } = quoted
   const clear = (option: ShippingOption): ShippingOption => ({ ...option, deliveryDays: null })
   const shippingMethod = quote.shippingMethod && clear(quote.shippingMethod)

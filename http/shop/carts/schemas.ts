@@ -28,6 +28,10 @@ export const cartResponse = responseObject('Cart', {
         .describe(
           'How much of the quantity is not in stock. The cart then ships later, and has no `deliveryDays`',
         ),
+      releaseDate: z.iso
+        .date()
+        .optional()
+        .describe('Set for a pre-order. The cart then has no `deliveryDays`'),
       previousPrice: moneyResponse
         .optional()
         .describe('The previous unit price, after an order was refused for a price change'),

@@ -37,6 +37,7 @@ export function serializeCart(shop: AppContext, given: CartView): z.input<typeof
     forSale: item.forSale,
     available: isAvailable(shop, item),
     backorder: findBackorder(shop, item) ?? undefined,
+    releaseDate: shop.node.orders.findRelease(item.variant),
     previousPrice:
       item.previousPrice === undefined ? undefined : serializeMoney(item.previousPrice, currency),
   }))

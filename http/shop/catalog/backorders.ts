@@ -1,5 +1,7 @@
 import type { SharedContext } from '#http/core/context.ts'
-import type { Variant } from '#node/shop/catalog/variant.ts'
+import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import { findRelease, type Variant } from '#node/shop/catalog/variant.ts'
 import { backorderSetting } from '#node/shop/stock/backorders.ts'
 import { dayMs } from '#util/durations.ts'
 
@@ -14,4 +16,23 @@ export function getBackorderDate({ node }: SharedContext): string {
   return new Date(node.stock.todayMs() + shipsWithinDays * dayMs + dayMs / 2)
     .toISOString()
     .replace('.000', '')
+}
+
+/**
+ * Returns the instant at which a variant is released, if it can be pre-ordered today. That date replaces the
+ * estimate for a backorder.
+ */
+export function findPreorderDate({ node: { stock }, i18n }: SharedContext, variant: Variant): string | null {
+  const day = findRelease(variant.releaseDate, stock.todayMs)
+  return day && !stock.isSoldOut(variant.id) ? toStartOfDay(day, i18n.timeZone) : null
+}
+
+/** Formats a release date, which is a day such as `2027-03-01`. */
+export function formatRelease(i18n: I18n, releaseDate: string): string {
+  return i18n.day(toStartOfDay(releaseDate, i18n.timeZone))
+}
+
+/** Returns the remark on an item that is pre-ordered. */
+export function describePreorder(i18n: I18n, releaseDate: string): string {
+  return i18n.t('backorder.preorder', { day: formatRelease(i18n, releaseDate) })
 }

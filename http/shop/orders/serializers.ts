@@ -19,7 +19,7 @@ import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderItems, OrderRecord, Tracking } from '#node/shop/orders/order.ts'
 import type { OrderReadResult, OrderPage } from '#node/shop/orders/requests.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
-import { countUnshipped, isBackordered, awaitsPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import { countUnshipped, isDelayed, awaitsPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { countShipped, listAllShipments, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
@@ -87,12 +87,10 @@ function serializeCurrent(order: OrderRecord, currency: Currency): object {
   }
 }
 
-/** Returns the quote without its delivery time estimate if the order has items on backorder. */
+/** Returns the quote without its delivery time estimate if the order has items that come later. */
 function withDelivery(order: OrderRecord, quote: Quote): Quote {
   const method = quote.shippingMethod
-  return method && isBackordered(order)
-    ? { ...quote, shippingMethod: { ...method, deliveryDays: null } }
-    : quote
+  return method && isDelayed(order) ? { ...quote, shippingMethod: { ...method, deliveryDays: null } } : quote
 }
 
 function serializeHistory({ history }: OrderRecord, currency: Currency): object[] {

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { formatInstant } from '#node/core/log/outcome.ts'
 import { isCountry } from '#util/countries.ts'
 import { skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
@@ -136,6 +137,15 @@ export const variantDefaults = {
   taxClass: null,
   unitPriceMeasurement: null,
 } as const satisfies Required<Omit<Variant, WithoutDefault>>
+
+/**
+ * Returns a release date if it is still to come. Days begin in UTC here, so that pages and the state machine,
+ * which knows no time zones, agree. `readNowMs` is called only if there is a date, so that other cached pages
+ * don't depend on the day.
+ */
+export function findRelease(releaseDate: string | undefined, readNowMs: () => number): string | undefined {
+  return releaseDate && releaseDate > formatInstant(readNowMs()) ? releaseDate : undefined
+}
 
 /** Returns a variant's compare-at price if that is higher than its current price. Otherwise returns null. */
 export function findFormerPrice({ price, compareAtPrice }: Variant): Money | null {

@@ -3,10 +3,11 @@ import type { AppliedEntry } from '#node/core/log/commands.ts'
 import { collectEffects } from '#node/core/module.ts'
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { CartService } from '#node/shop/carts/carts.ts'
+import { findRelease } from '#node/shop/catalog/variant.ts'
 import type { QuoteService } from '#node/shop/quotes/quotes.ts'
 import { Emitter } from '#util/emitter.ts'
 import { SoukError, rethrowAfterSideEffect, isSoukError } from '#util/errors.ts'
-import type { CommandId, OrderId, UserId } from '#util/ids.ts'
+import type { CommandId, OrderId, UserId, VariantId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { inReviewProblem } from './changes/apply-change.ts'
@@ -354,6 +355,12 @@ export class OrderService {
   /** Records that the customer has collected all that is ready for pickup. Throws like `change`. */
   async collect(id: OrderId, change: Pick<OrderChange, 'by' | 'revision'>): Promise<OrderRecord> {
     return await this.#addContact(await this.#context.log.submit(collectOrder, { order: id, ...change }))
+  }
+
+  /** Returns the release date that a new order of a variant would be promised, if it is a pre-order. */
+  findRelease(variant: VariantId): string | undefined {
+    const { shop, clusterTime } = this.#context
+    return findRelease(shop.pricing.releaseDate(variant), () => clusterTime.calendarMs())
   }
 
   /** Replaces an order's contact. Throws like `change`. */

@@ -17,7 +17,7 @@ const northernIreland = 'XI'
  * Returns the member state that a place belongs to for VAT, or `XI` for Northern Ireland. Returns '' if the
  * place is outside the EU's VAT area.
  */
-function findState({ country = '', postalCode = '' }: Destination): string {
+export function findState({ country = '', postalCode = '' }: Destination): string {
   if (country === 'GB' && compactPostalCode(postalCode).startsWith('BT')) return northernIreland
   return country === 'MC' ? 'FR' : isInEuropeanUnion(country) ? country : ''
 }

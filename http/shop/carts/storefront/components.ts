@@ -14,6 +14,7 @@ import { listGifts } from '#http/shop/carts/promotions.ts'
 import { isAvailable } from '#http/shop/carts/serializers.ts'
 import { listShortages } from '#http/shop/carts/shortages.ts'
 import { additionNotices } from '#http/shop/carts/slots.ts'
+import { describePreorder } from '#http/shop/catalog/backorders.ts'
 import { toShownItems } from '#http/shop/catalog/shown-prices.ts'
 import { unitPriceNote } from '#http/shop/catalog/storefront/price-notes.ts'
 import { translateItemTitle } from '#http/shop/catalog/titles.ts'
@@ -60,6 +61,8 @@ export function itemUnitPrice({ i18n, node }: AppContext, item: CartItemView, cu
 }
 
 function backorderRemark(shop: AppContext, item: CartItemView | undefined): Html | '' {
+  const release = item && shop.node.orders.findRelease(item.variant)
+  if (release) return remark(describePreorder(shop.i18n, release))
   const extent = item && findBackorder(shop, item)
   return extent ? remark(shop.i18n.t(`backorder.${extent}`)) : ''
 }
@@ -92,7 +95,7 @@ export function itemRemark(
   // The server of an incomplete cart may not know of a product that is on sale.
   if (!item.forSale) return remark(i18n.t(complete ? 'cart.gone' : 'cart.unchecked'))
   if (!isAvailable(shop, item)) return remark(i18n.t('cart.soldOut'))
-  const stock = backorderRemark(shop, item) || shortageRemark(i18n, item, shortages)
+  const stock = html`${backorderRemark(shop, item)}${findBackorder(shop, item) ? '' : shortageRemark(i18n, item, shortages)}`
   if (item.previousPrice === undefined) return stock
   const price = i18n.money(item.previousPrice, currency)
   return html`${stock}${remark(i18n.t('cart.priceWas', { price }))}`

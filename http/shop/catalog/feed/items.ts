@@ -12,7 +12,7 @@ import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import { findImageUrl, fullImageUrl } from '#http/core/ui/image.ts'
 import { translateAttribute, withVendorAttributes } from '#http/shop/catalog/attributes.ts'
-import { getBackorderDate } from '#http/shop/catalog/backorders.ts'
+import { getBackorderDate, findPreorderDate } from '#http/shop/catalog/backorders.ts'
 import { variantPath } from '#http/shop/catalog/paths.ts'
 import { createPropertyLister, mapProperties } from '#http/shop/catalog/properties.ts'
 import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
@@ -128,6 +128,9 @@ function renderSalePeriod({ updatedAt }: Product, variant: Variant): string {
 }
 
 function renderAvailability(shop: SharedContext, variant: Variant, outOfStock: OutOfStock): string {
+  const release = findPreorderDate(shop, variant)
+  if (release)
+    return attribute('availability', 'preorder') + attribute('availability_date', release.replace('.000', ''))
   const state = outOfStock.get(variant.id)
   if (state === 'backordered' && variant.requiresShipping)
     return attribute('availability', 'backorder') + attribute('availability_date', getBackorderDate(shop))

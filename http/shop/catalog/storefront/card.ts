@@ -7,13 +7,13 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { findImageUrl, productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { ListedProduct } from '#http/shop/catalog/actions.ts'
-import { findBackorderDate } from '#http/shop/catalog/backorders.ts'
+import { findBackorderDate, describePreorder, findPreorderDate } from '#http/shop/catalog/backorders.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
 import { cardPrice } from '#http/shop/catalog/prices.ts'
 import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import { productCardNotes } from '#http/shop/catalog/slots.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { findFormerPrice } from '#node/shop/catalog/variant.ts'
+import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { createPhotoFinder } from './gallery.ts'
@@ -74,9 +74,7 @@ export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false
   const product = toShownProduct(shop, stored)
   const { variants } = product
   const isSoldOut = variants.every(({ id }) => node.stock.isSoldOut(id))
-  const shipsLater = variants.every(
-    (one) => node.stock.isSoldOut(one.id) || findBackorderDate(shop, one) !== null,
-  )
+  const delay = isSoldOut ? '' : describeDelay(shop, variants)
   const isOnSale = variants.some((one) => findFormerPrice(one) !== null && !node.stock.isSoldOut(one.id))
   const statusBadge = isSoldOut
     ? badge(i18n.t('product.soldOut'), 'sold-out')
@@ -90,9 +88,20 @@ export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false
     <span class="card-title">${i18n.translate(product.title, toProductContext(product))}</span>
     <span class="card-details"
       ><span class="card-price">${cardPrice(i18n, product)} ${listNotes(shop, product, stored)}</span>
-      ${shipsLater && !isSoldOut ? html`<small class="price-note">${i18n.t('backorder.all')}</small>` : ''}
+      ${delay && html`<small class="price-note">${delay}</small>`}
       ${productCardNotes.render(shop, product)}${colors(i18n, product)}</span
     >
     ${statusBadge}
   </a>`
+}
+
+/** Returns the note for a product of which no variant can ship at once, and otherwise ''. */
+function describeDelay(shop: SharedContext, variants: readonly Variant[]): string {
+  const dates: string[] = []
+  for (const variant of variants) {
+    if (findPreorderDate(shop, variant)) dates.push(variant.releaseDate!)
+    else if (!shop.node.stock.isSoldOut(variant.id) && !findBackorderDate(shop, variant)) return ''
+  }
+  const [earliest] = dates.sort()
+  return earliest ? describePreorder(shop.i18n, earliest) : shop.i18n.t('backorder.all')
 }

@@ -6,7 +6,7 @@ import { getCurrency } from '#http/core/currencies.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
-import { findBackorderDate } from '#http/shop/catalog/backorders.ts'
+import { findBackorderDate, describePreorder, findPreorderDate } from '#http/shop/catalog/backorders.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import { convertPrice } from '#node/shop/currency/conversion.ts'
@@ -91,7 +91,9 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
   const delivery = findDelivery(shop, variant, advertised)
   if (delivery === null) return { promotions: toTitles(advertised), delivery: [], shipsFree: false }
   const { promotion, minimum, amount, cheapest, waivers, shipsFree } = delivery
-  const texts = [findBackorderDate(shop, variant) === null ? deliveryText(i18n, cheapest) : '']
+  const texts = [
+    (findPreorderDate(shop, variant) ?? findBackorderDate(shop, variant)) ? '' : deliveryText(i18n, cheapest),
+  ]
   if (promotion?.title === undefined) {
     const shown = (): string =>
       i18n.money(addTax(minimum, findAddedRate(node, variant)), getCurrency(shop).code)
@@ -110,10 +112,12 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
 }
 
 /**
- * Renders the note for a variant that is on backorder or low in stock. The note never reveals the quantity.
+ * Renders the note for a variant that is a pre-order, on backorder or low in stock. The note never reveals the quantity.
  */
 export function stockNote(shop: SharedContext, variant: Variant): Html | '' {
   const { i18n, node, branding } = shop
+  if (findPreorderDate(shop, variant))
+    return html`<p class="remark">${describePreorder(i18n, variant.releaseDate!)}</p>`
   const date = findBackorderDate(shop, variant)
   if (date !== null)
     return html`<p class="remark">${i18n.t('backorder.expected', { day: i18n.day(date) })}</p>`

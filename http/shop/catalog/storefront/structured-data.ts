@@ -14,7 +14,7 @@ import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import { fullImageUrl } from '#http/core/ui/image.ts'
 import type { ListedProduct } from '#http/shop/catalog/actions.ts'
 import { translateAttribute } from '#http/shop/catalog/attributes.ts'
-import { findBackorderDate } from '#http/shop/catalog/backorders.ts'
+import { findBackorderDate, findPreorderDate } from '#http/shop/catalog/backorders.ts'
 import { productPath, variantPath } from '#http/shop/catalog/paths.ts'
 import { createPropertyLister, mapProperties } from '#http/shop/catalog/properties.ts'
 import { productData } from '#http/shop/catalog/slots.ts'
@@ -124,6 +124,8 @@ function describeQuantity(measurement: Measurement): object {
 }
 
 function describeAvailability(shop: SharedContext, variant: Variant): object {
+  const release = findPreorderDate(shop, variant)
+  if (release) return { availability: 'https://schema.org/PreOrder', availabilityStarts: release }
   const date = findBackorderDate(shop, variant)
   if (date !== null) return { availability: 'https://schema.org/BackOrder', availabilityStarts: date }
   return {

@@ -10,6 +10,7 @@ import type { Table } from '#http/core/csv/open.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { parseJson, check, checkQuery } from '#http/core/routes/input.ts'
 import { bestEffort, readForm } from '#http/core/routes/page.ts'
+import { flagSchema } from '#http/core/routes/request-schemas.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { alert, hidden, itemList, paragraph, table, textLink, withDetail } from '#http/core/ui/components.ts'
 import { checkable, section, toChecked, type Content } from '#http/core/ui/forms/fields.ts'
@@ -24,6 +25,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { reportQuery } from '#http/shop/orders/schemas.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { exportAddresses, lacksHouseNumber, needsLabel } from '#http/shop/orders/shipping/address-file.ts'
+import { needsCustoms } from '#http/shop/orders/shipping/customs.ts'
 import { readOrdersToShip } from '#http/shop/orders/shipping/ready.ts'
 import {
   importTracking,
@@ -43,7 +45,7 @@ import { carrierField, carrierList } from './ship.ts'
 /** The path of the page with both the address export and the tracking number import. */
 export const carrierPath = '/admin/orders/carrier'
 const addressesPath = '/admin/orders/addresses'
-const markQuery = reportQuery.pick({ decimalMark: true })
+const markQuery = reportQuery.pick({ decimalMark: true }).extend({ customs: flagSchema.optional() })
 
 function toView(title: string, ...content: Content[]): View {
   return {
@@ -54,12 +56,23 @@ function toView(title: string, ...content: Content[]): View {
   }
 }
 
-function downloadForm(method: 'get' | 'post', fields: Content = ''): Html {
-  return html`<form method="${method}" action="${addressesPath}" class="toolbar">
-    ${fields} <button name="decimalMark" value="point">${t('Download CSV')}</button>
-    <button class="secondary" name="decimalMark" value="comma">
-      ${t('With semicolons and decimal commas')}
-    </button>
+/** Renders the download's form. It preselects the customs data if one of the `orders` needs them. */
+function downloadForm(
+  shop: AppContext,
+  orders: readonly OrderRecord[],
+  method: 'get' | 'post',
+  fields: Content = '',
+): Html {
+  const customs = t('With customs data: a row for each item of a parcel that needs them')
+  const isNeeded = orders.some((order) => needsLabel(shop, order) && needsCustoms(shop, order))
+  return html`<form method="${method}" action="${addressesPath}">
+    ${fields} ${checkable('checkbox', 'customs', ['true', customs], isNeeded)}
+    <div class="toolbar">
+      <button name="decimalMark" value="point">${t('Download CSV')}</button>
+      <button class="secondary" name="decimalMark" value="comma">
+        ${t('With semicolons and decimal commas')}
+      </button>
+    </div>
   </form>`
 }
 
@@ -92,7 +105,7 @@ async function carrierView(shop: AppContext, message: Content = '', carrier = ''
     message,
     section(
       t('1. Send addresses to your carrier'),
-      [houseNumberNotice(shop, toShip?.items ?? []), downloadForm('get')],
+      [houseNumberNotice(shop, toShip?.items ?? []), downloadForm(shop, toShip?.items ?? [], 'get')],
       t(
         'The file has one row for each order to ship, with its address, its weight and the amount to collect. The order number is the reference.',
       ),
@@ -201,7 +214,7 @@ export const carrierPages = [
   packer.post(carrierPath, toUploadLimits(trackingFileLimits.sizeBytes), upload),
   packer.post(`${carrierPath}/confirm`, selectionLimits, confirm),
   packer.get(addressesPath, (visit) =>
-    exportAddresses(visit, checkQuery(nonEmptyQuery(visit.context), markQuery).decimalMark),
+    exportAddresses(visit, checkQuery(nonEmptyQuery(visit.context), markQuery)),
   ),
   selectionPage('shipments:write', addressesPath, (selection) => {
     const { shop, form } = selection
@@ -213,7 +226,7 @@ export const carrierPages = [
     if (others === '' && form['decimalMark'] !== undefined)
       return exportAddresses(
         selection,
-        check(markQuery, { decimalMark: form['decimalMark'] }, 'form').decimalMark,
+        check(markQuery, { decimalMark: form['decimalMark'], customs: form['customs'] }, 'form'),
         orders,
       )
     const picked = hidden(
@@ -234,7 +247,7 @@ export const carrierPages = [
       ),
       paragraph(contents),
       houseNumberNotice(shop, orders),
-      orders.length === 0 ? '' : downloadForm('post', picked),
+      orders.length === 0 ? '' : downloadForm(shop, orders, 'post', picked),
       paragraph(textLink(carrierPath, t('Import tracking numbers'))),
     )
   }),

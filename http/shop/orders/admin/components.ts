@@ -16,9 +16,10 @@ import {
 } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { formatRelease } from '#http/shop/catalog/backorders.ts'
 import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
 import { parseRevision, formatRevision } from '#http/shop/orders/serializers.ts'
-import { isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { isReadyToShip, awaitsRelease } from '#http/shop/orders/shipping/ready.ts'
 import { destinationLines } from '#http/shop/orders/storefront/components.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { isCancelledExchange, isExchanged, findOffsetRecipient } from '#node/shop/orders/ledger/exchanges.ts'
@@ -165,9 +166,18 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   ${order.holds?.map((hold) => html`${badge(t(holdLabels[hold]), 'hold')} `)}
   ${isPlain ? '' : badge(paymentLabel ?? '', payment)} ${isBeingPacked ? badge(t('Being packed')) : ''}
   ${getConfirmationDeadline(order) === null ? '' : badge(t('Unconfirmed'))}
-  ${isBackordered(order) ? badge(t('Backorder')) : ''} ${isDueOnDelivery ? badge(t('Due on delivery')) : ''}
+  ${awaitsRelease(shop, order) ? badge(t('Pre-order')) : isBackordered(order) ? badge(t('Backorder')) : ''}
+  ${isDueOnDelivery ? badge(t('Due on delivery')) : ''}
   ${order.awaitsReturn ? badge(t('Awaiting return')) : ''}
   ${order.erasure === undefined ? '' : badge(t('Erasure pending'))}`
+}
+
+/** Renders the warning for packers about a variant that has yet to be released. */
+export function releaseWarning({ branding }: AppContext, releaseDate: string | undefined): Html | '' {
+  if (releaseDate === undefined) return ''
+  return html`<small class="error"
+    >${t('Not released before {day}', { day: formatRelease(branding.admin, releaseDate) })}</small
+  >`
 }
 
 /** Returns the path of an order's admin page. */

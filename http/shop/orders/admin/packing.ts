@@ -24,6 +24,7 @@ import {
   statusBadge,
   stepForm,
   unitsInput,
+  releaseWarning,
 } from './components.ts'
 import { submitOrderForm } from './forms.ts'
 import { carrierList, suggestCarrier } from './ship.ts'
@@ -54,7 +55,9 @@ function itemsTable(shop: AppContext, order: OrderRecord, state: FormState): Htm
         data-title="${line.title}"
         >${line.title}</span
       >${smallText([sku, barcode, line.isGift && t('Gift')].filter(Boolean).join(' · '))}
-      ${lineMetadataHtml(shop, order, index)} ${remark && html`<small class="error">${remark}</small>`}`
+      ${lineMetadataHtml(shop, order, index)}
+      ${releaseWarning(shop, shop.node.orders.findRelease(line.variant))}
+      ${remark && html`<small class="error">${remark}</small>`}`
     return [[item, unitsInput({ ...state, typed: { [name]: '0', ...state.typed } }, name, line.title, units)]]
   })
   return table('list amounts lines returns', [], rows)

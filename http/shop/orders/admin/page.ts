@@ -32,6 +32,7 @@ import { productImage } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { buyerLines, vatIdWarning } from '#http/shop/addresses/billing.ts'
 import { hasZipOfOtherState, isUnknown } from '#http/shop/addresses/validation.ts'
+import { formatRelease } from '#http/shop/catalog/backorders.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { loadPaymentRecord, mustAwaitDispute } from '#http/shop/orders/payment/refunds.ts'
 import { canChange, toVisibleOrder } from '#http/shop/orders/permissions.ts'
@@ -117,6 +118,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
       requiresShipping,
       backordered = 0,
       isGift = false,
+      releaseDate,
       line,
     }) => {
       const sold = findCustomerTitle(order, { variant, title }) ?? title
@@ -134,7 +136,8 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
         >`,
         html`${title}${remark(sold !== title, sold)}<small>${sku}</small>${lineMetadataHtml(shop, order, line)}
         ${remark(requiresShipping === false, t('No shipping required'))} ${backorderRemark}
-        ${remark(isGift, t('Gift'))}`,
+        ${remark(isGift, t('Gift'))}
+        ${releaseDate && smallText(t('Pre-order, promised for {day}', { day: formatRelease(branding.admin, releaseDate) }))}`,
         html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span> ${shippedRemark}`,
         i18n.money(unitPrice * quantity, currency),
       ]

@@ -30,7 +30,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listContents, listShipments, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
-import { addressHtml, explainNotPacked, formatOrderNumber } from './components.ts'
+import { addressHtml, explainNotPacked, formatOrderNumber, releaseWarning } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
 
 /** A packing slip for one shipment of an order. Without `shipment`, it lists what is left to ship. */
@@ -146,29 +146,37 @@ async function slipsView(
   )
 }
 
-function pickListRow({
-  quantity,
-  title,
-  sku,
-  backordered,
-  orders,
-}: PickList['items'][number]): (Html | string)[] {
+function pickListRow(
+  shop: AppContext,
+  { releaseDate, quantity, title, sku, backordered, orders }: PickList['items'][number],
+): (Html | string)[] {
   const backorder =
     backordered === 0 ? '' : smallText(t('{count} on backorder when ordered', { count: backordered }))
   const shares = Object.entries(orders).map(
     ([number, units]) => html`<span class="nowrap">${number} × ${units}</span> `,
   )
-  return ['☐', strongText(quantity), html`${title}<small>${sku}</small> ${backorder}`, smallText(shares)]
+  return [
+    '☐',
+    strongText(quantity),
+    html`${title}<small>${sku}</small> ${backorder} ${releaseWarning(shop, releaseDate)}`,
+    smallText(shares),
+  ]
 }
 
-function pickListView({ branding, now }: AppContext, { items, orders, leftOut, isComplete }: PickList): View {
+function pickListView(shop: AppContext, { items, orders, leftOut, isComplete }: PickList): View {
+  const { branding, now } = shop
   const others = leftOut.map(formatOrderNumber).join(', ')
   const incompleteText = t('This list has only the oldest orders. Ship them, and then print the next.')
   const leftOutText = t('Left out, because they are not ready to ship: {orders}.', { orders: others })
   const heads = ['', t('Quantity'), t('Item'), t('Orders')]
   const tables = [...Map.groupBy(items, ({ pickup }) => pickup)].map(
     ([pickup, own]) =>
-      html`${pickup && html`<h2>${t('Pickup')}: ${pickup}</h2>`} ${table('list', heads, own.map(pickListRow))}`,
+      html`${pickup && html`<h2>${t('Pickup')}: ${pickup}</h2>`}
+      ${table(
+        'list',
+        heads,
+        own.map((item) => pickListRow(shop, item)),
+      )}`,
   )
   const sheet = html`<article class="sheet pick-list">
     <header class="spread">

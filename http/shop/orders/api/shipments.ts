@@ -205,7 +205,12 @@ export const shipmentRoutes = [
   packer.get('/api/admin/shipments/addresses', {
     summary:
       'Export the addresses of the orders to ship as CSV, for a carrier, and mark them as being packed',
-    query: selectionQuery.extend({ decimalMark: reportQuery.shape.decimalMark }),
+    query: selectionQuery.extend({
+      decimalMark: reportQuery.shape.decimalMark,
+      customs: flagSchema
+        .optional()
+        .describe('Give a parcel that crosses a customs border a row for each item'),
+    }),
     responses: { 200: { 'text/csv': z.string() } },
     problems: ['not-found', 'conflict', 'no-primary'],
     handler: async (request) => {
@@ -217,7 +222,7 @@ export const shipmentRoutes = [
           'conflict',
           withValues('the order {id} has no parcel that is ready to ship', { id: other.id }),
         )
-      return await exportAddresses(request, query.decimalMark, selected)
+      return await exportAddresses(request, query, selected)
     },
   }),
   packer.post('/api/admin/shipments/tracking', {

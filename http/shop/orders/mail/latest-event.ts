@@ -7,7 +7,7 @@ import { trackingUrl } from '#http/shop/orders/carriers.ts'
 import { withSoldTexts } from '#http/shop/orders/language.ts'
 import { listOrderFields } from '#http/shop/orders/metadata.ts'
 import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
-import { destinationLines } from '#http/shop/orders/storefront/components.ts'
+import { destinationLines, describeDelay } from '#http/shop/orders/storefront/components.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedTooLate } from '#node/shop/orders/ledger/due.ts'
 import { getLatest, type EventKind, type EventOf } from '#node/shop/orders/ledger/events.ts'
@@ -19,7 +19,6 @@ import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
   hasParcel,
-  isBackordered,
   isPickup,
   listUnshippedLines,
   pickLines,
@@ -62,7 +61,7 @@ const paid: Report<'paid'> = (shop, order, number, { amount, giftCards, by }) =>
     status === 'paid' && hasParcel(order)
       ? i18n.t(isPickup(order) ? 'mail.paid.nextPickup' : 'mail.paid.next')
       : '',
-    isBackordered(order) ? i18n.t('backorder.order') : '',
+    describeDelay(shop, order),
     status === 'cancelled' || status === 'refunded' ? i18n.t('mail.paid.late') : '',
     isStillDue(order) ? i18n.t('mail.paid.rest', { amount: i18n.money(balance, currency) }) : '',
   ]

@@ -20,7 +20,12 @@ import { listFields, omitFreeText, hasLink } from '#http/shop/carts/fields.ts'
 import { listLegalTexts } from '#http/shop/content/mail.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
 import { isLinkable } from '#http/shop/orders/order-links.ts'
-import { explainExpiry, formatCredited, listRefusalDetails } from '#http/shop/orders/storefront/components.ts'
+import {
+  explainExpiry,
+  formatCredited,
+  listRefusalDetails,
+  describeDelay,
+} from '#http/shop/orders/storefront/components.ts'
 import type { ShopEvent } from '#node/api.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, isWithdrawn } from '#node/shop/orders/ledger/due.ts'
@@ -38,7 +43,7 @@ import {
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { hasParcel, isBackordered, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import { hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { sumFailedRefunds } from '#node/shop/payments/failed-refunds.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { noPrimary } from '#util/timing.ts'
@@ -112,7 +117,7 @@ function placed(
     intro: i18n.t(`mail.placed.${node.payments.isAwaited(now) ? unpaid : delivery}`, { number }),
     blocks: [
       ...exchanged(i18n, order, earlier),
-      ...paragraph(isBackordered(order) ? i18n.t('backorder.order') : ''),
+      ...paragraph(describeDelay(shop, order)),
       ...nextSteps(shop, order),
       ...orderSummary(shop, order),
       ...orderDetails(shop, order),

@@ -10,8 +10,9 @@ import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { listUnshippedLines, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import { SoukError } from '#util/errors.ts'
 import { sumBy } from '#util/lists.ts'
+import { customsColumns, listCustomsItems, needsCustoms, type CustomsItem } from './customs.ts'
 import { splitStreet } from './house-number.ts'
-import { isReadyToShip, readOrdersToShip } from './ready.ts'
+import { isReadyToShip, readOrdersToShip, awaitsRelease } from './ready.ts'
 
 /** Returns whether an order needs a label now. */
 export function needsLabel(shop: AppContext, order: OrderRecord): boolean {
@@ -58,7 +59,7 @@ function toRow({ node }: AppContext, order: OrderRecord) {
   }
 }
 
-const columns: Columns<ReturnType<typeof toRow>> = {
+const columns: Columns<ReturnType<typeof toRow> & { readonly item?: CustomsItem | undefined }> = {
   Reference: ({ order }) => order.number,
   Name: ({ contact }) => toPrinted(contact.name),
   Company: ({ contact }) => (contact.billingAddress === undefined ? toPrinted(contact.company) : null),
@@ -80,8 +81,12 @@ const columns: Columns<ReturnType<typeof toRow>> = {
   'Cash on delivery': ({ toCollect }) => toCollect,
   Currency: ({ order }) => order.currency,
   'House number addition': ({ parts }) => toPrinted(parts?.addition),
-  Warning: ({ parts, grams }) =>
-    [parts === null && 'Check the house number', Number.isNaN(grams) && 'Enter the weight']
+  Warning: ({ parts, grams, item }) =>
+    [
+      parts === null && 'Check the house number',
+      Number.isNaN(grams) && 'Enter the weight',
+      item && !(item.value && item.customsCode && item.originCountry) && 'Complete the customs data',
+    ]
       .filter(Boolean)
       .join('. '),
   // An extension's `code` names either a service or a pickup point. Each gets a column, because a carrier's
@@ -92,28 +97,41 @@ const columns: Columns<ReturnType<typeof toRow>> = {
 
 /**
  * Streams a CSV file with a row for each order that needs a shipping label, and marks those orders as being
- * packed. It covers the `selected` orders or, by default, all orders to ship.
+ * packed. It covers the `selected` orders or, by default, all orders to ship. With `customs`, a parcel that
+ * crosses a customs border has a row for each item.
  * @throws `no-primary`, `conflict` if a selected order has changed meanwhile
  */
 export async function exportAddresses(
   { shop, context }: AppRequest,
-  decimalMark: DecimalMark,
+  { decimalMark, customs }: { readonly decimalMark: DecimalMark; readonly customs?: boolean | undefined },
   selected?: OrderRecord[],
 ): Promise<Response> {
   const pack = async ({ items, next }: Pick<OrderPage, 'items' | 'next'>) => {
-    return { items: await shop.node.orders.pack(items.filter((order) => needsLabel(shop, order))), next }
+    const ready = items.filter(
+      (order) => needsLabel(shop, order) && (selected ?? !awaitsRelease(shop, order)),
+    )
+    return { items: await shop.node.orders.pack(ready), next }
   }
   const first = await pack(
     selected === undefined ? await readOrdersToShip(shop) : { items: selected, next: null },
   )
   if (first.items.length < (selected?.length ?? 0))
     throw new SoukError('conflict', 'an order has changed meanwhile; select the orders again')
-  const format = (order: OrderRecord): string => formatRows(columns, [toRow(shop, order)], decimalMark)
+  const shown = { ...columns, ...(customs && customsColumns) }
+  const format = (order: OrderRecord): string => {
+    const row = toRow(shop, order)
+    const items = customs && needsCustoms(shop, order) ? listCustomsItems(shop, order) : [undefined]
+    return formatRows(
+      shown,
+      items.map((item) => ({ ...row, item })),
+      decimalMark,
+    )
+  }
   const read = async (cursor: string) => await pack(await readOrdersToShip(shop, cursor))
   return shop.responses.file(
     context,
     'addresses',
     'csv',
-    formatPages(first, read, ({ number }) => number!, format, formatHeader(columns, decimalMark)),
+    formatPages(first, read, ({ number }) => number!, format, formatHeader(shown, decimalMark)),
   )
 }

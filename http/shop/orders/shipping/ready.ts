@@ -29,6 +29,14 @@ export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean
 }
 
 /**
+ * Returns whether an order has units to ship that today's catalog has yet to release. A pick list or a
+ * carrier's file has such an order only if staff select it.
+ */
+export function awaitsRelease({ node }: AppContext, order: OrderRecord): boolean {
+  return listUnshippedLines(order).some(({ variant }) => node.orders.findRelease(variant))
+}
+
+/**
  * Returns the SKU that the variant of an order line has in the catalog today, which is the SKU on the shelf.
  * The line itself keeps the SKU that it was ordered with. That one is returned only if the catalog no longer
  * knows the variant.
@@ -76,6 +84,8 @@ type PickItem = Pick<OrderRecord['lines'][number], 'variant' | 'sku' | 'title' |
   backordered: number
   /** For the units of pickups: the name of their shipping method. */
   pickup: string | undefined
+  /** Set if the variant has yet to be released. */
+  releaseDate: string | undefined
   /** The units for each order, by its number. */
   orders: Record<string, number>
 }
@@ -104,7 +114,10 @@ export async function createPickList(shop: AppContext, selected?: OrderRecord[])
   let page = selected === undefined ? await readOrdersToShip(shop) : { items: selected, next: null }
   for (;;) {
     const ready = page.items.filter(
-      (order) => isReadyToShip(shop, order) && listUnshippedLines(order).length > 0,
+      (order) =>
+        isReadyToShip(shop, order) &&
+        listUnshippedLines(order).length > 0 &&
+        (selected ?? !awaitsRelease(shop, order)),
     )
     const packed = new Set(await shop.node.orders.pack(ready))
     for (const order of page.items) {
@@ -115,6 +128,7 @@ export async function createPickList(shop: AppContext, selected?: OrderRecord[])
       for (const { variant, sku, title, quantity, backordered = 0 } of lines) {
         const item = items.getOrInsert(`${variant} ${pickup ?? ''}`, {
           pickup,
+          releaseDate: shop.node.orders.findRelease(variant),
           variant,
           sku: getCurrentSku(shop, { variant, sku }),
           title,

@@ -19,6 +19,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '#http/shop/addresses/billing.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { itemTitle } from '#http/shop/carts/storefront/components.ts'
+import { describePreorder, formatRelease } from '#http/shop/catalog/backorders.ts'
 import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
 import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
 import { translateOrder, withSoldTexts } from '#http/shop/orders/language.ts'
@@ -26,6 +27,7 @@ import { nameMethod } from '#http/shop/orders/payment/brands.ts'
 import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
 import { discountRefusalText } from '#http/shop/quotes/codes.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
+import { findRelease } from '#node/shop/catalog/variant.ts'
 import { withCustomerTitles } from '#node/shop/orders/customer-texts.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -52,6 +54,8 @@ import {
   listUnshippedLines,
   pickLines,
   isCollected,
+  findPromisedRelease,
+  isDelayed,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import {
@@ -165,6 +169,13 @@ function describeWithdrawal(i18n: I18n, order: OrderRecord): string {
   return `${i18n.t('order.withdrawn')} ${isUnpaid(order) && !isCollected ? i18n.t('order.withdrawnUnpaid') : ''}`
 }
 
+/** Returns why an order comes later than usual, or ''. */
+export function describeDelay({ i18n, now }: AppContext, order: OrderRecord): string {
+  const release = findRelease(findPromisedRelease(order), now)
+  if (release) return i18n.t('backorder.preorderOrder', { day: formatRelease(i18n, release) })
+  return isBackordered(order) ? i18n.t('backorder.order') : ''
+}
+
 /** Renders why an order was refused, is on hold or has expired, or that its status may be out of date. */
 export function statusNotice(shop: AppContext, order: OrderRecord): Html | '' {
   const { i18n } = shop
@@ -180,26 +191,30 @@ export function statusNotice(shop: AppContext, order: OrderRecord): Html | '' {
     return html`<p class="notice" role="status">
       ${i18n.t(order.exchangeFor ? 'order.cancelPending' : 'order.cancelRequested')}
     </p>`
-  if (isBackordered(order) && !hasShipment(order)) return quietNotice(i18n.t('backorder.order'))
+  const delay = describeDelay(shop, order)
+  if (delay && !hasShipment(order)) return quietNotice(delay)
   return isExpired(order) ? quietNotice(i18n.t(expiryTexts[explainExpiry(shop, order)])) : ''
 }
 
 /**
  * Returns the name of an order's shipping method with its delivery time, or '' if it has no method. The
- * delivery time is omitted if the order has items on backorder.
+ * delivery time is omitted if the order has items that come later.
  */
 export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
   const method = order.quote?.shippingMethod ?? null
   if (method === null) return ''
   const sold = withSoldTexts(i18n, order)
-  return [sold.translate(method.name, 'shipping'), isBackordered(order) ? '' : deliveryText(sold, method)]
+  return [
+    sold.translate(method.name, 'shipping'),
+    deliveryText(sold, isDelayed(order) ? { ...method, deliveryDays: null } : method),
+  ]
     .filter(Boolean)
     .join(' · ')
 }
 
 /**
  * Returns the detail text of an order line, such as `2 × $5.00`. While the order is open, the text also says
- * how many units are on backorder.
+ * when a pre-order is released, or how many units are on backorder.
  */
 export function describeLine(
   i18n: I18n,
@@ -208,6 +223,8 @@ export function describeLine(
 ): string {
   const { quantity, unitPrice, backordered = 0 } = line
   const text = line.isGift ? i18n.t('totals.gift') : `${quantity} × ${i18n.money(unitPrice, currency)}`
+  if (line.releaseDate && (isOpenStatus(status) || line.requiresShipping === false))
+    return `${text} · ${describePreorder(i18n, line.releaseDate)}`
   return backordered > 0 && isOpenStatus(status)
     ? `${text} · ${i18n.t('backorder.units', { units: backordered })}`
     : text

@@ -31,7 +31,7 @@ const standardRates =
  * The postal code prefixes of the territories that belong to an EU member state, but lie outside the EU's VAT
  * area, such as the Canary Islands (Directive 2006/112, article 6).
  */
-const territories = Object.entries({
+export const territories = Object.entries({
   DE: ['27498', '78266'],
   ES: ['35', '38', '51', '52'],
   FI: ['22'],

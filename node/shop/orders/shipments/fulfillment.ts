@@ -1,11 +1,13 @@
 /** Determines which units of an order go into a parcel, and which are on backorder. */
 
+import { findRelease } from '#node/shop/catalog/variant.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isUnpaid, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countFulfillable, listShippedLines, countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { countBackordered } from '#node/shop/stock/stock.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { countShipped, hasShipment, listShipments, type LineUnits } from './shipments.ts'
 
 type Line = OrderRecord['lines'][number]
@@ -30,9 +32,17 @@ export function withBackorders({ availability }: OrderRows, lines: readonly Line
   })
 }
 
+/** Returns a line with its `releaseDate` if it is a pre-order, and its `catalogPrice` if it is a gift. */
+function withCatalogFacts(tables: OrderRows, line: Line): Line {
+  const releaseDate = findRelease(tables.pricing.releaseDate(line.variant), () => tables.calendarMs())
+  const catalogPrice = line.isGift && tables.variants.get(line.variant)?.price
+  const isAdded = (releaseDate ?? catalogPrice) && tables.supports({ level: 4 })
+  return isAdded ? { ...line, ...omitUndefined({ releaseDate, catalogPrice }) } : line
+}
+
 /**
- * Returns a new order's lines with `requiresShipping` and `backordered` set from the current catalog and
- * stock. Both are stored, so later changes to the catalog don't affect the order.
+ * Returns a new order's lines with what the current catalog and stock say about their delivery, such as
+ * `requiresShipping` and `backordered`. That is stored, so later changes to the catalog don't affect the order.
  */
 export function planFulfillment(
   tables: OrderRows,
@@ -41,7 +51,10 @@ export function planFulfillment(
   const marked = plain.map((line): Line =>
     tables.pricing.requiresShipping(line.variant) ? line : { ...line, requiresShipping: false },
   )
-  const lines = withBackorders(tables, marked)
+  const lines = withBackorders(
+    tables,
+    marked.map((line) => withCatalogFacts(tables, line)),
+  )
   return lines.every((line) => line.requiresShipping === false)
     ? { lines, requiresShipping: false }
     : { lines }
@@ -127,6 +140,20 @@ export function isReadyToComplete(order: OrderRecord): boolean {
 export function isBackordered(order: OrderRecord): boolean {
   const isWaiting = (line: Line): boolean => line.backordered !== undefined
   return order.lines.some(isWaiting) && listUnshippedLines(order).some(isWaiting)
+}
+
+/** Returns the latest release date that was promised for an order's unshipped units, if any. */
+export function findPromisedRelease(order: OrderRecord): string | undefined {
+  if (order.lines.every(({ releaseDate }) => !releaseDate)) return undefined
+  return listUnshippedLines(order)
+    .flatMap(({ releaseDate }) => releaseDate ?? [])
+    .sort()
+    .at(-1)
+}
+
+/** Returns whether the delivery time of an order's shipping method does not apply, because items come later. */
+export function isDelayed(order: OrderRecord): boolean {
+  return isBackordered(order) || findPromisedRelease(order) !== undefined
 }
 
 /**

@@ -1,0 +1,71 @@
+/** The items that a carrier's file declares to customs. */
+
+import type { AppContext } from '#http/core/context.ts'
+import type { Columns } from '#http/core/csv/report.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import { territories } from '#http/shop/quotes/admin/eu-vat.ts'
+import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { getHome } from '#node/shop/quotes/checkout-settings.ts'
+import { findState } from '#node/shop/quotes/eu-sales.ts'
+import { allocateTaxes } from '#node/shop/quotes/totals.ts'
+import { findVariant, getCurrentSku } from './ready.ts'
+
+/**
+ * Returns whether an order's parcel crosses a customs border. A parcel abroad does, unless it stays in the
+ * EU's VAT area. So does a parcel to a territory outside that area, such as the Canary Islands.
+ */
+export function needsCustoms({ node }: AppContext, { contact = {} }: OrderRecord): boolean {
+  const home = getHome(node.quotes.settings().value)
+  const { country = home.country, postalCode = '' } = contact
+  const isInTerritory = territories.some(
+    ([state, prefixes]) => state === country && prefixes.some((prefix) => postalCode.startsWith(prefix)),
+  )
+  return isInTerritory || (country !== home.country && !(findState(contact) && findState(home)))
+}
+
+/**
+ * Returns the items of an order's next parcel. `value` is that of all their units, in the order's currency:
+ * what the customer pays for them after discounts, without tax. Customs accept no value of 0, so a free item
+ * has its price. A gift from before feature level 4 has no value.
+ */
+export function listCustomsItems(shop: AppContext, order: OrderRecord) {
+  const { lines, quote } = getCurrent(order)
+  const taxes = allocateTaxes(quote).lines
+  const unshipped = countUnshipped(order)
+  return lines.flatMap((line, index) => {
+    const quantity = unshipped[line.line]!
+    if (quantity === 0) return []
+    const { amount, discount } = quote.lines[index]!
+    const paid = amount - discount - (quote.pricesIncludeTax ? taxes[index]! : 0)
+    const price = line.unitPrice || convertPrice(line.catalogPrice ?? 0, order.conversion)
+    const value = Math.round((paid * quantity) / line.quantity) || price * quantity
+    const { customsCode, originCountry, weightGrams } = findVariant(shop, line.variant).variant ?? {}
+    const { digits } = order.conversion ?? shop.node.catalog.currency()
+    const sku = getCurrentSku(shop, line)
+    return { title: line.title, sku, quantity, value, digits, customsCode, originCountry, weightGrams }
+  })
+}
+
+/** An item of a parcel, as it is declared to customs. */
+export type CustomsItem = ReturnType<typeof listCustomsItems>[number]
+
+function formatValue(item: CustomsItem | undefined, units = 1) {
+  return item?.value ? { value: formatPrice(Math.round(item.value / units), item.digits) } : null
+}
+
+/** The columns of an item. They are empty for a parcel that needs no customs data. */
+export const customsColumns: Columns<{ readonly item?: CustomsItem | undefined }> = {
+  'Item description': ({ item }) => item?.title,
+  'Item SKU': ({ item }) => item?.sku,
+  'Item quantity': ({ item }) => item && { value: String(item.quantity) },
+  'Item unit value': ({ item }) => formatValue(item, item?.quantity),
+  'Item total value': ({ item }) => formatValue(item),
+  'Item unit weight (kg)': ({ item }) =>
+    item?.weightGrams ? { value: (item.weightGrams / 1_000).toFixed(3) } : null,
+  // Write the code without the mark that protects a leading zero, because the carrier would declare the mark.
+  'Customs code': ({ item }) => ({ code: item?.customsCode ?? '' }),
+  'Country of origin': ({ item }) => item?.originCountry,
+}

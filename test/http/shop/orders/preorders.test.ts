@@ -1,0 +1,87 @@
+/** A variant with a release date is sold as a pre-order. */
+
+import { expect, test } from 'vitest'
+import { allowBackorders, setStock } from '#test/fixtures/checkout.ts'
+import { asAdmin, fetchFrom, guest } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import { mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
+import type { Sku } from '#util/ids.ts'
+
+const remark = 'Pre-order: available from March 1, 2090'
+
+async function start(sku: string) {
+  const app = await mailingShop()
+  const { handle } = app.node.catalog.variantsBySku(sku as Sku, 1)[0]!
+  const call = (path: string, more: object = {}) =>
+    fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin, ...more })
+  const release = async (releaseDate: string) => {
+    const json = { variants: [{ sku, releaseDate }] }
+    expect((await call(`products/${handle}`, { method: 'PATCH', json })).status).toBe(200)
+  }
+  await release('2090-03-01')
+  return { app, call, release, get: async (path: string) => (await fetchFrom(app, path)).text }
+}
+
+test('pages, structured data and the feed state the release date instead of a delivery time', async () => {
+  const { app, get } = await start('LAMP')
+  await allowBackorders(app.node, 'LAMP', 0)
+  const page = await get('/products/lamp')
+  expect(page).toContain(remark)
+  expect(page).toContain('PreOrder","availabilityStarts":"2090-03-01T00:00:00.000Z"')
+  expect(page).not.toMatch(/On backorder|3–5/)
+  expect(await get('/products')).toContain(remark)
+  expect(await get('/feeds/google.xml')).toContain(
+    '<g:availability>preorder</g:availability><g:availability_date>2090-03-01T00:00:00Z<',
+  )
+  const shopper = new Shopper(app)
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
+  for (const path of ['/cart', '/checkout']) expect((await shopper.open(path)).text).toContain(remark)
+  const { token } = await guest(app)
+  const { json } = await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+  expect(json).toMatchObject({
+    items: [{ releaseDate: '2090-03-01' }],
+    shipping: { deliveryDays: null },
+  })
+})
+
+test.for(['released', 'sold out'])('a variant that is %s is no pre-order', async (state) => {
+  const { app, get, release } = await start('LAMP')
+  await (state === 'released' ? release('2020-03-01') : setStock(app.node, 'LAMP', 0))
+  for (const path of ['/products/lamp', '/products', '/feeds/google.xml'])
+    expect(await get(path)).not.toMatch(/pre-?order/i)
+})
+
+test('an order keeps the date that it was promised, through a postponement and an edit', async () => {
+  const { app, call, release } = await start('SHIRT-S')
+  const { id } = await order(app)
+  await release('2090-06-01')
+  const headers = { ...asAdmin, 'if-match': (await call(`orders/${id}`)).headers.get('etag') }
+  const lines = [
+    { sku: 'SHIRT-S', quantity: 2 },
+    { sku: 'LAMP', quantity: 1 },
+  ]
+  const { json } = await call(`orders/${id}/lines`, { method: 'PUT', headers, json: { lines } })
+  expect(json['lines']!.map(({ releaseDate }) => releaseDate)).toEqual(['2090-03-01', undefined])
+  expect(json).toMatchObject({ shipping: { deliveryDays: null } })
+  const [confirmation] = await readMails(app)
+  expect(confirmation!.text).toContain(remark)
+  expect(confirmation!.text).toContain('includes a pre-order')
+  const clerk = await AdminClient.at(app)
+  expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('promised for March 1, 2090')
+
+  await release('2020-03-01')
+  expect((await order(app)).lines[0]!.releaseDate).toBeUndefined()
+})
+
+test('until its release, a pre-order is picked and labeled only if staff select it', async () => {
+  const { app, call, release } = await start('SHIRT-S')
+  const { id, number } = await order(app, { paymentMethod: 'on-delivery' })
+  expect((await call('shipments/pick-list')).json).toMatchObject({ items: [], leftOut: [id] })
+  expect((await call('shipments/addresses')).text).not.toContain(number)
+  expect((await call(`shipments/pick-list?orders=${id}`)).json['items']).toMatchObject([
+    { releaseDate: '2090-03-01' },
+  ])
+  await release('2020-03-01')
+  expect((await call('shipments/addresses')).text).toContain(number)
+})

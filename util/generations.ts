@@ -18,8 +18,8 @@ type Entry = { readonly index: LogIndex; readonly kind: string; readonly data: s
 export const generationsMax = 2_000
 
 /**
- * A placeholder generation (term id) for the Raft terms that release 1.0.0-rc.2 wrote, which have no random
- * id. Without the placeholder, a fork of the log within those terms would go unnoticed.
+ * A placeholder generation (term id) for a log's oldest Raft terms, if they were stored without a random id.
+ * Without the placeholder, a fork of the log within those terms would go unnoticed.
  */
 const unnamedGeneration = { id: '0'.repeat(16), index: 0 }
 

@@ -31,7 +31,7 @@ export type TextContext = (typeof textContexts)[number] | `option:${string}` | `
 
 /**
  * Returns the translation of a text that the merchant wrote, or the text itself if it has none. The empty
- * context finds only the general entries, which release 1.0.0-rc.4 wrote.
+ * context finds only the general entries, which apply to every kind of text.
  */
 export type Translate = (text: string, context: TextContext | '') => string
 

@@ -1,4 +1,4 @@
-/** Measures the sales report against the ranking of best sellers that the dashboard had in 1.0.0-rc.4. */
+/** Measures the sales report against a baseline: a plain ranking of best sellers. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { median } from '#bench/statistics.ts'
@@ -36,7 +36,7 @@ const linesSql = `SELECT json_extract(json, '$.lines', '$.quote.lines') AS lines
   iif(instr(json, '"credit":'), json -> '$.history', NULL) AS entries FROM orders NOT INDEXED
   WHERE log_index IN (SELECT value FROM json_each(?)) AND status IN ('placed', 'paid', 'shipped')`
 
-/** Ranks the variants as 1.0.0-rc.4 did, and returns the number of orders that it has read. */
+/** Ranks the variants of the latest orders, and returns the number of orders that it has read. */
 function rankBestSellers(reader: Reader, from: string): number {
   const latest = reader.numbers(latestSql, from)
   const sold = new Map<string, { title: string; quantity: number; total: number }>()

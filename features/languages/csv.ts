@@ -106,8 +106,8 @@ export async function openTranslations(bytes: Buffer, choice: FileChoice): Promi
  * Reads a translator's file. It returns the translations that the translator has changed, the rows that
  * can't be imported, and the ignored columns. A row with an empty translation is skipped.
  *
- * A file of release 1.0.0-rc.4 names neither its language nor the translations that it was made from. So its
- * rows can only add translations, and apply to every context of their original.
+ * A file may name neither its language nor the translations that it was made from. Its rows can then only add
+ * translations, and apply to every context of their original.
  *
  * @throws `invalid-request` if the file can't be read at all
  */

@@ -99,7 +99,7 @@ export function writeDeb(out: string, { program, nodePrefix, version, compressio
 
   const contents = createHash('sha256').update(formatChecksums(tree)).digest('hex')
   const values: Record<string, string> = {
-    // Write `1.0.0-rc.1` as `1.0.0~rc.1`, because Debian sorts a version with a tilde before the release.
+    // Write `1.1.0-dev` as `1.1.0~dev`, because Debian sorts a version with a tilde before the release.
     VERSION: version.replaceAll('-', '~'),
     ARCHITECTURE: run('dpkg', '--print-architecture').trim(),
     SIZE: String(Number.parseInt(run('du', '-sk', tree))),

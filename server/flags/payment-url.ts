@@ -1,6 +1,6 @@
 /**
- * The flag `--payment-url` of 1.0.0-rc.3, which accepts only the empty value. Ignoring it would let a shop
- * that relied on it take orders without payment.
+ * The unsupported flag `--payment-url`, which accepts only the empty value. Ignoring it would let a shop that
+ * relied on it take orders without payment.
  */
 
 import { z } from 'zod'

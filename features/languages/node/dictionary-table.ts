@@ -137,7 +137,7 @@ export class DictionaryTable {
     // A text that was marked as staying the same follows its original through any edit.
     if (entry.translation === entry.source)
       return { ...entry, translation: source, isOutdated: true, isShown: true }
-    // Release 1.0.0-rc.5 stored guesses in `corrected`, also for the values of an option with a new name.
+    // A stored edit may have mere guesses in `corrected`, also for the values of an option with a new name.
     // Only the command knew whether a picture was replaced or merely copied, so its URL is not compared
     // again.
     const isShown =

@@ -19,8 +19,8 @@ export type Edit = {
   readonly earlier: readonly string[]
   /**
    * The `earlier` wordings from which the new wording differs only in its formatting, so that shoppers still
-   * read their translations. The translations of the others are only offered to translators. Release
-   * 1.0.0-rc.5 also listed the wordings that it took for typing errors, so a reader must compare them again.
+   * read their translations. The translations of the others are only offered to translators. A stored edit
+   * may also list wordings that merely look like typing errors, so a reader must compare them again.
    */
   readonly corrected: readonly string[]
   /** The handle of the edited product, if the text is a product's. */

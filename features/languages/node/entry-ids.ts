@@ -33,8 +33,8 @@ export function isMessageContext(context: string): boolean {
 /**
  * Returns the id of the entry that translates `source`.
  *
- * - An entry without a context is a **general entry**, and its id is the hash of the original. Release
- *   1.0.0-rc.4 wrote general entries for all texts except messages and texts about payment.
+ * - An entry without a context is a **general entry**, and its id is the hash of the original. Below feature
+ *   level 3, all entries are general, except those of messages and of texts about payment.
  * - Most other ids append their context to that hash, as in `HASH:product`. Such an entry takes precedence
  *   over the general entry.
  * - The id of one product's own entry also appends a hash of its context, as in `HASH:product-HASH`. That

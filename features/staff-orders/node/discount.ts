@@ -182,8 +182,8 @@ export function divideDiscount(
   // keep their shares, and the draft gets the rest. There are two such cases:
   // - The code is a percentage. Dividing anew would only move rounding cents, which is not worth reissuing
   //   another order's invoice.
-  // - The orders already got more than the code's amount, as release 1.0.0-rc.2 allowed. The excess is not
-  //   taken back.
+  // - The stored orders already have more than the code's amount, as the oldest exchanges may. The excess is
+  //   not taken back.
   const isFixed = code.value.type === 'percent' || sumGiven(before) > code.value.amount
   const shares =
     isFixed && beside.length > 0

@@ -56,7 +56,7 @@ export const totalsFields = {
   isDiscountAutomatic: z
     .literal(true)
     .optional()
-    .describe('Set if `discountCode` is an automatic discount of a release before 1.0.0-rc.5'),
+    .describe('Set in an older order whose `discountCode` is an automatic discount'),
   promotions: z
     .array(
       z.object({

@@ -303,8 +303,7 @@ export const finalizeUpgrade = command('upgrade.finalize', {
 
 /**
  * Stores the current cluster time, as every command does, and changes nothing else. The primary proposes this
- * command while the log is idle. It is called `state.check` because release 1.0.0-rc.3 uses that name for the
- * same purpose.
+ * command while the log is idle. It is called `state.check`, because a released command's name never changes.
  */
 export const persistClusterTime = command('state.check', {
   level: 1,

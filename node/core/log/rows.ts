@@ -132,11 +132,11 @@ export class LogRows {
   }
 
   /**
-   * Returns the index of the last log entry that release 1.0.0-rc.2 applied to these rows, or 0. Release
-   * 1.0.0-rc.3 stored this index when it migrated the rows.
+   * Returns the index of the last log entry of version 1 (a command instead of rows) that was applied to
+   * these rows, or 0. The migration to the `baseline` stored this index.
    *
-   * No later release can replay the entries through this index. So the backup bucket needs a full backup that
-   * was taken after it, and 1.0.0-rc.3 may not have finished taking one.
+   * The entries through this index can't be replayed. So the backup bucket needs a full backup that was taken
+   * after it, and the shop may not have finished taking one before its upgrade.
    */
   replayBarrier(): LogIndex {
     return this.meta.get('replay_barrier', 0)

@@ -19,8 +19,8 @@ import { seePage } from '#util/pages.ts'
  */
 export const peerProtocol = { oldest: 17, newest: 17 } as const
 /**
- * The oldest protocol version of any supported release: that of 1.0.0-rc.3. Older peers get an error that
- * explains how to upgrade.
+ * The oldest protocol version of any supported release. Older peers get an error that explains how to
+ * upgrade.
  */
 const firstSupportedProtocol = 17
 /** The maximum number of replaced clusters that one fencing record lists. */

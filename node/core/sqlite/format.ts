@@ -9,8 +9,8 @@ import { seePage } from '#util/pages.ts'
 
 /**
  * The format version of data directories, backups and backed-up logs. This number never changes: a schema
- * change is made by a migration. Release 1.0.0-rc.2 used the same number, so its files can be recognized only
- * by the migrations that they lack.
+ * change is made by a migration. Files from before the `baseline` may have the same number, and are
+ * recognized only by the migrations that they lack.
  */
 export const formatVersion = 111
 /**
@@ -29,14 +29,14 @@ const header = {
 }
 
 /**
- * Returns the error text for data or a peer from before release 1.0.0-rc.3, with the remedy. The text begins
- * with "it", so the caller must first name the subject.
+ * Returns the error text for data or a peer that is too old for this release, with the remedy. The text
+ * begins with "it", so the caller must first name the subject.
  */
 export function describeOldRelease(): string {
   return (
     'it is from 1.0.0-rc.2 or earlier, which this release does not support; nothing was changed. ' +
     'Upgrade or restore the shop with 1.0.0-rc.3 (commit a9019989) first, and take a new backup there. ' +
-    seePage('upgrade-through-rc3')
+    seePage('upgrade')
   )
 }
 

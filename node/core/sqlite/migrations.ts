@@ -44,12 +44,12 @@ export const createMigrationsTable = `CREATE TABLE migrations (
 ) WITHOUT ROWID`
 
 /**
- * Returns a module's initial migrations, which create its schema as of release 1.0.0-rc.3. Append new
+ * Returns a module's initial migrations, which create the oldest schema that this release reads. Append new
  * migrations after these.
  *
- * `sql` creates the tables in one step. Release 1.0.0-rc.3 needed `version` steps for that, so empty
- * migrations fill up the list. A new file thus gets the same row in the table `migrations` as a file of
- * 1.0.0-rc.3, and each release can use the other's files.
+ * `sql` creates the tables in one step. Stored files count that schema as `version` steps, so empty
+ * migrations fill up the list. A new file thus gets the same row in the table `migrations` as an upgraded
+ * one.
  */
 export function baseline(
   { version, readableSince }: { readonly version: number; readonly readableSince: number },
@@ -71,8 +71,8 @@ export function countMigrations(connection: Connection): number {
 }
 
 /**
- * Returns whether a file's schema is older than that of 1.0.0-rc.3 (see `baseline`). Such a file needs a
- * migration that this release no longer has.
+ * Returns whether a file's schema is older than the `baseline`. Such a file needs a migration that this
+ * release lacks.
  */
 export function predatesBaseline(database: Database.Database, migrations: Migrations): boolean {
   return readRows(database).some(({ module, version }) => migrations[module]?.[version] === '')

@@ -39,7 +39,7 @@ export const coreStorage: Owner = {
     last_change: { scope: 'voters', backup: false, scrub: false },
     replication_mode: { scope: 'voters', backup: false, scrub: false },
     diverged: { scope: 'voters', scrub: false },
-    // Only 1.0.0-rc.3 writes this key. It stays declared, so that the scrubber still skips it.
+    // Nothing writes this key, but a stored shop may have it, and the scrubber must then skip it.
     state_digests: { scope: 'voters', backup: false, scrub: false },
   },
   local: {

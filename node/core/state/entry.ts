@@ -14,7 +14,7 @@ import { InvariantError } from '#util/errors.ts'
 import { compiled, optionalTrue, text } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 
-/** The format of an entry's data. In version 1, that of 1.0.0-rc.2, it held the command itself. */
+/** The format of an entry's data. Version 1 holds the command itself, and is refused. */
 const entryVersion = 2
 /**
  * An entry's rows are compressed if their JSON has more characters than this. Compression pays off because an

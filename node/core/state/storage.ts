@@ -191,8 +191,9 @@ function isFromCluster(directory: string, name: StoreName): boolean {
 }
 
 /**
- * Returns whether `shop.db` is so old that release 1.0.0-rc.3 must migrate it first. The latest migrations
- * may exist only in the WAL, so this opens the file with SQLite instead of reading its header.
+ * Returns whether `shop.db` is older than the `baseline`, so that an earlier release must migrate it first.
+ * The latest migrations may exist only in the WAL, so this opens the file with SQLite instead of reading its
+ * header.
  */
 function isFromOldRelease(path: string): boolean {
   return peekDatabase(path, (shop) => predatesBaseline(shop, { core: coreStorage.migrations!.shop! }))

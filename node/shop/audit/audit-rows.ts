@@ -15,8 +15,8 @@ export function readEntry(reader: Reader, id: number): { entry: AuditEntry; size
   const sql = 'SELECT json, octet_length(json) AS sizeBytes FROM audit_log WHERE id = ?'
   const { json, sizeBytes } = reader.one<{ json: string; sizeBytes: number }>(sql, id)!
   const entry = JSON.parse(json) as Omit<AuditEntry, 'actor'> & { actor: Partial<Actor> }
-  // Fill in a default actor, because release 1.0.0-rc.1 recorded imports of redirects without the name of
-  // their author.
+  // Fill in a default actor, because the oldest entries for imports of redirects lack the name of their
+  // author.
   return { entry: { ...entry, actor: { kind: 'job', name: 'unknown', ...entry.actor } }, sizeBytes }
 }
 

@@ -43,7 +43,7 @@ export function translateFullTitle(
 
 /**
  * Translates a title such as "Shirt – M / Blue" (see `fullTitle`) from the translations of its parts. That is
- * only for a line that release 1.0.0-rc.4 sold, and so has no stored translation. Only general entries
+ * only for a line that was sold below feature level 3, and so has no stored translation. Only general entries
  * apply. Otherwise anybody who may translate products could write on such an order.
  *
  * The parts are found in the title itself, and not in the catalog, because the product may have been edited

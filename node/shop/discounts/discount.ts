@@ -170,8 +170,7 @@ export const discountSchema = discountFieldsSchema.extend({
 })
 /**
  * A discount code or a promotion, with its conditions and use count. Only the promotions from `listAutomatic`
- * have `changedAt`, which is when staff last changed the promotion. Releases before 1.0.0-rc.5 did not store
- * it.
+ * have `changedAt`, which is when staff last changed the promotion. Rows from below feature level 3 lack it.
  */
 export type Discount = z.infer<typeof discountSchema> & { readonly changedAt?: string }
 

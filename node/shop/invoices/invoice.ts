@@ -21,8 +21,8 @@ export const invoiceSchema = z.object({
    */
   number: text(),
   /**
-   * Absent in documents issued by release 1.0.0-rc.1. Those must keep rendering unchanged, so content that
-   * was added later is rendered only if this is set.
+   * Absent in the oldest documents. Those must keep rendering unchanged, so content that was added later is
+   * rendered only if this is set.
    */
   formatVersion: z.literal(2).optional(),
   /** Set from feature level 4 on. The e-invoice may then state a price for a base quantity. */

@@ -34,8 +34,8 @@ function readBrand(settings: SettingsTable, name: string): z.infer<typeof brandS
 }
 
 /**
- * Reads the letterhead from the setting `brand`. Missing fields come from the setting `brand-defaults`, where
- * release 1.0.0-rc.3 stored the values of its `--theme` flag.
+ * Reads the letterhead from the setting `brand`. Missing fields come from the setting `brand-defaults`, which
+ * a shop may have from feature level 1.
  */
 export function readLetterhead(settings: SettingsTable): Letterhead {
   const defaults = readBrand(settings, 'brand-defaults')

@@ -47,7 +47,7 @@ const orderRequestSchema = z.object({
  */
 export type RoutedOrderRequest = z.infer<typeof orderRequestSchema>
 
-/** An order with only the reasons for a refusal that 1.0.0-rc.5 knows, because a message gains no choices. */
+/** An order with only the reasons for a refusal of feature level 3, because a message gains no choices. */
 const sentOrderSchema = orderRecordSchema.extend({
   reason: refusalReasonSchema.exclude(['gift-card-changed']).optional(),
 })

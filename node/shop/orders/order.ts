@@ -280,7 +280,7 @@ const historyEntrySchema = z.object({
   wasPending: optionalTrue,
   /**
    * With `wasPending`: the index of that `refund-requested` entry, if staff have requested the refund.
-   * Entries from before 1.0.0-rc.5 lack it.
+   * Entries from below feature level 3 lack it.
    */
   request: z.int().optional(),
   /**
@@ -324,7 +324,7 @@ export const orderRecordSchema = z.object({
    * for the shop's own language, until the merchant changes that language (`former-locales.ts`).
    */
   locale: requestLocaleSchema,
-  /** The translations with which the order was sold, since 1.0.0-rc.5. See `customer-texts.ts`. */
+  /** The translations with which the order was sold, from feature level 3 on. See `customer-texts.ts`. */
   customerTexts: z.record(text(), text()).optional(),
   /** Absent if the order is free, or the shop offered no method. */
   paymentMethod: paymentMethodSchema.optional(),

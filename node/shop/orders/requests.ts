@@ -124,7 +124,7 @@ export const orderPageQuerySchema = z.object({
   open: openOrdersSchema.optional(),
   /** Only the orders that are listed for review after a restore or recovery. */
   review: optionalTrue,
-  /** Ignored. Only 1.0.0-rc.5 sends it. */
+  /** Ignored. Only a node of feature level 3 sends it. */
   hasProvider: z.boolean().optional(),
   /** Exact match on the order number. */
   number: text().max(40).optional(),

@@ -35,8 +35,8 @@ export const exemptionProofLengthMax = 500
 /** Why an order has no tax: because of its destination, or because an extension or staff exempt its buyer. */
 export const orderExemptionSchema = exemptionSchema.extend({
   /**
-   * Set for a sale to a company in another member state. `reason` is then `other`, because the messages of
-   * 1.0.0-rc.3 may gain fields but no choices. Use `getReason` to read the two fields as one.
+   * Set for a sale to a company in another member state. `reason` is then `other`, because a released message
+   * may gain fields but no choices. Use `getReason` to read the two fields as one.
    */
   euSale: euSaleSchema.optional(),
   /** Set for the sale of gift cards, whose tax is due when they are spent. `reason` is then `other`. */

@@ -51,8 +51,8 @@ export const apiKeyUseRecords = defineRecords({
   noun: 'api-key-use',
   schema: z.object({ id: text(), day: text() }),
   idField: 'id',
-  // Allow twice as many records as there can be keys, because a backup from release 1.0.0-rc.1 may still
-  // contain the records of revoked keys.
+  // Allow twice as many records as there can be keys, because the oldest backups may still contain the
+  // records of revoked keys.
   countMax: 2 * keysMax,
   secretFields: [],
   isHousekeeping: true,

@@ -81,7 +81,7 @@ const staffSchema = z.object({
   cluster: text(),
   /**
    * The ids of the API keys that the latest restore or recovery has suspended, until the review is finished.
-   * Release 1.0.0-rc.4 did not store them.
+   * Settings from below feature level 3 lack them.
    */
   suspendedKeys: z.array(text()).optional(),
 })

@@ -38,13 +38,12 @@ export const draftSetting: Setting<ThemeFields> = {
 }
 
 /**
- * The brand as stored by the flag `--theme`, which existed in release 1.0.0-rc.3. Saving the brand empties
- * this setting.
+ * Defaults for the brand, which a shop may have from feature level 1. Saving the brand empties this setting.
  */
 export const brandDefaultsSetting: Setting<Brand> = { ...brandSetting, name: 'brand-defaults' }
 /**
- * The other theme fields that the former flag `--theme` stored. Unlike `themeSetting`, they refer to products
- * by handle and not by id. Nothing writes this setting anymore.
+ * The other theme fields that such a shop may have. Unlike `themeSetting`, they refer to products by handle
+ * and not by id. Nothing writes this setting anymore.
  */
 export const themeDefaultsSetting: Setting<ThemeFields> = {
   name: 'theme-defaults',

@@ -84,9 +84,8 @@ export class ThemeService {
   }
 
   /**
-   * Returns the brand (name, logo, colors and so on) and its revision. Release 1.0.0-rc.3 had a flag
-   * `--theme`, which stored a brand in a separate setting. Those values are included as defaults, so that an
-   * upgraded shop keeps its name, language and logo.
+   * Returns the brand (name, logo, colors and so on) and its revision. The values of `brandDefaultsSetting`
+   * are included as defaults, so that an upgraded shop keeps its name, language and logo.
    */
   readBrand(): SettingValue<Brand> {
     const { value: own, revision } = this.#settings.read(brandSetting)

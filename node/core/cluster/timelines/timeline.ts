@@ -14,8 +14,8 @@ export type Timeline = {
   readonly id: ClusterId
   readonly parent: ClusterId
   /**
-   * Only written by release 1.0.0-rc.3, when the `parent` cluster found that its log had forked and kept
-   * running under its own id. `id` then belongs to no cluster.
+   * Only in timelines from feature level 1. Set if the `parent` cluster found that its log had forked and
+   * kept running under its own id. `id` then belongs to no cluster.
    */
   readonly isInPlace?: boolean
   /**
@@ -31,8 +31,8 @@ export type Timeline = {
   /**
    * The earlier clusters that this cluster replaces, with the parent last. Each cluster id maps to a log
    * index. The replaced cluster's entries up to that index are accounted for: this cluster has them, or an
-   * operator has agreed to lose them. Entries after that index may exist only in the replaced cluster.
-   * Release 1.0.0-rc.1 did not store this field.
+   * operator has agreed to lose them. Entries after that index may exist only in the replaced cluster. The
+   * oldest stored timelines lack this field.
    */
   readonly replaces?: ClusterIndexes
 }

@@ -288,8 +288,8 @@ export class Scrubber {
   }
 
   /**
-   * Returns a voter's digest of a range, or null. Adds the voter to `refusals` if its release does not compare
-   * the table. For example, 1.0.0-rc.3 compares neither `members` nor `products`.
+   * Returns a voter's digest of a range, or null. Adds the voter to `refusals` if its release does not
+   * compare the table, as during an upgrade that adds the table to the comparison.
    */
   async #request(voter: MemberId, request: RangeRequest, refusals: Set<MemberId>): Promise<Sample | null> {
     const { rpc, failureDetector } = this.#options

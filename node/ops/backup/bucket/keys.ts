@@ -71,7 +71,7 @@ export type StoredObject = Omit<ListedObject, 'sizeBytes'> & { readonly isWhole:
  * term) of that entry.
  */
 export type Stamp = { readonly index: LogIndex; readonly generation: string }
-/** An object that one cluster has written. Its `stamp` is null if release 1.0.0-rc.2 wrote it. */
+/** An object that one cluster has written. Its `stamp` is null if its key is of the oldest form. */
 export type StampedObject = StoredObject & { readonly stamp: Stamp | null }
 /** An object with the fields of its key. */
 export type Stored<K extends Kind> = StampedObject & Fields<K>

@@ -313,7 +313,7 @@ export async function listChangesAfter(
   const lists = await Promise.all([
     take(bucket.list(full, { after: full + formatIndex(index) }), 20_000),
     // Also list the first segments after the next entry. This finds changes that follow a gap, or that follow
-    // a longer segment, which 1.0.0-rc.4 could write.
+    // a longer segment, as a bucket may have from feature level 2.
     take(bucket.list(log, { after: next }), 100),
     ...blocks.values().map((block) => take(bucket.list(block, { after }), 2_000)),
   ])

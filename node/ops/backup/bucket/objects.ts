@@ -13,8 +13,8 @@ import type { LogIndex } from '#util/ids.ts'
 import { asBuffer } from '#util/streams.ts'
 
 /**
- * The format of 1.0.0-rc.1, whose objects have the same layout. A shop that began with that release may still
- * have them in its bucket. A restore then reads their erasure lists, and retention reads their manifests.
+ * The oldest format, whose objects have the same layout. A shop that began with that format may still have
+ * them in its bucket. A restore then reads their erasure lists, and retention reads their manifests.
  */
 const firstFormatVersion = 109
 const lengthSizeBytes = 4

@@ -22,8 +22,7 @@ type OtherHistory = { readonly id: string }
 export type ForkRows = ReturnType<typeof createForkRows>
 
 /**
- * Returns the accessors for the list of other histories. The list is stored under the `meta` key `rivals`,
- * its name in release 1.0.0-rc.3.
+ * Returns the accessors for the list of other histories. The list is stored under the `meta` key `rivals`.
  */
 export function createForkRows(meta: Meta) {
   const list = () => meta.get<{ rivals: readonly OtherHistory[] }>('rivals', { rivals: [] }).rivals

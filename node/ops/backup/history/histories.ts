@@ -70,7 +70,7 @@ export type History = StoredTimeline &
 /**
  * Returns whether an object belongs to the log with these `generations` (the random ids of its Raft terms).
  * It does if the log has the generation `stamp.generation` at `stamp.index`, or if `generations` doesn't go
- * back that far. An object from release 1.0.0-rc.2 has no stamp, and belongs to every log.
+ * back that far. An object without a stamp belongs to every log.
  */
 export function belongsTo(generations: Generations, stamp: Stamp | null): boolean {
   return stamp === null || (findGeneration(generations, stamp.index) ?? stamp.generation) === stamp.generation

@@ -120,7 +120,7 @@ function classify(entry: HistoryEntry, voids: HistoryEvent | undefined): EventKi
 
 /**
  * Returns the request of a pending refund's outcome. The outcome names a request by staff. A refund that
- * began at the gateway has the same reference in both entries. An outcome from before 1.0.0-rc.5 may have
+ * began at the gateway has the same reference in both entries. An outcome from below feature level 3 may have
  * neither. It is matched by its amount, but only if a single open request has that amount.
  */
 function findRequest({ request, reference, amount }: HistoryEntry, earlier: HistoryEvent[]) {

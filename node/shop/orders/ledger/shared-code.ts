@@ -80,8 +80,8 @@ export function listHeld(order: OrderRecord): HeldLine[] {
     const { amount, discount, reduction = 0, rate, promotion } = quote.lines[index]!
     const given = discount - reduction
     const max = given + limit(amount - discount, rate)
-    // If the order names no code, treat its discounted lines as covered. An exchange created by release
-    // 1.0.0-rc.2 has its share of the discount, but does not store the code.
+    // If the order names no code, treat its discounted lines as covered. The oldest stored exchanges have
+    // their share of the discount, but not the code.
     const isCovered = code === undefined ? given > 0 : code.excluded?.includes(variant) !== true
     return isCovered && promotion === undefined
       ? { order: order.id, line, quantity, rate, amount, given, max }

@@ -34,7 +34,7 @@ export const orderSummarySchema = z.object({
   /** The number of orders in the list `awaiting-return`. */
   awaitingReturn: z.int(),
   hours: z.array(orderHourSchema),
-  /** Nothing reads these three constants. They are still sent, because 1.0.0-rc.5 requires them. */
+  /** Nothing reads these three constants. They are sent because a node of feature level 3 requires them. */
   best: z
     .array(z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), total: z.int() }))
     .optional(),

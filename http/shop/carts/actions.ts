@@ -28,9 +28,14 @@ export function quantityChange(selector: LineKey | { item: string }, quantity: n
   return quantity === 0 ? { kind: 'remove', ...selector } : { kind: 'set', ...selector, quantity }
 }
 
+/** Converts a cart to the currency of the context, unless it is in that currency already. */
+export function toShownCart(shop: AppContext, cart: CartView): CartView {
+  return convertCart(cart, getCurrency(shop), shop.node.quotes.isGiftCard)
+}
+
 /** Returns a user's cart, in the currency of the context. */
 export async function readCart(shop: AppContext, user: UserId): Promise<CartView> {
-  return convertCart(await shop.node.carts.view(user), getCurrency(shop))
+  return toShownCart(shop, await shop.node.carts.view(user))
 }
 
 /** Like `readCart`, with only the items that the next order takes. Gift cards come before other items. */
@@ -40,7 +45,7 @@ export async function readNextOrder(shop: AppContext, user: UserId): Promise<Car
 
 /** Changes a user's cart, once per `key`, and returns it in the currency of the context. */
 export async function changeCart(shop: AppContext, user: UserId, change: CartChange, key?: string) {
-  return convertCart((await shop.node.carts.change(user, change, key)).cart, getCurrency(shop))
+  return toShownCart(shop, (await shop.node.carts.change(user, change, key)).cart)
 }
 
 /** Derives a stable idempotency key for one of several changes that share a form's key. */

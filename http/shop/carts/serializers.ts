@@ -8,7 +8,7 @@ import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { serializePricePerUnit } from '#http/shop/catalog/unit-price.ts'
 import { serializeCartQuote } from '#http/shop/quotes/serializers.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
-import { convertCart } from '#node/shop/carts/pricing.ts'
+import { toShownCart } from './actions.ts'
 import { findBackorder, omitDelayedDelivery } from './backorders.ts'
 import { listGifts, translatePromotions } from './promotions.ts'
 import type { cartResponse } from './schemas.ts'
@@ -21,7 +21,7 @@ export function isAvailable({ node }: AppContext, { variant, forSale }: CartItem
 /** Serializes a cart for the API, with its estimated totals, in the currency of the context. */
 export function serializeCart(shop: AppContext, given: CartView): z.input<typeof cartResponse> {
   const currency = getCurrency(shop)
-  const cart = convertCart(given, currency)
+  const cart = toShownCart(shop, given)
   const items = cart.items.map((item) => ({
     id: toLineId(item),
     variant: item.variant,

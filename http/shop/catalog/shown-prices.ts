@@ -8,7 +8,12 @@ import { getCurrency } from '#http/core/currencies.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { exceedsPriorPrice, type Variant } from '#node/shop/catalog/variant.ts'
-import { convertPrice, findHighestPrice, findLowestPrice, isFurther } from '#node/shop/currency/conversion.ts'
+import {
+  convertItemPrice,
+  findHighestPrice,
+  findLowestPrice,
+  isFurther,
+} from '#node/shop/currency/conversion.ts'
 import { computeAddedTax, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import type { AddedTax, ProductQuery } from '#node/shop/search/product-query.ts'
 import { getAmountStep } from '#util/currencies.ts'
@@ -50,7 +55,10 @@ export function toOfferedProduct(shop: SharedContext, product: Product): Product
   const { node, currencyCode: code } = shop
   if (code === undefined) return limitToPriorPrices(node, product)
   const currency = getCurrency(shop)
-  const convert = ({ amount }: Money): Money => ({ amount: convertPrice(amount, currency), currency: code })
+  const convert = ({ amount }: Money): Money => ({
+    amount: convertItemPrice(amount, currency, product.isGiftCard),
+    currency: code,
+  })
   const variants = product.variants.map((variant) => {
     const { compareAtPrice, priorPrice, reducedAt } = variant
     const sinceMs = reducedAt === undefined ? 0 : Date.parse(reducedAt) - 30 * dayMs

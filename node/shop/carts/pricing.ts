@@ -1,7 +1,7 @@
 import { hash as hashOnce } from 'node:crypto'
 import { compareLines } from '#crdt/lines.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
-import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { convertItemPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { SoukError } from '#util/errors.ts'
 import type { VariantId, Sku } from '#util/ids.ts'
 import { ascending, sumBy } from '#util/lists.ts'
@@ -143,11 +143,15 @@ export function withPreviousPrice(
  * Converts a cart from the shop's own currency, in which its home server prices it. A cart that is in
  * `currency` already is returned as it is.
  */
-export function convertCart(cart: CartView, currency: SellingCurrency): CartView {
+export function convertCart(
+  cart: CartView,
+  currency: SellingCurrency,
+  isGiftCard?: (variant: VariantId) => boolean,
+): CartView {
   const { code } = currency
   if (cart.currency === code || currency.isOwn) return cart
   const items = cart.items.map(({ previousPrice: _own, agreedPrice, ...item }) => {
-    const unitPrice = convertPrice(item.unitPrice, currency)
+    const unitPrice = convertItemPrice(item.unitPrice, currency, isGiftCard?.(item.variant))
     return withPreviousPrice({ ...item, unitPrice, lineTotal: unitPrice * item.quantity }, agreedPrice, code)
   })
   return { ...cart, items, total: cartTotal(items), currency: code, hash: encodeCartToken(items, code) }

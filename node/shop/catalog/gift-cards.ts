@@ -1,7 +1,6 @@
 /** The rules of products that are gift cards. Their variants are the amounts. */
 
 import { z } from 'zod'
-import { convertPrice, convertThreshold, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import type { ProductFields } from './product.ts'
 import type { CatalogRows } from './rows.ts'
@@ -16,15 +15,6 @@ export const giftCardSetting: Setting<{ isMultiPurpose: boolean }> = {
   level: 4,
   schema: z.object({ isMultiPurpose: z.boolean() }),
   initial: { isMultiPurpose: false },
-}
-
-/** Converts an item's price. A gift card holds its price, so it gets a round amount, and no price ending. */
-export function convertItemPrice(
-  amount: number,
-  currency: SellingCurrency | undefined,
-  isGiftCard = false,
-): number {
-  return (isGiftCard ? convertThreshold : convertPrice)(amount, currency)
 }
 
 /** Returns why a product can't be a gift card, or null. A product that is one stays editable. */

@@ -107,6 +107,15 @@ export function convertThreshold(amount: number, currency: SellingCurrency | und
   return exact - (exact % 10 ** currency.digits)
 }
 
+/** Converts an item's price. A gift card holds its price, so it gets a round amount, and no price ending. */
+export function convertItemPrice(
+  amount: number,
+  currency: SellingCurrency | undefined,
+  isGiftCard = false,
+): number {
+  return (isGiftCard ? convertThreshold : convertPrice)(amount, currency)
+}
+
 /** Returns the highest price of the catalog that is converted to at most `max`, which must not be negative. */
 export function findHighestPrice(max: number, currency: SellingCurrency | undefined): number {
   if (!isFurther(currency)) return max

@@ -94,7 +94,8 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
   const texts = [
     (findPreorderDate(shop, variant) ?? findBackorderDate(shop, variant)) ? '' : deliveryText(i18n, cheapest),
   ]
-  if (promotion?.title === undefined) {
+  // A title can name its minimum only in the shop's own currency.
+  if (promotion?.title === undefined || shop.currencyCode !== undefined) {
     const shown = (): string =>
       i18n.money(addTax(minimum, findAddedRate(node, variant)), getCurrency(shop).code)
     if (shipsFree) texts.push(i18n.t('product.shipsFree'))

@@ -19,7 +19,6 @@ import {
   sortBySku,
   hashContents,
 } from '#node/shop/carts/pricing.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
 import type { RoutedOrderRequest } from '#node/shop/orders/messages.ts'
 import { pickPersonalData, type OrderRecord, type PersonalData } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -114,7 +113,7 @@ function priceLines(lines: readonly CartLine[], { catalog, currency }: CheckoutI
   const rule = catalog.currency.resolve(currency)
   return lines.map(({ variant, quantity, metadata }) => {
     const { sku, title } = variants.getLabel(variant)
-    const unitPrice = convertPrice(variants.get(variant)?.price ?? 0, rule)
+    const unitPrice = catalog.pricing.convertPrice(variant, variants.get(variant)?.price ?? 0, rule)
     const line = { variant, sku, title: title.slice(0, titleLengthMax).toWellFormed(), quantity, unitPrice }
     return withMetadata(line, metadata)
   })

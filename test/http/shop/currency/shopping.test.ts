@@ -1,10 +1,11 @@
 /** What shoppers, their programs and Google see of a shop with several currencies. */
 
 import { describe, expect, test } from 'vitest'
+import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { configure, putCode } from '#test/fixtures/checkout.ts'
 import { zloty } from '#test/fixtures/currencies.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
-import { fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
 import { skip } from '#test/http/staff.ts'
@@ -72,6 +73,17 @@ describe('choosing a currency', () => {
       expect((await get('PLN', etag)).text).toContain('€150.00')
     },
   )
+
+  test('a cached page sets the cookie for each visitor whose link names another currency', async () => {
+    const { port } = await listenLocally((await start()).app)
+    const get = async (cookie: string) =>
+      (await fetch(`http://127.0.0.1:${port}/?currency=PLN`, { headers: { cookie } })).headers.get(
+        'set-cookie',
+      )
+    for (const cookie of ['', '', 'souk_currency=CHF'])
+      expect(await get(cookie)).toMatch(/^souk_currency=PLN;/)
+    expect(await get('souk_currency=PLN')).toBeNull()
+  })
 
   test('a cached page follows a new default currency of its language', async () => {
     const app = await start()
@@ -204,6 +216,28 @@ describe('the checkout', () => {
     await shopper.send('/checkout')
     expect(shopper.path).toMatch(/^\/orders\/o/)
     expect(toText(shopper.text)).toContain(total)
+  })
+
+  test('a gift card has the same round amount on its page, in the cart and in its order', async () => {
+    const app = await start()
+    await app.node.settings.update(giftCardSetting, () => ({ isMultiPurpose: true }))
+    const json = { title: 'Card', isGiftCard: true, variants: [{ price: eur(5_000) }] }
+    await fetchFrom(app, '/api/admin/products/card', { method: 'PUT', headers: asAdmin, json })
+    const shopper = new Shopper(app)
+    expect(readPrice((await shopper.open('/products/card?currency=PLN')).text)).toBe('PLN 220.00')
+    expect(toText((await shopper.send('/cart/items')).text)).toContain('PLN 220.00 each')
+    await shopper.open('/checkout')
+    await shopper.send('/checkout', warsaw)
+    expect(shopper.path).toMatch(/^\/orders\/o/)
+    expect(toText(shopper.text)).toContain('Total PLN 220.00')
+  })
+
+  test('a product’s page states the converted minimum of a promotion for free shipping', async () => {
+    const app = await start()
+    const promotion = { isAutomatic: true, title: 'Ships free from €50', subtotalMin: 5_000 } as const
+    await putCode(app.node, 'SHIP', { ...promotion, value: { type: 'free-shipping' } })
+    const read = async () => toText((await fetchFrom(app, '/products/sock?currency=PLN')).text)
+    await expect.poll(read).toContain('Free shipping on orders from PLN 220.00')
   })
 
   test('the cart names a code’s minimum, and what is missing for free shipping, in its currency', async () => {

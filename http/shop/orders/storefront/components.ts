@@ -5,7 +5,6 @@ import type { AppContext } from '#http/core/context.ts'
 import {
   badge,
   factList,
-  itemList,
   notice,
   paragraph,
   quietNotice,
@@ -21,7 +20,6 @@ import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { itemTitle } from '#http/shop/carts/storefront/components.ts'
 import { describePreorder, formatRelease } from '#http/shop/catalog/backorders.ts'
 import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
-import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
 import { translateOrder, withSoldTexts } from '#http/shop/orders/language.ts'
 import { nameMethod } from '#http/shop/orders/payment/brands.ts'
 import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
@@ -44,28 +42,22 @@ import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
-import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import {
   hasParcel,
   isBackordered,
   isPartiallyShipped,
   isPickup,
-  listUnshippedLines,
   pickLines,
   isCollected,
   findPromisedRelease,
   isDelayed,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
-import {
-  hasShipment,
-  listContents,
-  listShipments,
-  type Shipment,
-} from '#node/shop/orders/shipments/shipments.ts'
+import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { indexBy } from '#util/lists.ts'
 import { shortageText, unpaidLimitText } from './explanations.ts'
+import { shipmentsHtml } from './shipments.ts'
 
 function nameShipped(order: OrderRecord) {
   return hasParcel(order) ? (isPickup(order) ? 'ready' : 'shipped') : 'completed'
@@ -422,50 +414,6 @@ export function orderContact(i18n: I18n, order: OrderRecord): Html {
     <p>${contacts.join(' · ')}</p>`
   return html`${contact && recipient}
   ${note === undefined ? '' : html`<p class="note">${i18n.t('order.note', { note })}</p>`}`
-}
-
-/** Renders a shipment's carrier and tracking numbers for the shopper. */
-function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
-  const { carrier } = shipment
-  const numbers = listTrackingLinks(shipment).map(({ number, url }, index) => {
-    const linked = url === null ? number : html`<a href="${url}" rel="noopener">${number}</a>`
-    return html`${index > 0 ? ', ' : ''}${linked}`
-  })
-  if (carrier === undefined && numbers.length === 0) return ''
-  return html`<p class="shipment">
-    ${carrier === undefined ? '' : i18n.t('shipment.carrier', { carrier })}
-    ${numbers.length === 0 ? '' : i18n.write('shipment.tracking', { number: html`${numbers}` })}
-  </p>`
-}
-
-/**
- * Renders an order's tracking details. If the order ships in several parcels, it also lists the items in each
- * parcel, and the items that have yet to ship.
- */
-function shipmentsHtml(shop: AppContext, order: OrderRecord): Html | '' {
-  const { i18n } = shop
-  const shipments = listShipments(order)
-  const rest = listUnshippedLines(withLineMetadata(order))
-  if (shipments[0] === undefined) return ''
-  if (shipments.length === 1 && rest.length === 0) return trackingHtml(i18n, shipments[0])
-  const part = (title: string, lines: OrderRecord['lines'], tracking: Html | '' = ''): Html =>
-    html`<h2>${title}</h2>
-      ${tracking}
-      ${itemList(
-        lines.map((line) => html`${line.quantity} × ${line.title}${metadataHtml(shop, line)}`),
-        'plain-list',
-      )}`
-  const sent = shipments.map((shipment) =>
-    part(
-      shipment.collectedAt
-        ? i18n.labeled(i18n.t('order.collected'), i18n.day(shipment.collectedAt))
-        : i18n.t(isPickup(order) ? 'shipment.readyOn' : 'shipment.sentOn', { day: i18n.day(shipment.at) }),
-      pickLines(withLineMetadata(order), listContents(shipment)),
-      trackingHtml(i18n, shipment),
-    ),
-  )
-  return html`${sent} ${rest.length === 0 ? '' : part(i18n.t('shipment.rest'), rest)}
-    <h2>${i18n.t('checkout.summary')}</h2>`
 }
 
 /** Renders the heading of an order's page, with its status. */

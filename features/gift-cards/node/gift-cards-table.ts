@@ -12,7 +12,9 @@ export type GiftCardRows = OrderRows & { readonly giftCards: GiftCardTable }
 /** What the cause of a movement has to say about it. */
 export type NewMovement = Omit<Movement, 'number' | 'card' | 'currency' | 'balance'>
 
-const cardsBefore = 'SELECT number, json FROM gift_cards WHERE number < ?'
+/** The balance has a column of its own, so that a payment rewrites neither the JSON nor most indexes. */
+const selectCard = `SELECT number, json_set(json, '$.balance', balance) AS json FROM gift_cards`
+const cardsBefore = `${selectCard} WHERE number < ?`
 const movementsBefore = 'SELECT number, json FROM gift_card_movements WHERE number < ?'
 const cardPageSql = {
   any: `${cardsBefore} ORDER BY number DESC LIMIT ?`,
@@ -32,23 +34,27 @@ export class GiftCardTable {
   }
 
   get(id: OrderId): StoredCard | null {
-    return this.#connection.oneJson('SELECT json FROM gift_cards WHERE id = ?', id)
+    return this.#connection.oneJson(`${selectCard} WHERE id = ?`, id)
   }
 
   /** Returns the card that a code pays with. With `orReplaced`, a code that staff have replaced counts too. */
   find(hash: string, orReplaced = false): StoredCard | null {
-    const sql = `SELECT json FROM gift_card_codes JOIN gift_cards ON id = card
-      WHERE hash = ? AND is_replaced <= ?`
+    const sql = `${selectCard} JOIN gift_card_codes ON id = card WHERE hash = ? AND is_replaced <= ?`
     return this.#connection.oneJson(sql, hash, Number(orReplaced))
   }
 
-  /** Stores a card whose balance has not changed. */
+  /** Stores a card, except for its balance. */
   put(card: StoredCard): StoredCard {
     const { recipient, isClosed, balance, issuedAt, sendAt, forgetAt } = card
     const dueAt = isClosed && balance > 0 ? issuedAt : (sendAt ?? forgetAt ?? null)
-    const json = JSON.stringify({ ...card, emailKey: recipient && normalizeEmail(recipient.email) })
+    const json = JSON.stringify({
+      ...card,
+      balance: undefined,
+      emailKey: recipient && normalizeEmail(recipient.email),
+    })
     const sql = `INSERT INTO gift_cards (id, due_at, json) VALUES (?, ?, ?)
-      ON CONFLICT (id) DO UPDATE SET due_at = excluded.due_at, json = excluded.json`
+      ON CONFLICT (id) DO UPDATE SET due_at = excluded.due_at, json = excluded.json
+        WHERE json != excluded.json OR due_at IS NOT excluded.due_at`
     this.#connection.run(sql, card.id, dueAt, json)
     return card
   }
@@ -62,7 +68,9 @@ export class GiftCardTable {
     const json = JSON.stringify({ number, card: id, currency, balance, ...movement })
     const sql = 'INSERT INTO gift_card_movements (number, card, reference, json) VALUES (?, ?, ?, ?)'
     if (movement.amount !== 0) this.#connection.run(sql, number, id, movement.reference ?? null, json)
-    return this.put({ ...card, balance })
+    const moved = this.put({ ...card, balance })
+    this.#connection.run('UPDATE gift_cards SET balance = ? WHERE id = ?', balance, id)
+    return moved
   }
 
   findMovement(card: OrderId, reference: string): Movement | null {
@@ -110,7 +118,7 @@ export class GiftCardTable {
 
   /** Returns whether any card has a balance in a currency. */
   hasOpen(currency: string): boolean {
-    const sql = `SELECT 1 FROM gift_cards WHERE json ->> '$.currency' = ? AND json ->> '$.balance' > 0 LIMIT 1`
+    const sql = `SELECT 1 FROM gift_cards WHERE json ->> '$.currency' = ? AND balance > 0 LIMIT 1`
     return this.#connection.numbers(sql, currency).length > 0
   }
 

@@ -21,10 +21,11 @@ export const giftCardsModule = defineModule({
       {
         level: 4,
         additive: `CREATE TABLE gift_cards (
-        number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, due_at TEXT, json TEXT NOT NULL
+        number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, balance INTEGER NOT NULL DEFAULT 0, due_at TEXT,
+        json TEXT NOT NULL
       );
       CREATE INDEX due_gift_cards ON gift_cards (due_at) WHERE due_at IS NOT NULL;
-      CREATE INDEX open_gift_cards ON gift_cards (json ->> '$.currency') WHERE json ->> '$.balance' > 0;
+      CREATE INDEX open_gift_cards ON gift_cards (json ->> '$.currency') WHERE balance > 0;
       CREATE INDEX gift_cards_by_order ON gift_cards (json ->> '$.order');
       CREATE INDEX gift_cards_by_last4 ON gift_cards (json ->> '$.last4');
       CREATE INDEX gift_cards_by_email ON gift_cards (json ->> '$.emailKey');

@@ -63,7 +63,7 @@ export async function sellGiftCards(): Promise<void> {
   await call(`POST admin/gift-cards/${id}/debits`, { reference: 'till-2', amount: usd(100) })
   const { staff, pay } = await order({ LAMP: 1 }, { giftCards: [{ code, amount: usd(500) }] })
   await pay()
-  await staff('POST /refunds', { reference: 'credit', storeCredit: true })
+  await staff('POST /refunds', { reference: 'credit', lines: one, isStoreCredit: true })
   for (const path of ['gift-cards', `gift-cards/${id}/movements`])
     privateReads.push({ route: `GET /api/admin/${path}` })
 }

@@ -137,16 +137,6 @@ export function applyLateRefusal(
 }
 
 /**
- * Debits the cards of a new order, which `unpaid` shows without their payment. Only a full payment publishes
- * `order.paid`, because after a part the order still expires like any unpaid order.
- */
-function bookCards(tables: OrderRows, unpaid: OrderRecord, position: EntryPosition): void {
-  const order = tables.orders.read(unpaid.id)
-  tables.orders.giftCards!.book(order, position)
-  if (order.status === 'paid') storeChange(tables, unpaid, order, position)
-}
-
-/**
  * Places or refuses a new order. Placing assigns its number, sells its cart entries, takes its stock, uses
  * its code and debits its gift cards.
  */
@@ -203,13 +193,17 @@ export function applyOrderPlace(
     giftCards,
   }
   // Insert the order with its cards' payment, so that its confirmation asks only for the rest.
-  const result = insert(tables, payment ? withEntry(order, payment) : order, index, tags)
+  const paid = payment ? withEntry(order, payment) : order
+  const result = insert(tables, paid, index, tags)
   if (isUnverified) tables.orders.appendEvent(order, 'held')
   for (const { variant, quantity } of sumByVariant(order.lines)) tables.stock.add(variant, -quantity, index)
   tables.discounts.addUses(order.quote?.promotions, 1)
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
   if (client !== undefined) tables.unpaid.put(index, client, unpaidItems)
-  if (payment) bookCards(tables, order, position)
+  if (paid === order) return result
+  tables.orders.giftCards!.book(paid, position)
+  // Only a full payment publishes `order.paid`. After a part, the order still expires like any unpaid order.
+  if (rest === 0) storeChange(tables, order, tables.orders.read(order.id), position)
   return result
 }

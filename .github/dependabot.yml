@@ -8,7 +8,7 @@ updates:
       default-days: 7
     versioning-strategy: increase
     groups:
-      # These packages share interfaces, and Souk patches internals of gossipsub (node/core/network/README.md).
+      # These packages share interfaces, and Souk wraps gossipsub's registrar (node/core/network/README.md).
       # Dependabot skips npm aliases, so update @chainsafe/libp2p-gossipsub by hand in the same pull request.
       libp2p:
         patterns: [libp2p, '@libp2p/*', '@multiformats/*']

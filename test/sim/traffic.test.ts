@@ -1,8 +1,8 @@
 // @module-tag slow
 
 /**
- * Tests that the number of messages per node does not grow with the size of the cluster. bench/scaling.md has
- * the counts for 100 nodes, which take too long for a test.
+ * Tests that the number of messages per node does not grow with the size of the cluster. bench/scaling.md
+ * says how to count those of 100 nodes, which take too long for a test.
  */
 
 import { expect, test } from 'vitest'

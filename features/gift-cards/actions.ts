@@ -5,6 +5,7 @@ import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
+import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { parseOrderId } from '#util/ids.ts'
@@ -45,6 +46,8 @@ export async function requireCard(shop: AppContext, code: string): Promise<{ car
  * @throws `invalid-request`, `key-reused`, `conflict`, `no-primary`, `outcome-unknown`
  */
 export async function issueCard(shop: AppContext, by: string, card: NewCard, code?: string) {
+  if (!shop.node.settings.read(giftCardSetting).value.isMultiPurpose)
+    throw new SoukError('conflict', 'to sell gift cards, first confirm in their settings how they are taxed')
   const digest = code === undefined ? undefined : await digestCode(code)
   if (digest === null) throw invalidField('code', 'a code has 8 to 64 letters and digits')
   const [issued] = await giftCardsOf(shop).issue({ origin: 'sold', by, cards: [{ ...card, code: digest }] })

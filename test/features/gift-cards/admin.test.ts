@@ -2,7 +2,8 @@
 
 import { describe, expect, test } from 'vitest'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
-import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
+import { asAdmin, fetchFrom, type TestNode, followLink } from '#test/fixtures/shop.ts'
+import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
 import { callAdmin, euros, issue, order, readBalance, startCardShop, toWords } from './card-shop.ts'
@@ -64,6 +65,12 @@ test('a till’s repeated requests issue and debit once, and a debit needs the b
   expect(await readBalance(app, card.id)).toBe(3_500)
 })
 
+test('a till sells no card until the merchant has confirmed how cards are taxed', async () => {
+  const { app } = await startCardShop()
+  await app.node.settings.update(giftCardSetting, () => ({ isMultiPurpose: false }))
+  await expect(issue(app, 5_000)).rejects.toThrow('first confirm')
+})
+
 describe('an order’s page', () => {
   test('the refund form says what goes to the card, and what staff must send', async () => {
     const { app } = await startCardShop()
@@ -81,6 +88,24 @@ describe('an order’s page', () => {
     expect((await confirm({ reference: 'back' })).status).toBe(303)
     expect(await readBalance(app, card.id)).toBe(5_000)
     expect((await readMails(app)).at(-1)!.text).toMatch(new RegExp(`…${card.code.slice(-4)}\\W+€50.00`))
+  })
+
+  test('a refund goes to Stripe first, and then to the card, also if the form is sent twice', async () => {
+    const stripe = new StripeConnection()
+    await stripe.gateway.load()
+    const { app } = await startCardShop({ gateways: [stripe.gateway] })
+    const card = await issue(app, 5_000)
+    const { id, placed } = await order(app, { JACKET: 1 }, [card.code])
+    const { pathname, search } = new URL(String(placed.json['paymentUrl']))
+    const { text, headers } = await followLink(app, pathname + search)
+    stripe.account.pay(/https:\/\/checkout.stripe.test[\w/]+/.exec(headers.get('location') ?? text)![0])
+    const readPayment = async () => (await callAdmin(app, `orders/${id}`)).json['payment']
+    await expect.poll(readPayment).toBe('paid')
+    const { summary, confirm } = await draftRefund(await AdminClient.at(app), id, { 'quantity-0': '1' })
+    expect(summary).toMatch(/Stripe returns €100.00 .* gets €50.00/)
+    for (const _ of [1, 2]) expect(toWords(await confirm())).toBe('')
+    await expect.poll(readPayment).toBe('refunded')
+    expect(await readBalance(app, card.id)).toBe(5_000)
   })
 
   test('staff pay what is due with a card, and refund a credit to it with one button', async () => {

@@ -197,6 +197,8 @@ export function* renderItems(
     attribute('brand', vendor),
     attribute('product_type', i18n.translate(category, 'category')),
     attribute('condition', 'new'),
+    // 53 is Google's category "Gift Cards & Certificates".
+    attribute('google_product_category', product.isGiftCard ? '53' : ''),
   ].join('')
   const details = omitNamed(product.attributes, product.options)
     .map((detail) => renderDetail(i18n, detail))

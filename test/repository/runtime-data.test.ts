@@ -57,6 +57,7 @@ test('replicated modules use Unicode-dependent functions only in reviewed files,
       'node/shop/accounts/accounts.ts',
       'util/email.ts',
     ],
+    'a country code is accepted only in ASCII letters': ['node/shop/catalog/variant.ts'],
     'its callers are reviewed': ['util/unicode.ts'],
     'searches and sort keys, which no digest covers and no command reads': [
       'node/shop/search/natural-order.ts',

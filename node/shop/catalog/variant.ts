@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import { formatInstant } from '#node/core/log/outcome.ts'
 import { isCountry } from '#util/countries.ts'
 import { skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
@@ -37,6 +36,8 @@ const scheduledSaleSchema = z.object({
   endsAt: instantSchema.nullable(),
 })
 
+const noCountry = 'must be a two-letter country code, such as DE'
+
 /**
  * The fields that say how and when a variant can be delivered. They need feature level 4. A variant lacks them
  * until they are set, null removes them, and a change that does not name them keeps them.
@@ -46,7 +47,10 @@ export const deliveryFields = {
   customsCode: text()
     .overwrite((code) => code.replace(/[.\s]/g, ''))
     .regex(/^(?:\d{6}|\d{8,14})$/, 'must have 6 digits, or 8 to 14, such as 610910'),
-  originCountry: text().toUpperCase().refine(isCountry, 'must be a two-letter country code, such as DE'),
+  originCountry: text()
+    .regex(/^[A-Za-z]{2}$/, noCountry)
+    .toUpperCase()
+    .refine(isCountry, noCountry),
   /** Before this day, the variant is sold as a pre-order. See `findRelease`. */
   releaseDate: z.iso.date(),
 }
@@ -137,15 +141,6 @@ export const variantDefaults = {
   taxClass: null,
   unitPriceMeasurement: null,
 } as const satisfies Required<Omit<Variant, WithoutDefault>>
-
-/**
- * Returns a release date if it is still to come. Days begin in UTC here, so that pages and the state machine,
- * which knows no time zones, agree. `readNowMs` is called only if there is a date, so that other cached pages
- * don't depend on the day.
- */
-export function findRelease(releaseDate: string | undefined, readNowMs: () => number): string | undefined {
-  return releaseDate && releaseDate > formatInstant(readNowMs()) ? releaseDate : undefined
-}
 
 /** Returns a variant's compare-at price if that is higher than its current price. Otherwise returns null. */
 export function findFormerPrice({ price, compareAtPrice }: Variant): Money | null {

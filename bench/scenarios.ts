@@ -2,7 +2,9 @@ import type { Scenario } from './scenario.ts'
 import { additions } from './scenarios/additions.ts'
 import { attributes } from './scenarios/attributes.ts'
 import { catalog } from './scenarios/catalog.ts'
+import { currencies } from './scenarios/currencies.ts'
 import { failover } from './scenarios/failover.ts'
+import { giftCards } from './scenarios/gift-cards.ts'
 import { csvImport, workbookImport } from './scenarios/imports.ts'
 import { languages } from './scenarios/languages.ts'
 import { overload } from './scenarios/overload.ts'
@@ -26,6 +28,8 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     'csv-import': csvImport,
     'workbook-import': workbookImport,
     languages,
+    currencies,
+    'gift-cards': giftCards,
     attributes,
     promotions,
     start,

@@ -139,6 +139,9 @@ export async function openShop(shop: Shop, nodes: number): Promise<Shop> {
   const { cluster } = shop
   await cluster.launch('up', String(nodes))
   cluster.checkRuntime()
+  // The sample of a release with further currencies has one. Other releases respond with 404.
+  const deletion = { method: 'DELETE', headers: cluster.adminHeaders }
+  await cluster.http.send(cycle(cluster.urls, 0), '/api/admin/currencies/EUR', deletion)
   await setUpShop(shop)
   await until('every node has the photos', async () =>
     (await cluster.views()).every(({ settled }) => settled),

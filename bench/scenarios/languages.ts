@@ -3,9 +3,9 @@
 import type { Cluster } from '#bench/cluster.ts'
 import { defineScenario } from '#bench/scenario.ts'
 import { update } from '#bench/setup.ts'
-import { callAdmin, cycle, generateCatalog, importCatalog, words } from '#bench/shop.ts'
+import { callAdmin, cycle, generateCatalog, importCatalog } from '#bench/shop.ts'
 import { sum } from '#bench/statistics.ts'
-import { seededRandom } from '#test/sim/machines/random.ts'
+import { visitPages } from '#bench/visit/generated.ts'
 
 const counts = { products: 10_000, warmUp: 400, round: 400 }
 /** Each language's "translation" appends an ending to every word, so that no two languages share a term. */
@@ -36,25 +36,12 @@ async function translateShop(cluster: Cluster, language: Language): Promise<void
   }
 }
 
-/**
- * Makes `count` visits from number `first` on, and returns the processor time of one. A visit asks only for
- * pages, because photos and scripts cost the same in every language. Popular products are chosen more often.
- */
-async function visit(cluster: Cluster, language: Language, products: number, first: number, count: number) {
-  const headers = { accept: 'text/html', 'accept-encoding': 'br' }
-  const { cpuMs } = await cluster.measure({ count, connections: 8 }, async (offset) => {
-    const random = seededRandom(first + offset)
-    const q = translate(`${random.pick(words)}+${random.pick(words)}`, language)
-    const pickProduct = (): string => `/products/product-${Math.floor(products ** random.next()) - 1}`
-    const lists = [
-      `/products?category=Category+${random.below(50)}`,
-      `/suggestions?q=${q}`,
-      `/products?q=${q}`,
-    ]
-    for (const path of ['/', ...lists, pickProduct(), pickProduct(), pickProduct(), '/cart'])
-      await cluster.http.expect(200, cycle(cluster.urls, 0), (language && `/${language}`) + path, { headers })
-  })
-  return cpuMs
+function visit(cluster: Cluster, language: Language, products: number, first: number, count: number) {
+  const visitor = {
+    prefix: language && `/${language}`,
+    translate: (text: string) => translate(text, language),
+  }
+  return visitPages(cluster, { products, first, count }, visitor)
 }
 
 /** One node for each shop. The base of the visits is the first language of the shop with three. */

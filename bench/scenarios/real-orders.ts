@@ -9,13 +9,14 @@ import { sum } from '#bench/statistics.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
 
 /** What a placed order sends: the confirmation, the merchant's copy, and one webhook request. */
-const ofPlacedOrder = { mails: 2, invoices: 0, webhooks: 1 }
+export const ofPlacedOrder = { mails: 2, invoices: 0, webhooks: 1 }
 /**
  * A real order also sends the receipt, the invoice, the notice of the shipment, and two more webhook
  * requests.
  */
 const ofRealOrder = { mails: 5, invoices: 1, webhooks: 3 }
-const deliveryTimeoutMs = 300_000
+/** How long the deliveries of a round may take. */
+export const deliveryTimeoutMs = 300_000
 const connections = 16
 const ordersPerRound = 100
 const ordersPerRush = 200
@@ -50,7 +51,7 @@ export async function orderPayAndShip(cluster: Cluster, guest: Guest, url: strin
 }
 
 /** Creates guests with filled carts, and forgets the deliveries of the last round. */
-async function prepareSale({ cluster, mails, webhooks }: Shop, count: number): Promise<Guest[]> {
+export async function prepareSale({ cluster, mails, webhooks }: Shop, count: number): Promise<Guest[]> {
   const guests = await createGuests(cluster, count)
   await runLoad({ count, connections }, (number) => fillCart(cluster, cycle(guests, number)))
   mails.clear()

@@ -103,7 +103,8 @@ export function* listShopTexts(shop: AppContext): Generator<ShopText> {
   for (const { name } of records.list(vendorRecords))
     yield* listVendorTexts(name, records.find(vendorRecords, name)?.value ?? {})
   for (const { list } of merchantTexts.list(shop))
-    for (const text of list(shop)) yield toExtensionText(shop, text)
+    for (const text of list(shop))
+      yield text.context ? { ...text, context: text.context } : toExtensionText(shop, text)
   for (const [key, source] of Object.entries({ ...getBuiltInMessages(brand.locale), ...brand.texts }))
     // An extension's text is already listed, whatever the merchant's wording is.
     if (!key.startsWith('extension.')) yield { source, place: `messages/${key}`, context: key }

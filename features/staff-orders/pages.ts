@@ -16,6 +16,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { orderHref, readRevision, staleMessage } from '#http/shop/orders/admin/components.ts'
 import { orderButtonPage } from '#http/shop/orders/admin/page.ts'
+import { readPrefill } from '#http/shop/orders/admin/returns.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { listStock } from '#http/shop/stock/actions.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -204,7 +205,8 @@ async function start(visit: AdminVisit, task: Task): Promise<View> {
     from === undefined
       ? null
       : await shop.node.servicesOf(customersModule).customers.get(from).catch(ignoreNotFound)
-  return await show(shop, task, createValues(shop, task, customer ?? {}), undefined, false)
+  const prefill = task.kind === 'exchange' && readPrefill(visit, task.order)
+  return await show(shop, task, { ...createValues(shop, task, customer ?? {}), ...prefill }, undefined, false)
 }
 
 const paths = {

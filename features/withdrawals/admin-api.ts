@@ -1,9 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
+import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { parseOrderId } from '#util/ids.ts'
 import { exportWithdrawals, changeWithdrawal } from './actions.ts'
 import {
+  declineBody,
+  returnSettingsFields,
+  returnsSetting,
   serializeWithdrawal,
   withdrawalResponse,
   withdrawalsQuery,
@@ -48,5 +52,21 @@ export const adminWithdrawalRoutes = [
       await changeWithdrawal(shop, id, body)
       return serializeWithdrawal(await withdrawalsOf(shop).get(id))
     },
+  }),
+  administrator('orders:write').post('/api/admin/withdrawals/{id}/decline', {
+    summary: 'Decline a return, and e-mail the message to its customer. Idempotent',
+    body: declineBody,
+    responses: { 200: withdrawalResponse },
+    handler: async ({ shop, context, body }) => {
+      const id = pathWithdrawal(context)
+      await withdrawalsOf(shop).decline(id, body.message)
+      return serializeWithdrawal(await withdrawalsOf(shop).get(id))
+    },
+  }),
+  ...settingEndpoints('/api/admin/returns', returnsSetting, {
+    get: { permission: 'settings:read', summary: 'Get the settings of returns' },
+    put: { permission: 'settings:write', summary: 'Replace the settings of returns' },
+    name: 'ReturnSettings',
+    fields: returnSettingsFields,
   }),
 ]

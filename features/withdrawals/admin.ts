@@ -24,16 +24,20 @@ import {
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
-import { section } from '#http/core/ui/forms/fields.ts'
+import { section, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import type { AdminOrder } from '#http/shop/orders/slots.ts'
 import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { changeWithdrawal, exportWithdrawals } from './actions.ts'
 import { openCountMax, withdrawalIdSchema, type Withdrawal } from './node/withdrawal.ts'
+import { returnCard } from './return-admin.ts'
+import { listOfOrder } from './returns.ts'
 import { pathWithdrawal, withdrawalPatchBody, withdrawalsQuery } from './schemas.ts'
 import { withdrawalsOf } from './service.ts'
 import { formatReceipt } from './storefront.ts'
@@ -44,9 +48,10 @@ const listQuery = withdrawalsQuery.pick({ status: true, cursor: true })
 const shownPerOrder = 5
 const exactTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
-function badges({ resolvedAt, order, isLate }: Withdrawal): Html {
+function badges({ resolvedAt, order, isLate, return: request }: Withdrawal): Html {
   const status = resolvedAt === null ? badge(t('withdrawal|Open'), 'placed') : badge(t('Resolved'))
-  return html`${status} ${order === null ? badge(t('Unmatched'), 'pending') : ''}
+  return html`${status} ${request ? badge(t('noun|Return')) : ''}
+  ${order === null ? badge(t('Unmatched'), 'pending') : ''}
   ${isLate ? badge(t('Possibly late'), 'pending') : ''}`
 }
 
@@ -70,17 +75,26 @@ function describeWithdrawal(shop: AppContext, { statement, receivedAt }: Withdra
 }
 
 /** Renders the notices about an order's withdrawals. */
-export async function withdrawalNotices({ shop }: AdminVisit, { order: { id } }: AdminOrder): Promise<Html> {
-  const read = withdrawalsOf(shop).list({ order: id, limit: shownPerOrder }, { stale: true })
-  const page = await bestEffort(read, 2_000)
-  if (page === null) return quietNotice(t('Withdrawals are temporarily unavailable.'))
-  return html`${page.items.map(
+export async function withdrawalNotices(visit: AdminVisit, { order }: AdminOrder): Promise<Html> {
+  const { shop } = visit
+  const all = await bestEffort(listOfOrder(shop, order, true), 2_000)
+  if (all === null) return quietNotice(t('Withdrawals are temporarily unavailable.'))
+  const statements = all.filter((one) => !one.return).slice(0, shownPerOrder)
+  return html`${all.map((one) => returnCard(visit, order, one))}
+  ${statements.map(
     (withdrawal) =>
       html`<p class="notice ${withdrawal.resolvedAt === null ? 'warning' : ''}">
         ${describeWithdrawal(shop, withdrawal)} ${textLink(`${path}/${withdrawal.id}`, t('View withdrawal'))}
         ${badges(withdrawal)}
       </p>`,
   )}`
+}
+
+/** Renders an order's returns for the page that its barcode opens. */
+export async function scannedReturnCards(visit: AdminVisit, order: OrderRecord): Promise<Content> {
+  // An order that is packed for the first time has no returns, and needs no read.
+  const all = hasShipment(order) ? await listOfOrder(visit.shop, order) : []
+  return all.map((one) => returnCard(visit, order, one))
 }
 
 function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
@@ -183,13 +197,14 @@ function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
   return section(t('Order'), card)
 }
 
-function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
+function statusCard(shop: AppContext, { id, resolvedAt, return: request }: Withdrawal): Html {
   const button = (status: string, label: string, style = '') =>
     buttonForm(`${path}/${id}`, label, style, hidden({ status }))
+  const advice = request
+    ? t('This is resolved once you have refunded or exchanged its items.')
+    : t('Its order is on hold while this is open. Cancel or refund the order, then mark this as resolved.')
   const text =
-    resolvedAt === null
-      ? t('Its order is on hold while this is open. Cancel or refund the order, then mark this as resolved.')
-      : tHtml('Resolved {time}.', { time: relativeTime(shop, resolvedAt) })
+    resolvedAt === null ? advice : tHtml('Resolved {time}.', { time: relativeTime(shop, resolvedAt) })
   const action =
     resolvedAt === null ? button('resolved', t('Mark as resolved')) : button('open', t('Reopen'), 'secondary')
   const card = html`<p>${text}</p>
@@ -204,9 +219,12 @@ function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
 const withdrawalPages = editPages({
   route: { path: `${path}/:id`, donePath: `${path}/:id`, read: 'customers:read', write: 'orders:write' },
   noun: msg('withdrawal'),
-  load: async ({ shop, context }) => {
+  load: async (visit) => {
+    const { shop, context } = visit
     const withdrawal = await withdrawalsOf(shop).get(pathWithdrawal(context))
-    return { withdrawal, value: { orderNumber: withdrawal.order?.number ?? null } }
+    const found = withdrawal.return && (await shop.node.orders.get(withdrawal.order!.id))
+    const card = found ? returnCard(visit, found.order, withdrawal) : ''
+    return { withdrawal, card, value: { orderNumber: withdrawal.order?.number ?? null } }
   },
   inputs: (input) => ({
     orderNumber: input.text(t('Order number'), { lengthMax: 40, marker: '' }).optional(),
@@ -215,7 +233,7 @@ const withdrawalPages = editPages({
     const patch = { status: typed['status'], ...('orderNumber' in typed && values) }
     return changeWithdrawal(shop, stored.withdrawal.id, check(withdrawalPatchBody, patch, 'form'))
   },
-  layout: ({ orderNumber }, { shop, stored: { withdrawal } }) => ({
+  layout: ({ orderNumber }, { shop, stored: { withdrawal, card } }) => ({
     fields: html`${orderNumber}
     ${secondaryButton(withdrawal.order ? t('withdrawal|Change order') : t('Assign order'))}`,
     buttons: '',
@@ -223,8 +241,10 @@ const withdrawalPages = editPages({
       html`${breadcrumb(path, t('Withdrawals'))} ${pageHead(html`${t('Withdrawal')} ${badges(withdrawal)}`)}
         ${message}
         <div class="columns">
-          <div>${statementCard(shop, withdrawal)}</div>
-          <div>${orderCard(withdrawal, form)} ${statusCard(shop, withdrawal)}</div>
+          <div>${card} ${statementCard(shop, withdrawal)}</div>
+          <div>
+            ${orderCard(withdrawal, withdrawal.return ? html`` : form)} ${statusCard(shop, withdrawal)}
+          </div>
         </div>`,
   }),
 })

@@ -1,28 +1,39 @@
 import { defineFeature } from '#http/core/feature.ts'
+import { merchantTexts } from '#http/core/languages.ts'
 import { tagged } from '#http/core/routes/endpoint.ts'
 import { appendTo } from '#http/core/ui/assets/sources.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
 import { accountsFeature } from '#http/shop/accounts/feature.ts'
 import { addressesFeature } from '#http/shop/addresses/feature.ts'
+import { catalogFeature } from '#http/shop/catalog/feature.ts'
 import { contentFeature } from '#http/shop/content/feature.ts'
 import { mailFooterLinks } from '#http/shop/content/slots.ts'
 import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
 import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
 import { ordersFeature } from '#http/shop/orders/feature.ts'
-import { shopperOrderBlocks, orderNotices } from '#http/shop/orders/slots.ts'
+import { shopperOrderBlocks, orderNotices, scannedReturns } from '#http/shop/orders/slots.ts'
 import { adminWithdrawalRoutes } from './admin-api.ts'
-import { adminWithdrawalPages, withdrawalNotices, openWithdrawalItems } from './admin.ts'
+import { adminWithdrawalPages, withdrawalNotices, openWithdrawalItems, scannedReturnCards } from './admin.ts'
 import { withdrawalMails } from './mail.ts'
 import { withdrawalsModule } from './node/module.ts'
-import { withdrawalEvents } from './schemas.ts'
+import { adminReturnPages } from './return-admin.ts'
+import { returnPages } from './return-pages.ts'
+import { returnsSetting, withdrawalEvents } from './schemas.ts'
 import { withdrawalRoutes } from './store-api.ts'
 import { withdrawalPages, withdrawalButton, orderWithdrawalHtml, listWithdrawalLinks } from './storefront.ts'
 
-/** The withdrawal function of EU consumer law. */
+/** The withdrawal function of EU consumer law, and returns. */
 export const withdrawalsFeature = defineFeature({
-  needs: [accountsFeature, addressesFeature, contentFeature, dashboardFeature, ordersFeature],
-  routes: [tagged('orders', withdrawalRoutes), adminWithdrawalRoutes, withdrawalPages, adminWithdrawalPages],
+  needs: [accountsFeature, addressesFeature, catalogFeature, contentFeature, dashboardFeature, ordersFeature],
+  routes: [
+    tagged('orders', withdrawalRoutes),
+    adminWithdrawalRoutes,
+    withdrawalPages,
+    adminWithdrawalPages,
+    returnPages,
+    adminReturnPages,
+  ],
   menu: [
     {
       section: 'orders',
@@ -31,6 +42,7 @@ export const withdrawalsFeature = defineFeature({
       label: msg('Withdrawals'),
       count: (node) => node.servicesOf(withdrawalsModule).withdrawals.countOpen(),
     },
+    { section: 'settings', href: '/admin/returns', label: msg('Returns') },
   ],
   assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
   events: withdrawalEvents,
@@ -40,6 +52,13 @@ export const withdrawalsFeature = defineFeature({
     shopperOrderBlocks.fill({ render: orderWithdrawalHtml }),
     mailFooterLinks.fill({ list: listWithdrawalLinks }),
     orderNotices.fill({ position: 20, permission: 'orders:read', render: withdrawalNotices }),
+    scannedReturns.fill({ permission: 'orders:read', render: scannedReturnCards }),
+    merchantTexts.fill({
+      list({ node }) {
+        const source = node.settings.read(returnsSetting).value.address
+        return source ? [{ source, place: 'shipping/returns/address', context: 'shipping' }] : []
+      },
+    }),
     dashboardProblems.fill({ position: 20, permission: 'orders:read', render: openWithdrawalItems }),
   ],
 })

@@ -7,9 +7,13 @@ import { listLimitDefault } from '#http/core/limits.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { emailField, createLimitSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
-import type { ShopEvent } from '#node/api.ts'
+import type { Setting, ShopEvent } from '#node/api.ts'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { sumBy } from '#util/lists.ts'
 import type { withdrawalsModule } from './node/module.ts'
 import {
+  requestedItemSchema,
+  returnItemSchema,
   statementLengthsMax,
   type Withdrawal,
   withdrawalIdSchema,
@@ -31,6 +35,77 @@ export const statementBody = requestObject('WithdrawalStatement', {
     .optional()
     .describe('The part of the order that is withdrawn. Leave it out for all of it'),
 })
+
+/** The longest address for returns, in characters. */
+export const addressLengthMax = 1_000
+/** The settings of returns. */
+export const returnSettingsFields = {
+  days: z
+    .int()
+    .min(0)
+    .max(365)
+    .describe('For how long after delivery or collection a return is offered. 0 is never'),
+  address: typed(addressLengthMax).min(1).describe('Where to send the parcel, as plain text'),
+}
+/** The setting of returns. Its name is stored, so it never changes. */
+export const returnsSetting: Setting<{ days: number; address: string }> = {
+  name: 'returns',
+  level: 4,
+  schema: z.object(returnSettingsFields),
+  initial: { days: 0, address: '' },
+}
+
+/** The items that a customer wants to return. */
+export const returnBody = requestObject('ReturnRequest', {
+  items: z
+    .array(z.strictObject(requestedItemSchema.shape))
+    .min(1)
+    .max(orderLinesMax)
+    .refine(
+      (items) => new Set(items.map(({ line }) => line)).size === items.length,
+      'must name each line once',
+    ),
+})
+
+/** Why staff decline a return. */
+export const declineBody = requestObject('ReturnDecline', {
+  message: typed(statementLengthsMax.reply).min(1),
+})
+
+/** A return, as its customer and staff see it. */
+export const returnResponse = responseObject('Return', {
+  id: z.string(),
+  state: z.enum(['requested', 'completed', 'declined']),
+  message: z.string().optional().describe('Why staff have declined it'),
+  items: z.array(
+    z.object({
+      ...returnItemSchema.omit({ credits: true }).shape,
+      settled: z.int().describe('The units that were refunded or exchanged'),
+    }),
+  ),
+})
+
+/** Returns how a return stands. */
+export function getReturnState({ resolvedAt, return: request }: Withdrawal) {
+  if (resolvedAt === null) return 'requested'
+  return request?.isDeclined ? 'declined' : 'completed'
+}
+
+/** Serializes a withdrawal's return, if it is one. */
+export function serializeReturn(withdrawal: Withdrawal): z.input<typeof returnResponse> | undefined {
+  const items = withdrawal.return?.items.map(({ credits, ...item }) => ({
+    ...item,
+    settled: sumBy(credits, ({ quantity }) => quantity),
+  }))
+  return (
+    items && {
+      id: withdrawal.id,
+      state: getReturnState(withdrawal),
+      message: withdrawal.statement?.reply,
+      items,
+    }
+  )
+}
 
 const statementResponse = z.object({
   locale: z.string().optional().describe('The language of the form, unless it is the shop’s own'),
@@ -62,13 +137,26 @@ export const withdrawalResponse = responseObject('Withdrawal', {
   receipt: z
     .enum(['full', 'short', 'none'])
     .describe('What to mail: the statement, no text that the sender typed, or nothing'),
+  return: returnResponse.optional().describe('Set if the customer has selected items of the order'),
 })
 
 /** Serializes a withdrawal for staff and integrations. */
 export function serializeWithdrawal(withdrawal: Withdrawal): z.input<typeof withdrawalResponse> {
-  const { id, receivedAt, resolvedAt, statement = null, order, isLate, receipt } = withdrawal
+  const { id, receivedAt, resolvedAt, order, isLate, receipt } = withdrawal
   const status = resolvedAt === null ? 'open' : 'resolved'
-  return { id, receivedAt, status, resolvedAt, statement, order, late: isLate, receipt }
+  // The reply is in `return`.
+  const statement = withdrawal.statement ? { ...withdrawal.statement, reply: undefined } : null
+  return {
+    id,
+    receivedAt,
+    status,
+    resolvedAt,
+    statement,
+    order,
+    late: isLate,
+    receipt,
+    return: serializeReturn(withdrawal),
+  }
 }
 
 const idPattern = /^o[0-9a-f]{32}$/

@@ -1,12 +1,18 @@
-import { anybody } from '#http/core/routes/endpoint.ts'
+import { randomUUID } from 'node:crypto'
+import { z } from '@hono/zod-openapi'
+import { anybody, shopper } from '#http/core/routes/endpoint.ts'
 import { idempotencyKey } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { keyHeader } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { requireOrder } from '#http/shop/orders/actions.ts'
+import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { submitWithdrawal } from './actions.ts'
-import { receiptResponse, statementBody } from './schemas.ts'
+import { getReturnAddress, listOffered, listOfOrder, submitReturn } from './returns.ts'
+import { receiptResponse, returnBody, returnResponse, serializeReturn, statementBody } from './schemas.ts'
+import { withdrawalsOf } from './service.ts'
 
-/** The store endpoint of the withdrawal function. */
+/** The store endpoints of the withdrawal function and of returns. */
 export const withdrawalRoutes = [
   anybody.post('/api/withdrawals', {
     summary:
@@ -19,5 +25,37 @@ export const withdrawalRoutes = [
     responses: { 201: receiptResponse },
     problems: ['too-many-requests', ...writeProblems],
     handler: ({ shop, context, body }) => submitWithdrawal({ shop, context }, body, idempotencyKey(context)),
+  }),
+  shopper.get('/api/orders/{id}/returns', {
+    summary: 'List an order’s returns, what a new one can name, and where to send the parcel',
+    cost: costs.remote,
+    isTranslated: true,
+    responses: {
+      200: z.object({
+        items: z.array(returnResponse),
+        offered: z.array(z.object({ line: z.int(), quantity: z.int(), exchangeFor: z.array(z.string()) })),
+        address: z.string(),
+      }),
+    },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context, user }) => {
+      const { order } = await requireOrder(shop, user, pathOrder(context))
+      const all = await listOfOrder(shop, order)
+      const items = all.flatMap((one) => serializeReturn(one) ?? [])
+      return { items, offered: listOffered(shop, order, all), address: getReturnAddress(shop) }
+    },
+  }),
+  shopper.post('/api/orders/{id}/returns', {
+    summary: 'Ask for a return, once per Idempotency-Key',
+    cost: costs.accountChange,
+    headers: keyHeader,
+    body: returnBody,
+    responses: { 201: returnResponse },
+    problems: ['not-found', 'conflict', 'too-many-requests', ...writeProblems],
+    handler: async ({ shop, context, user, body }) => {
+      const { order } = await requireOrder(shop, user, pathOrder(context))
+      const id = await submitReturn({ shop, context }, order, body, idempotencyKey(context) ?? randomUUID())
+      return serializeReturn(await withdrawalsOf(shop).get(id))!
+    },
   }),
 ]

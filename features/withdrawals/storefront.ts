@@ -35,8 +35,9 @@ import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { isSoukError } from '#util/errors.ts'
 import { submitWithdrawal, type Receipt } from './actions.ts'
-import { withdrawalsModule } from './node/module.ts'
 import { statementLengthsMax, type Statement } from './node/withdrawal.ts'
+import { orderReturnsHtml } from './return-pages.ts'
+import { listOfOrder } from './returns.ts'
 import { statementBody } from './schemas.ts'
 
 const withdrawPath = '/withdraw'
@@ -200,25 +201,21 @@ async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
 }
 
 /**
- * Renders the withdrawal section of a shopper's order page: when the shop received the latest withdrawal, if
- * any, and the link to the withdrawal form.
+ * Renders the withdrawal section of a shopper's order page: its returns, when the shop received the latest
+ * other withdrawal, and the link to the withdrawal form.
  */
-export async function orderWithdrawalHtml(
-  { i18n, node }: AppContext,
-  { found: { order }, wantsConfirmation }: ShopperOrder,
-): Promise<Content> {
-  const { id, number, status } = order
+export async function orderWithdrawalHtml(shop: AppContext, access: ShopperOrder): Promise<Content> {
+  const { i18n, node } = shop
+  const { order } = access.found
+  const { number, status } = order
   if (number === null) return ''
-  const page = wantsConfirmation
-    ? null
-    : await bestEffort(
-        node.servicesOf(withdrawalsModule).withdrawals.list({ order: id, limit: 1 }, { stale: true }),
-      )
-  const [latest] = page?.items ?? []
+  const all = access.wantsConfirmation ? null : await bestEffort(listOfOrder(shop, order, true))
+  const latest = all?.find((one) => !one.return)
   const received = latest && i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) })
   const isOffered = node.content.offersWithdrawal() && status !== 'cancelled' && status !== 'refunded'
   const href = `${withdrawPath}${toQueryString({ order: number })}`
   return [
+    all ? orderReturnsHtml(shop, access, all) : '',
     received === undefined ? '' : quietNotice(received),
     isOffered ? html`<p class="no-print">${textLink(href, i18n.t('withdraw.link'))}</p>` : '',
   ]

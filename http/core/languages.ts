@@ -88,15 +88,17 @@ export function getLocaleToStore({ inOwnLanguage, i18n }: AppContext): string | 
   return inOwnLanguage ? i18n.locale : undefined
 }
 
-/** A text that an extension wrote, and that shoppers read. */
+/** A text that an extension or a feature supplies, and that shoppers read. */
 export type MerchantText = {
   /** The text as it is passed to `i18n.translate`. */
   readonly source: string
   /** The key under which the brand stores the merchant's wording of the text. */
   readonly place: string
+  /** Set for a text that the merchant wrote: the context in which it is translated. */
+  readonly context?: 'shipping'
   /** Returns the translation that the extension has for a locale, if any. */
   readonly findBuiltIn?: (locale: string) => string | undefined
 }
 
-/** Lets an extension list its texts on the admin's page of translations. */
+/** Lets an extension or a feature list its texts on the admin's page of translations. */
 export const merchantTexts = defineSlot<{ readonly list: (shop: AppContext) => Iterable<MerchantText> }>()

@@ -194,6 +194,7 @@ function payByReturn(
   const isRepriced = repriced.some(({ id }) => id === first.id)
   const after = withReturn(amount)
   storeChange(tables, first, isRepriced ? reissueInvoice(tables, after, position) : after, position)
+  tables.orders.settleReturns?.(first, after, position.atMs, order.lines)
   if (amount <= 0) return order
   return withEntry(order, { ...entry, status: 'paid', amount, exchange: order.exchangeFor })
 }

@@ -3,12 +3,13 @@ import { command } from '#node/core/log/commands.ts'
 import { failed, formatInstant, succeeded } from '#node/core/log/outcome.ts'
 import { updateHold } from '#node/shop/orders/changes/marks.ts'
 import { isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
-import { findShippedAt } from '#node/shop/orders/shipments/shipments.ts'
+import { findShippedAt, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { named } from '#util/audit.ts'
 import { dayMs, hourMs } from '#util/durations.ts'
 import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
-import { statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
+import { countUnnamed, findPeriodEndMs, listUnsettled } from './returns.ts'
+import { linkedMax, statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
 import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
 
 /**
@@ -21,32 +22,26 @@ const dailyReceiptsMax = { full: 5, short: 2 } as const
  * that matches no paid or shipped order.
  */
 const hourlyShortReceiptsMax = 20
-/**
- * The maximum number of withdrawals linked to one order or account. It bounds the work of reading or erasing
- * them.
- */
-const linkedMax = 100
 
 /**
  * The withdrawal period in days. The command's body carries it, because the state machine does not read the
  * merchant's legal settings.
  */
-const periodDaysSchema = z.int().min(0).max(365)
+export const periodDaysSchema = z.int().min(0).max(365)
 
 type Link = Pick<WithdrawalRow, 'order' | 'orderNumber' | 'isLate'>
 
 /**
  * Returns the columns that link a withdrawal to an order, including whether the withdrawal is late. The
- * withdrawal period begins on the day after delivery. The delivery date is estimated as the last shipment's
- * date plus the shipping method's longest delivery time.
+ * withdrawal period is that of the last shipment.
  */
 function linkOrder(rows: WithdrawalRows, id: OrderId | null, receivedAtMs: number, periodDays: number): Link {
   const order = id === null ? null : rows.orders.get(id)
-  if (order === null || order.number === null || rows.withdrawals.countOfOrder(order.id) >= linkedMax)
+  if (order === null || order.number === null || rows.withdrawals.listOfOrder(order.id).length >= linkedMax)
     return { order: null, orderNumber: null, isLate: 0 }
-  const shippedAt = findShippedAt(order)
-  const days = (order.quote?.shippingMethod?.deliveryDays?.max ?? 0) + 1 + periodDays
-  const isLate = shippedAt !== null && shippedAt < formatInstant(Math.max(0, receivedAtMs - days * dayMs))
+  const at = findShippedAt(order)
+  const isLate =
+    at !== null && receivedAtMs > findPeriodEndMs(order, listShipments(order).at(-1) ?? { at }, periodDays)
   return { order: order.id, orderNumber: order.number, isLate: Number(isLate) }
 }
 
@@ -55,7 +50,7 @@ function linkOrder(rows: WithdrawalRows, id: OrderId | null, receivedAtMs: numbe
  * short receipts are counted separately, so a flood of anonymous statements can't suppress a real customer's
  * receipt.
  */
-function limitReceipt(
+export function limitReceipt(
   { withdrawals }: WithdrawalRows,
   kind: 'full' | 'short',
   emailKey: string,
@@ -70,11 +65,12 @@ function limitReceipt(
 /**
  * Puts an order and its exchanges on hold while the order has an open withdrawal, and ends the hold
  * otherwise. Marks the order if each of those withdrawals names items, because it is then still to be paid.
+ * A return holds nothing, because it names only units that have shipped.
  */
 function holdWithdrawn(rows: WithdrawalRows, id: OrderId | null, index: LogIndex): void {
   if (id === null) return
   const listOpen = (order: OrderId) =>
-    rows.withdrawals.page({ order, status: 'open', limit: linkedMax }).items
+    rows.withdrawals.listOfOrder(order).filter((one) => one.resolvedAt === null && !one.return)
   updateHold(rows, id, 'withdrawn', (order) => listOpen(order).length > 0, index)
   const open = listOpen(id)
   const isPartial = open.length > 0 && open.every(({ statement }) => statement?.items !== undefined)
@@ -124,11 +120,28 @@ export const receiveWithdrawal = command('withdrawal.receive', {
       ...link,
       receipt: limitReceipt(rows, isVerified ? 'full' : 'short', emailKey, receivedAtMs),
       resolvedAtMs: null,
+      request: null,
     })
     holdWithdrawn(rows, link.order, index)
     return succeeded({ receivedAt: formatInstant(receivedAtMs) })
   },
 })
+
+/**
+ * Returns a resolved return's row without the reply of staff. Returns null if the return has no unsettled units,
+ * or if they were credited or named by another return since.
+ */
+function reopenReturn({ withdrawals, orders }: WithdrawalRows, row: WithdrawalRow): WithdrawalRow | null {
+  const { statement, return: request } = withdrawals.get(row.id)!
+  const unnamed = countUnnamed(orders.read(row.order!), withdrawals.listOfOrder(row.order!))
+  const left = listUnsettled(request!.items)
+  if (left.length === 0 || left.some(({ line, quantity }) => quantity > unnamed[line]!)) return null
+  return {
+    ...row,
+    statement: statement ? JSON.stringify({ ...statement, reply: undefined }) : null,
+    request: JSON.stringify({ items: request!.items }),
+  }
+}
 
 /** Resolves or reopens a withdrawal, or assigns its order. Absent fields stay as they are. */
 export const updateWithdrawal = command('withdrawal.update', {
@@ -142,8 +155,13 @@ export const updateWithdrawal = command('withdrawal.update', {
   apply(rows: WithdrawalRows, { id, isResolved, order, periodDays }, { atMs, index }) {
     const before = rows.withdrawals.getRow(id)
     if (before === null) return failed('not-found', 'there is no such withdrawal')
-    let after = before
+    const isReturn = before.request !== null
+    let after =
+      isReturn && isResolved === false && before.resolvedAtMs !== null ? reopenReturn(rows, before) : before
+    if (after === null)
+      return failed('conflict', 'the units of this return are settled, or in another return')
     if (order !== undefined && order !== before.order) {
+      if (isReturn) return failed('conflict', 'a return can’t be assigned to another order')
       after = { ...after, ...linkOrder(rows, order, before.receivedAtMs, periodDays) }
       if (after.order !== order)
         return failed(
@@ -159,7 +177,8 @@ export const updateWithdrawal = command('withdrawal.update', {
     // Both orders then change at the same log index. Other nodes fetch changed orders in pages by log index,
     // so they may miss one of the two. That is harmless: they use those pages only to update carts, and a
     // hold affects no cart.
-    for (const linked of new Set([before.order, after.order])) holdWithdrawn(rows, linked, index)
+    for (const linked of new Set(isReturn ? [] : [before.order, after.order]))
+      holdWithdrawn(rows, linked, index)
     return succeeded(null)
   },
   audit: (_rows, { id }) => named('withdrawal.updated', id),

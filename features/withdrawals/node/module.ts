@@ -4,6 +4,8 @@ import { ordersModule } from '#node/shop/orders/module.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { eraseWithdrawals, personalData } from './erasure.ts'
 import { renumber } from './renumbering.ts'
+import { declineReturn, requestReturn } from './return-commands.ts'
+import { settleReturns } from './returns.ts'
 import { withdrawalSchema, withdrawalEventTypes } from './withdrawal.ts'
 import { WithdrawalTable } from './withdrawals-table.ts'
 import { WithdrawalService } from './withdrawals.ts'
@@ -14,9 +16,10 @@ export const withdrawalsModule = defineModule({
   needs: [ordersModule],
   tables: { withdrawals: 'voters' },
   migrations: {
-    shop: baseline(
-      { version: 2, readableSince: 2 },
-      `CREATE TABLE withdrawals (
+    shop: [
+      ...baseline(
+        { version: 2, readableSince: 2 },
+        `CREATE TABLE withdrawals (
         number INTEGER PRIMARY KEY,
         id TEXT NOT NULL UNIQUE,
         received_at_ms INTEGER NOT NULL,
@@ -37,7 +40,9 @@ export const withdrawalsModule = defineModule({
       CREATE INDEX withdrawal_receipts ON withdrawals (receipt, received_at_ms) WHERE receipt != 'none';
       CREATE INDEX withdrawal_receipts_by_email ON withdrawals (email_key, receipt, received_at_ms)
         WHERE receipt != 'none';`,
-    ),
+      ),
+      { level: 4, additive: 'ALTER TABLE withdrawals ADD COLUMN request TEXT' },
+    ],
   },
   triggers: [
     {
@@ -46,10 +51,12 @@ export const withdrawalsModule = defineModule({
           WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index)`,
     },
   ],
-  rows: ({ connection }, { events }) => ({
-    withdrawals: new WithdrawalTable(connection, events.createAppender(withdrawalEventTypes)),
-  }),
-  commands: [receiveWithdrawal, updateWithdrawal, eraseWithdrawals],
+  rows({ connection }, { events, orders }) {
+    const withdrawals = new WithdrawalTable(connection, events.createAppender(withdrawalEventTypes))
+    orders.settleReturns = (...change) => settleReturns(withdrawals, ...change)
+    return { withdrawals }
+  },
+  commands: [receiveWithdrawal, updateWithdrawal, eraseWithdrawals, requestReturn, declineReturn],
   events: {
     types: withdrawalEventTypes,
     payload: {

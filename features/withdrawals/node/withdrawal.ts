@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { requestLocaleSchema, orderIdSchema, text } from '#util/id-schemas.ts'
+import { optionalTrue, requestLocaleSchema, orderIdSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 
 /** The longest fields of a statement, in characters. */
-export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000 } as const
+export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000, reply: 2_000 } as const
 
 /**
  * A withdrawal's id. It has the same format as an order id, so that erased withdrawals can be stored in the
@@ -27,9 +27,43 @@ export const statementSchema = z.object({
    * receipt then has the order's language.
    */
   locale: requestLocaleSchema,
+  /**
+   * The message with which staff have declined a return. It is stored here, so that it is erased with the
+   * statement. It needs feature level 4.
+   */
+  reply: text().min(1).max(statementLengthsMax.reply).optional(),
 })
 /** What the consumer declared. It is personal data. */
 export type Statement = z.infer<typeof statementSchema>
+
+/** The reasons for a return. */
+export const returnReasons = [
+  'too-small',
+  'too-large',
+  'not-as-expected',
+  'damaged',
+  'wrong-item',
+  'other',
+] as const
+
+/** Units of an order's line that a customer wants to return. */
+export const requestedItemSchema = z.object({
+  line: z.int().min(0),
+  quantity: z.int().min(1),
+  reason: z.enum(returnReasons),
+  /** The variant that the customer wants instead. Absent for a refund. */
+  exchangeFor: variantIdSchema.optional(),
+})
+/** An item of a return, as the customer has chosen it. */
+export type RequestedItem = z.infer<typeof requestedItemSchema>
+
+/** An item of a stored return. */
+export const returnItemSchema = requestedItemSchema.extend({
+  sku: text().nullable(),
+  title: text(),
+  /** The units that are settled, each with the index of the entry in the order's history that did so. */
+  credits: z.array(z.object({ entry: z.int(), quantity: z.int() })),
+})
 
 export const withdrawalSchema = z.object({
   id: withdrawalIdSchema,
@@ -55,12 +89,19 @@ export const withdrawalSchema = z.object({
   receipt: z.enum(['full', 'short', 'none']),
   /** When staff marked it as resolved, or null while it is open. */
   resolvedAt: text().nullable(),
+  /** Set if the withdrawal is a return: it names units of its order. It needs feature level 4. */
+  return: z.object({ items: z.array(returnItemSchema), isDeclined: optionalTrue }).optional(),
 })
 /** A consumer's withdrawal from a contract (Directive 2011/83/EU, article 11a). */
 export type Withdrawal = z.infer<typeof withdrawalSchema>
 
 /** The most withdrawals in a page, and in one erasure command. */
 export const withdrawalsPerPageMax = 200
+/**
+ * The maximum number of withdrawals linked to one order or account. It bounds the work of reading or erasing
+ * them.
+ */
+export const linkedMax = 100
 /** Open withdrawals are counted up to this number. */
 export const openCountMax = 1_000
 
@@ -78,4 +119,8 @@ export type WithdrawalQuery = z.infer<typeof withdrawalQuerySchema>
 export type WithdrawalPage = { items: Withdrawal[]; next: string | null }
 
 /** The events about a withdrawal. Their subject is its id. */
-export const withdrawalEventTypes = ['withdrawal.received', 'withdrawal.updated'] as const
+export const withdrawalEventTypes = [
+  'withdrawal.received',
+  'withdrawal.updated',
+  'withdrawal.declined',
+] as const

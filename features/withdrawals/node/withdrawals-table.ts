@@ -4,12 +4,13 @@ import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { SoukError } from '#util/errors.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
-import type {
-  Statement,
-  Withdrawal,
-  WithdrawalPage,
-  WithdrawalQuery,
-  withdrawalEventTypes,
+import {
+  linkedMax,
+  type Statement,
+  type Withdrawal,
+  type WithdrawalPage,
+  type WithdrawalQuery,
+  type withdrawalEventTypes,
 } from './withdrawal.ts'
 
 /** The tables of `shop.db` that withdrawal commands read and write. */
@@ -29,10 +30,13 @@ export type WithdrawalRow = {
   readonly isLate: number
   readonly receipt: Withdrawal['receipt']
   readonly resolvedAtMs: number | null
+  /** The JSON of `Withdrawal.return`. */
+  readonly request: string | null
 }
 
 const select = `SELECT id, received_at_ms AS receivedAtMs, statement, email_key AS emailKey, account, "order",
-  order_number AS orderNumber, is_late AS isLate, receipt, resolved_at_ms AS resolvedAtMs FROM withdrawals`
+  order_number AS orderNumber, is_late AS isLate, receipt, resolved_at_ms AS resolvedAtMs, request
+  FROM withdrawals`
 const pageSql = {
   any: `${select} WHERE number < ? ORDER BY number DESC LIMIT ?`,
   open: `${select} INDEXED BY open_withdrawals WHERE resolved_at_ms IS NULL AND number < ?
@@ -51,6 +55,7 @@ function toWithdrawal(row: WithdrawalRow): Withdrawal {
     isLate: row.isLate === 1,
     receipt: row.receipt,
     resolvedAt: row.resolvedAtMs === null ? null : formatInstant(row.resolvedAtMs),
+    ...(row.request !== null && { return: JSON.parse(row.request) as Withdrawal['return'] }),
   }
 }
 
@@ -80,8 +85,8 @@ export class WithdrawalTable {
   insert(row: WithdrawalRow): void {
     this.#connection.run(
       `INSERT INTO withdrawals (id, received_at_ms, statement, email_key, account, "order", order_number,
-        is_late, receipt)
-        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
+        is_late, receipt, request)
+        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
       row.id,
       row.receivedAtMs,
       row.statement,
@@ -91,16 +96,23 @@ export class WithdrawalTable {
       row.orderNumber,
       row.isLate,
       row.receipt,
+      row.request,
     )
     this.#appendEvent('withdrawal.received', row.id)
   }
 
-  /** Stores a withdrawal's assigned order and its resolution, and publishes `withdrawal.updated`. */
-  update({ id, order, orderNumber, isLate, resolvedAtMs }: WithdrawalRow): void {
-    const sql =
-      'UPDATE withdrawals SET "order" = ?, order_number = ?, is_late = ?, resolved_at_ms = ? WHERE id = ?'
-    this.#connection.run(sql, order, orderNumber, isLate, resolvedAtMs, id)
-    this.#appendEvent('withdrawal.updated', id)
+  /** Stores a changed withdrawal, and publishes `event`. */
+  update(row: WithdrawalRow, event: (typeof withdrawalEventTypes)[number] = 'withdrawal.updated'): void {
+    const { id, order, orderNumber, isLate, resolvedAtMs, statement, request } = row
+    const sql = `UPDATE withdrawals SET "order" = ?, order_number = ?, is_late = ?, resolved_at_ms = ?,
+      statement = ?, request = ? WHERE id = ?`
+    this.#connection.run(sql, order, orderNumber, isLate, resolvedAtMs, statement, request, id)
+    this.#appendEvent(event, id)
+  }
+
+  /** Returns all withdrawals of an order, newest first. */
+  listOfOrder(order: OrderId): Withdrawal[] {
+    return this.page({ order, limit: linkedMax }).items
   }
 
   /**
@@ -140,10 +152,6 @@ export class WithdrawalTable {
     const sql = `SELECT 1 FROM withdrawals INDEXED BY open_withdrawals
       WHERE resolved_at_ms IS NULL AND number > 0 LIMIT ?`
     return this.#connection.numbers(sql, max).length
-  }
-
-  countOfOrder(order: OrderId): number {
-    return this.#connection.numbers('SELECT 1 FROM withdrawals WHERE "order" = ?', order).length
   }
 
   countOfAccount(account: UserId): number {

@@ -8,6 +8,7 @@ import { createPageSchema, emptySchema } from '#util/id-schemas.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { withdrawalsOfPerson } from './erasure.ts'
+import { declineReturn, requestReturn } from './return-commands.ts'
 import {
   openCountMax,
   withdrawalIdSchema,
@@ -83,6 +84,25 @@ export class WithdrawalService {
       named !== undefined && toComparableEmail(named.contact?.email ?? '') === emailKey ? named.id : null
     const body = { ...submission, emailKey, order }
     return (await this.#context.log.submit(receiveWithdrawal, body)).receivedAt
+  }
+
+  /**
+   * Records a return. Idempotent.
+   * @throws `conflict` for units that can't be returned, `no-primary`, `outcome-unknown`
+   */
+  async requestReturn(body: Omit<z.output<typeof requestReturn.body>, 'emailKey'>): Promise<void> {
+    await this.#context.log.submit(requestReturn, {
+      ...body,
+      emailKey: toComparableEmail(body.statement.email),
+    })
+  }
+
+  /**
+   * Declines a return, with a message to its customer. Idempotent.
+   * @throws `not-found`, `conflict`, `no-primary`, `outcome-unknown`
+   */
+  async decline(id: string, reply: string): Promise<void> {
+    await this.#context.log.submit(declineReturn, { id, reply })
   }
 
   /**

@@ -35,6 +35,9 @@ export const orderCustomerCards = defineAdminSlot<AdminOrder>()
 /** A slot for cards at the end of the side column of the admin's order page. */
 export const orderSideCards = defineAdminSlot<AdminOrder>()
 
+/** A slot for the returns that a customer has asked for, on the page that an order's barcode opens. */
+export const scannedReturns = defineAdminSlot<OrderRecord>()
+
 /**
  * A slot that provides the path of the admin page with all orders of an order's customer. The first path that
  * any `find` returns is used.

@@ -145,6 +145,16 @@ export class OrderTable {
   readonly index: OrderIndex
   /** The module of gift cards sets this. A program without that module has no order that needs it. */
   giftCards: GiftCardHooks | undefined
+  /**
+   * The module of withdrawals sets this. It runs for each history entry of an order that has a shipment, so a
+   * credit and the return that it settles are one log entry. `replacements` are the new items of an exchange.
+   */
+  settleReturns?: (
+    before: OrderRecord,
+    after: OrderRecord,
+    atMs: number,
+    replacements?: OrderRecord['lines'],
+  ) => void
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof orderEventTypes>
   readonly #meta: Meta

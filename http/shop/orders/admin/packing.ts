@@ -13,6 +13,7 @@ import { toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
 import { lineMetadataHtml, orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { findVariant, getCurrentSku, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { scannedReturns } from '#http/shop/orders/slots.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { countUnshipped, hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -27,6 +28,7 @@ import {
   releaseWarning,
 } from './components.ts'
 import { submitOrderForm } from './forms.ts'
+import { returnCards } from './returns.ts'
 import { carrierList, suggestCarrier } from './ship.ts'
 import { deliveryHtml, nameAction, trackingFields, collectionCard } from './shipments.ts'
 
@@ -109,12 +111,18 @@ async function orderView(
 ): Promise<View> {
   const { shop } = visit
   const collection = collectionCard(visit, order)
+  const requested = await scannedReturns.render(visit, order)
+  const returns = [...returnCards(visit, order), ...requested.flat()].filter(Boolean)
   const head = html`<h2>${orderLink(order)} ${statusBadge(shop, order)}</h2>
-    ${staleNotice({ stale })} ${collection}`
-  if (!isReadyToShip(shop, order) || !hasParcel(order))
-    return collection
-      ? toView(error ?? t('Ready for pickup'), error !== undefined, head)
+    ${staleNotice({ stale })} ${collection} ${returns}`
+  if (!isReadyToShip(shop, order) || !hasParcel(order)) {
+    const message = collection
+      ? t('Ready for pickup')
+      : returns.length > 0 && t('This order has a return. Don’t pack it.')
+    return message
+      ? toView(error ?? message, error !== undefined, head)
       : toView(error ?? t('Don’t pack this order. It is not ready to ship.'), true, head)
+  }
   const form = stepForm(
     shop,
     order,

@@ -132,8 +132,9 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
       msg('Enter at most {amount}, the value of what the customer keeps.'),
     ),
   )
-  const shipping = remainder.hasShipping && typed['shipping'] === 'true'
   const shippingLeft = sum(remainder.shipping)
+  // Ignore a preselection of free shipping. The form has no checkbox for it, and so would submit another draft.
+  const shipping = remainder.hasShipping && shippingLeft > 0 && typed['shipping'] === 'true'
   const shippingAmount = shipping
     ? 0
     : readOptional('shippingAmount', shippingLeft, msg('Enter at most {amount}, the rest of the shipping.'))

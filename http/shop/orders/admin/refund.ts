@@ -80,7 +80,7 @@ import {
   sumUnassigned,
   type RefundDraft,
 } from './refund-draft.ts'
-import { restockChoice } from './returns.ts'
+import { readPrefill, restockChoice } from './returns.ts'
 
 /**
  * The revision of an order that has just been placed. A revision is the number of entries in the order's
@@ -409,10 +409,14 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
 
 /** The refund page of an order. */
 export const refundPages = [
-  adminPage('payments:write').get('/admin/orders/:id/refund', async ({ shop, context }) => {
+  adminPage('payments:write').get('/admin/orders/:id/refund', async (visit) => {
+    const { shop, context } = visit
     const { order } = await shop.node.orders.get(pathOrder(context))
     if (!isCreditable(order)) return seeOther(shop, orderHref(order.id))
-    return refundView(shop, order, createRefundValues(order, context.req.query()))
+    return refundView(shop, order, {
+      ...createRefundValues(order, context.req.query()),
+      ...readPrefill(visit, order),
+    })
   }),
   adminPage('payments:write').post('/admin/orders/:id/refund', submit),
 ]

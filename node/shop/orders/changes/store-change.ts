@@ -118,6 +118,9 @@ export function recordChange(
   const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
   const after = isWithheld ? { ...changed, withheldDocuments: [...withheld, ...due] } : changed
   recordEntry(tables, before, after, index)
+  // The command that creates an exchange settles its returns, because only that command knows the new items.
+  if (hasShipment(before) && getLatest(after).kind !== 'exchanged')
+    tables.orders.settleReturns?.(before, after, atMs)
   if (!isWithheld) issueDocuments(tables, after, due, seller, formatInstant(atMs))
   return after
 }

@@ -129,6 +129,13 @@ test('every kind of audited command adds a readable entry to the audit log that 
       })
       await submit('withdrawal.update', { ...withdrawal, isResolved: true })
     },
+    'withdrawal.decline': async () => {
+      const shipped = await node.orders.change((await orderOnDelivery()).id, { to: 'shipped' })
+      const statement = { name: 'Ada', email: contact.email, order: 'x' }
+      const items = [{ line: 0, quantity: 1, reason: 'other' } as const]
+      await node.withdrawals.requestReturn({ id: orderId(8), order: shipped.id, statement, items, days: 30 })
+      await node.withdrawals.decline(orderId(8), 'No')
+    },
     'review.end': {},
     'order.release': async () => {
       host.stores.shop.transaction((tables) => beginReview(tables, []))

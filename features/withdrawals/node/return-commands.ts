@@ -1,0 +1,80 @@
+import { z } from 'zod'
+import { command } from '#node/core/log/commands.ts'
+import { failed, succeeded } from '#node/core/log/outcome.ts'
+import { named } from '#util/audit.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { withValues } from '#util/message.ts'
+import { limitReceipt, periodDaysSchema } from './commands.ts'
+import { countOffered } from './returns.ts'
+import { linkedMax, requestedItemSchema, statementSchema, withdrawalIdSchema } from './withdrawal.ts'
+import type { WithdrawalRows } from './withdrawals-table.ts'
+
+/**
+ * Records a return, unless it names a unit that can't be returned. It changes neither the order nor the stock.
+ * Repeating the command with the same id changes nothing.
+ */
+export const requestReturn = command('withdrawal.request-return', {
+  level: 4,
+  body: z.object({
+    id: withdrawalIdSchema,
+    order: orderIdSchema,
+    statement: statementSchema,
+    emailKey: text().max(1_000),
+    items: z.array(requestedItemSchema),
+    days: periodDaysSchema,
+  }),
+  apply(rows: WithdrawalRows, { id, statement, emailKey, items, days, ...body }, { atMs }) {
+    const { withdrawals } = rows
+    if (withdrawals.get(id) !== null) return succeeded(null)
+    const order = rows.orders.get(body.order)
+    if (order === null) return failed('not-found', 'no such order')
+    const earlier = withdrawals.listOfOrder(order.id)
+    if (earlier.length >= linkedMax) return failed('conflict', 'the order has too many withdrawals')
+    const offered = countOffered(order, earlier, days, atMs)
+    for (const { line, quantity } of items) {
+      const max = offered[line] ?? 0
+      if (quantity > max)
+        return failed('conflict', withValues('at most {max} of line {line} can be returned', { max, line }))
+    }
+    const stored = items.map((item) => {
+      const { sku, title } = order.lines[item.line]!
+      return { ...item, sku, title, credits: [] }
+    })
+    withdrawals.insert({
+      id,
+      receivedAtMs: Math.floor(atMs),
+      statement: JSON.stringify(statement),
+      emailKey,
+      account: null,
+      order: order.id,
+      orderNumber: order.number,
+      isLate: 0,
+      receipt: limitReceipt(rows, 'full', emailKey, atMs),
+      resolvedAtMs: null,
+      request: JSON.stringify({ items: stored }),
+    })
+    return succeeded(null)
+  },
+})
+
+/** Declines the unsettled units of an open return. Repeating the command changes nothing. */
+export const declineReturn = command('withdrawal.decline', {
+  level: 4,
+  body: z.object({ id: withdrawalIdSchema, reply: statementSchema.shape.reply.unwrap() }),
+  apply({ withdrawals }: WithdrawalRows, { id, reply }, { atMs }) {
+    const found = withdrawals.get(id)
+    if (found === null) return failed('not-found', 'there is no such withdrawal')
+    if (found.return?.isDeclined) return succeeded(null)
+    if (!found.return || found.resolvedAt !== null)
+      return failed('conflict', 'only an open return can be declined')
+    const row = {
+      ...withdrawals.getRow(id)!,
+      statement: found.statement ? JSON.stringify({ ...found.statement, reply }) : null,
+      request: JSON.stringify({ ...found.return, isDeclined: true }),
+      resolvedAtMs: Math.floor(atMs),
+    }
+    withdrawals.update(row, 'withdrawal.declined')
+    return succeeded(null)
+  },
+  audit: (_rows, { id }) => named('withdrawal.updated', id),
+})

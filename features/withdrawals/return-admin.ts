@@ -1,0 +1,103 @@
+/** The cards with which staff confirm or decline a return, and the settings of returns. */
+
+import { html } from 'hono/html'
+import { hasPermission, type Permission } from '#http/core/auth/roles.ts'
+import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { check } from '#http/core/routes/input.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { buttonLink, factList, paragraph, secondaryButton, toolbar } from '#http/core/ui/components.ts'
+import { toQueryString } from '#http/core/ui/format.ts'
+import { editPages } from '#http/core/ui/forms/editor.ts'
+import { disclosure, field, section, type Content, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { orderHref } from '#http/shop/orders/admin/components.ts'
+import { formatRevision } from '#http/shop/orders/serializers.ts'
+import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { sum, sumBy } from '#util/lists.ts'
+import { listUnsettled } from './node/returns.ts'
+import { statementLengthsMax, type Withdrawal } from './node/withdrawal.ts'
+import { describeItems } from './returns.ts'
+import { addressLengthMax, declineBody, getReturnState, pathWithdrawal, returnsSetting } from './schemas.ts'
+import { withdrawalsOf } from './service.ts'
+
+/** Renders the links to the forms of the refund and the exchange, filled in with a return's unsettled units. */
+function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withdrawal): Content {
+  const items = listUnsettled(one.return!.items)
+  const exchanged = items.filter(({ exchangeFor }) => exchangeFor)
+  // If only exchanges are left, offer to refund those instead, because a size may have sold out.
+  const refunded = items.filter(({ exchangeFor }) => !exchangeFor || exchanged.length === items.length)
+  const link = (permission: Permission, page: string, label: string, fields: FormValues[]) => {
+    const query = toQueryString(
+      Object.assign({ revision: formatRevision(shop, order) }, ...fields) as FormValues,
+    )
+    return fields.length > 0 && hasPermission(staff, permission)
+      ? buttonLink(`${orderHref(order.id)}/${page}${query}`, label)
+      : ''
+  }
+  const isAll = sumBy(refunded, ({ quantity }) => quantity) === sum(getRemainder(order).quantities)
+  const exchange = exchanged.map(({ line, quantity, exchangeFor }) => ({
+    [`returned-${line}`]: `${quantity}`,
+    [`variant-${line}`]: exchangeFor!,
+    [`quantity-${line}`]: `${quantity}`,
+  }))
+  const refund = refunded.map(({ line, quantity }) => ({
+    [`quantity-${line}`]: `${quantity}`,
+    isReturn: 'true',
+    shipping: `${isAll}`,
+  }))
+  const message = field(
+    { typed: {}, optional: '' },
+    { name: 'message', label: t('Message to the customer'), rows: 3, lengthMax: statementLengthsMax.reply },
+  )
+  const decline = html`<form method="post" action="/admin/withdrawals/${one.id}/decline">
+    ${message} ${secondaryButton(t('Decline return'))}
+  </form>`
+  return [
+    toolbar(
+      link('orders:write', 'exchange', t('Review exchange'), exchange),
+      link('payments:write', 'refund', t('Review refund'), refund),
+    ),
+    hasPermission(staff, 'orders:write') ? disclosure(t('Decline return'), decline) : '',
+  ]
+}
+
+/**
+ * Renders a return. While it is open, the card has only the units that are left to settle. A packer sees no text
+ * about the customer.
+ */
+export function returnCard(visit: AdminVisit, order: OrderRecord, one: Withdrawal): Content {
+  const { shop, staff } = visit
+  if (!one.return) return ''
+  const i18n = shop.branding.admin
+  const isOpen = one.resolvedAt === null
+  const items = isOpen ? listUnsettled(one.return.items) : one.return.items
+  return section(i18n.t(`withdraw.return.${getReturnState(one)}`), [
+    factList('statement', describeItems(shop, order, items, { ...shop, i18n })),
+    isOpen ? actionsHtml(visit, order, one) : '',
+    one.statement?.reply && hasPermission(staff, 'customers:read') ? paragraph(one.statement.reply) : '',
+  ])
+}
+
+/** The page of the settings, and the route that declines a return. */
+export const adminReturnPages = [
+  ...editPages({
+    route: { path: '/admin/returns', read: 'settings:read', write: 'settings:write' },
+    noun: msg('return settings'),
+    load: ({ shop }) => shop.node.settings.read(returnsSetting),
+    inputs: (input) => ({
+      days: input.integer(t('Return period in days'), 0, 365, {
+        hint: t('From delivery or collection. With 0, customers have only the legal withdrawal form.'),
+      }),
+      address: input.text(t('Where to send the parcel'), { lengthMax: addressLengthMax, rows: 5 }),
+    }),
+    save: (values, { shop, revision }) => shop.node.settings.write(returnsSetting, values, revision),
+    layout: (fields) => section(t('Returns'), Object.values(fields)),
+  }),
+  adminPage('orders:write').post('/admin/withdrawals/:id/decline', async ({ shop, context }) => {
+    const id = pathWithdrawal(context)
+    const { message } = await readForm(context)
+    await withdrawalsOf(shop).decline(id, check(declineBody, { message }, 'form').message)
+    return seeOther(shop, `/admin/withdrawals/${id}`)
+  }),
+]

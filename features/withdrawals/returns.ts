@@ -1,0 +1,100 @@
+/** What the pages, endpoints and e-mails of returns share. */
+
+import { hash } from 'node:crypto'
+import type { z } from 'zod'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { inLanguage } from '#http/core/languages.ts'
+import { translateItemTitle } from '#http/shop/catalog/titles.ts'
+import { translateOrder } from '#http/shop/orders/language.ts'
+import { findVariant } from '#http/shop/orders/shipping/ready.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { invalidField } from '#util/field-errors.ts'
+import type { VariantId } from '#util/ids.ts'
+import { countOffered } from './node/returns.ts'
+import { linkedMax, statementLengthsMax, type RequestedItem, type Withdrawal } from './node/withdrawal.ts'
+import { returnsSetting, type returnBody } from './schemas.ts'
+import { withdrawalsOf } from './service.ts'
+
+/** Returns where to send a parcel, in the language of `shop`. */
+export function getReturnAddress({ node, i18n }: AppContext): string {
+  return i18n.translate(node.settings.read(returnsSetting).value.address, 'shipping')
+}
+
+/** Returns all withdrawals of an order, newest first. */
+export async function listOfOrder(shop: AppContext, { id }: OrderRecord, stale = false) {
+  return (await withdrawalsOf(shop).list({ order: id, limit: linkedMax }, { stale })).items
+}
+
+/** Returns the variants for which a line can be exchanged: the others of its product that can be bought. */
+function listSizes(shop: AppContext, { variant, isGift }: OrderRecord['lines'][number]): VariantId[] {
+  const { catalog, stock } = shop.node
+  if (isGift || catalog.variant(variant)?.status !== 'active') return []
+  return findVariant(shop, variant).others.flatMap(({ id }) => (stock.isSoldOut(id) ? [] : id))
+}
+
+/** Returns what a new return can name. `withdrawals` are those of the order. */
+export function listOffered(shop: AppContext, order: OrderRecord, withdrawals: readonly Withdrawal[]) {
+  const { settings, clusterTime } = shop.node
+  const { days } = settings.read(returnsSetting).value
+  if (days === 0) return []
+  return countOffered(order, withdrawals, days, clusterTime.calendarMs()).flatMap((quantity, line) =>
+    quantity > 0 ? { line, quantity, exchangeFor: listSizes(shop, order.lines[line]!) } : [],
+  )
+}
+
+/** Returns the text of a choice: a refund, or an exchange for `variant`. */
+export function describeWish(shop: AppContext, variant?: VariantId, { i18n } = shop): string {
+  if (variant === undefined) return i18n.t('withdraw.wantRefund')
+  const title = translateItemTitle(shop, { variant, ...shop.node.catalog.variantLabel(variant) })
+  return i18n.t('withdraw.wantExchange', { title })
+}
+
+/**
+ * Returns a label and a value for each item, such as "1 × Sock" and "Too small · Refund". `texts` has the
+ * language of Souk's own texts, if that is not the language of `shop`.
+ */
+export function describeItems(
+  shop: AppContext,
+  order: OrderRecord,
+  items: readonly RequestedItem[],
+  texts = shop,
+): [string, string][] {
+  const { lines } = shop.inOwnLanguage ? translateOrder(shop, order) : order
+  return items.map(({ line, quantity, reason, exchangeFor }) => [
+    `${quantity} × ${lines[line]?.title}`,
+    `${texts.i18n.t(`withdraw.reason.${reason}`)} · ${describeWish(shop, exchangeFor, texts)}`,
+  ])
+}
+
+/**
+ * Records a return of the visitor's order, and returns its id. The same `items` with the same idempotency `key`
+ * are the same return. The statement has no typed text, and its e-mail goes only to the order's address.
+ * @throws `too-many-requests`, `invalid-request` for a size that is not offered, and the errors of
+ * `WithdrawalService.requestReturn`
+ */
+export async function submitReturn(
+  { shop, context }: AppRequest,
+  order: OrderRecord,
+  { items }: z.output<typeof returnBody>,
+  key: string,
+): Promise<string> {
+  shop.attempts.count('withdrawalsPerHour', shop.clientIps.of(context))
+  const id = `o${hash('sha256', JSON.stringify([order.id, key, items])).slice(0, 32)}`
+  // Check the sizes only once, because one may sell out before a retry.
+  if ((await listOfOrder(shop, order)).some((one) => one.id === id)) return id
+  for (const [index, { line, exchangeFor }] of items.entries())
+    if (exchangeFor && order.lines[line] && !listSizes(shop, order.lines[line]).includes(exchangeFor))
+      throw invalidField(`items.${index}.exchangeFor`, 'the item can’t be exchanged for this variant')
+  const { name, email = '-' } = order.contact ?? {}
+  const described = describeItems(inLanguage(shop, order.locale), order, items).map((one) => one.join(': '))
+  const cut = (text: string, max: number): string => text.slice(0, max).toWellFormed()
+  const statement = {
+    name: cut(name || email, statementLengthsMax.name),
+    email,
+    order: order.number ?? '-',
+    items: cut(described.join('\n'), statementLengthsMax.items),
+  }
+  const { days } = shop.node.settings.read(returnsSetting).value
+  await withdrawalsOf(shop).requestReturn({ id, order: order.id, statement, items, days })
+  return id
+}

@@ -1,0 +1,333 @@
+/** Customers ask for returns, and staff confirm or decline them. */
+
+import { randomUUID } from 'node:crypto'
+import { describe, expect, test, vi } from 'vitest'
+import { countOffered, findPeriodEndMs } from '#features/withdrawals/node/returns.ts'
+import { returnsSetting } from '#features/withdrawals/schemas.ts'
+import * as cards from '#test/features/gift-cards/card-shop.ts'
+import { configure, putCode, shippingRate } from '#test/fixtures/checkout.ts'
+import { forints } from '#test/fixtures/currencies.ts'
+import { setLanguages, translate } from '#test/fixtures/languages.ts'
+import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
+import { Shopper } from '#test/fixtures/shopper.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { contact, mailingShop, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { hire } from '#test/http/staff.ts'
+import { dayMs } from '#util/durations.ts'
+import type { OrderId, Sku } from '#util/ids.ts'
+
+const { callAdmin, toWords } = cards
+const address = 'Loom <Returns>\n5 River Street'
+const one = { line: 0, quantity: 1, reason: 'too-small' }
+const units = [{ line: 0, quantity: 1 }]
+
+const offerReturns = (app: TestNode) => app.node.settings.write(returnsSetting, { days: 30, address }, 0)
+const variantOf = (app: TestNode, sku: string) => app.node.catalog.variantsBySku(sku as Sku, 1)[0]!.id
+
+/** Returns what a customer with this session can do with an order. */
+function asCustomer(app: TestNode, id: OrderId, token: string) {
+  const path = `/api/orders/${id}/returns`
+  const read = async () => (await fetchFrom(app, path, { token })).json
+  return {
+    id,
+    token,
+    read,
+    ask: (items: object[], key: string = randomUUID(), at = app) =>
+      fetchFrom(at, path, { token, json: { items }, headers: { 'idempotency-key': key } }),
+    /** Returns the states of the order's returns, oldest first. */
+    states: async () => (await read())['items']!.map((item) => item['state']).reverse(),
+  }
+}
+
+/** Orders and pays two shirts in size S, and ships `shipped` of them with any gift. */
+async function buy(
+  app: TestNode,
+  { shipped = 2, query = '', ...more }: Record<string, string | number> = {},
+) {
+  const { token } = await guest(app)
+  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'SHIRT-S', quantity: 2 } })
+  const request = { token, headers: { 'idempotency-key': 'k' }, json: { hash: '*', contact, ...more } }
+  const placed = await fetchFrom(app, `/api/orders${query}`, request)
+  expect(placed.status, placed.text).toBe(201)
+  const id = String(placed.json['id']) as OrderId
+  await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
+  if (shipped !== 0)
+    await app.node.orders.change(id, { to: 'shipped', ...(shipped === 1 && { lines: units }) })
+  return asCustomer(app, id, token)
+}
+
+async function start(options: Record<string, string | number> = {}) {
+  const app = await mailingShop()
+  await offerReturns(app)
+  return { app, ...(await buy(app, options)) }
+}
+
+const refund = (app: TestNode, id: OrderId, reference = 'refund') =>
+  app.node.orders.change(id, { to: 'refunded', reference, lines: units })
+
+function exchange(app: TestNode, order: OrderId, sku: string) {
+  const draft = { lines: [{ variant: variantOf(app, sku), quantity: 1 }], exchange: { order, lines: units } }
+  return app.node.staffOrders.create(draft, randomUUID(), 'Zoë')
+}
+
+/** Opens the filled-in form to which a return's page links. Returns the function that confirms it. */
+async function review(app: TestNode, withdrawal: unknown, page: 'refund' | 'exchange') {
+  const clerk = await AdminClient.at(app)
+  const { text } = await clerk.get(`/admin/withdrawals/${String(withdrawal)}`)
+  const href = new RegExp(`href="([^"]+/${page}\\?[^"]+)"`).exec(text)![1]!.replaceAll('&amp;', '&')
+  const form = (await clerk.get(href)).text
+  const fields = readFormFields(form, /<form[^>]*class="((?:refund|draft)[^"]*)"/.exec(form)![1]!)
+  const confirm = /name="confirm"\s+value="([^"]*)"/.exec(form)![1]!
+  return {
+    clerk,
+    href,
+    words: toWords({ text: form }),
+    confirm: () => clerk.post(href.split('?')[0]!, { ...fields, confirm, reference: 'bank' }),
+  }
+}
+
+describe('a request', () => {
+  test('names each shipped unit at most once, and changes neither the order nor the stock', async () => {
+    const { app, id, ask, read } = await start({ shipped: 1 })
+    const observe = async () => [
+      (await app.node.orders.get(id)).order,
+      await app.node.stock.getLevels([variantOf(app, 'SHIRT-S')]),
+    ]
+    const before = await observe()
+    expect((await ask([{ ...one, quantity: 2 }])).json).toMatchObject({
+      status: 409,
+      detail: 'at most 1 of line 0 can be returned',
+    })
+    const first = await ask([one], 'key')
+    expect(first.json).toMatchObject({ state: 'requested', items: [{ ...one, sku: 'SHIRT-S', settled: 0 }] })
+    expect((await ask([one], 'key')).json).toEqual(first.json)
+    expect((await ask([one])).status).toBe(409)
+    expect(await read()).toEqual({ items: [first.json], offered: [], address })
+    expect(await observe()).toEqual(before)
+  })
+
+  test('is refused if it is malformed, names another product or a sold-out size, or is for another’s order', async () => {
+    const { app, id, ask, read } = await start()
+    const size = variantOf(app, 'SHIRT-M')
+    expect((await read())['offered']).toEqual([{ line: 0, quantity: 2, exchangeFor: [size] }])
+    await app.node.stock.update([{ variant: size, quantity: 0 }])
+    const wishes = [size, variantOf(app, 'LAMP')].map((exchangeFor) => [{ ...one, exchangeFor }])
+    for (const items of [
+      [],
+      [one, one],
+      [{ ...one, reason: 'Buy pills' }],
+      [{ ...one, quantity: 0 }],
+      ...wishes,
+    ])
+      expect((await ask(items)).status).toBe(400)
+    expect((await ask([{ ...one, line: 7 }])).status).toBe(409)
+    expect((await asCustomer(app, id, (await guest(app)).token).ask([one])).status).toBe(404)
+    expect(await read()).toMatchObject({ items: [], offered: [{ quantity: 2, exchangeFor: [] }] })
+  })
+
+  test('can’t name a refunded or exchanged unit, but can name the exchange’s own once that has shipped', async () => {
+    const { app, id, token, ask } = await start()
+    await refund(app, id)
+    const other = asCustomer(app, (await exchange(app, id, 'SHIRT-S')).id, token)
+    expect((await ask([one])).status).toBe(409)
+    expect((await other.ask([one])).status).toBe(409)
+    await app.node.orders.change(other.id, { to: 'shipped' })
+    const { confirm } = await review(app, (await other.ask([one])).json['id'], 'refund')
+    const confirmed = await confirm()
+    expect(confirmed.status, toWords(confirmed)).toBe(303)
+    expect(await other.states()).toEqual(['completed'])
+  })
+
+  test('can return a gift, but not exchange it', async () => {
+    const app = await mailingShop()
+    await offerReturns(app)
+    await putCode(app.node, 'GIFT', {
+      isAutomatic: true,
+      value: { type: 'gift', variant: variantOf(app, 'SHIRT-M') },
+    })
+    const { ask, read, states } = await buy(app)
+    expect((await read())['offered']).toContainEqual({ line: 1, quantity: 1, exchangeFor: [] })
+    await (await review(app, (await ask([{ ...one, line: 1 }])).json['id'], 'refund')).confirm()
+    expect(await states()).toEqual(['completed'])
+  })
+
+  test('is offered for the merchant’s days, which begin when a pickup is collected', async () => {
+    const app = await mailingShop()
+    await configure(app.node, { shippingRates: [shippingRate('Store', 0, { pickup: { instructions: '' } })] })
+    const { id, ask } = await buy(app, { shippingMethod: 'Store' })
+    const { order } = await app.node.orders.get(id)
+    const collectedAt = '2026-03-01T00:00:00.000Z'
+    expect(findPeriodEndMs(order, { at: '2026-01-01T00:00:00.000Z', collectedAt }, 14)).toBe(
+      Date.parse('2026-03-16'),
+    )
+    expect(countOffered(order, [], 30, app.node.clusterTime.calendarMs())).toEqual([0])
+    await callAdmin(app, `orders/${id}/collect`, undefined, 'POST')
+    expect((await ask([one])).status).toBe(409)
+    const { order: collected } = await app.node.orders.get(id)
+    const after = (days: number) =>
+      countOffered(collected, [], 30, Date.parse(collected.history.at(-1)!.at) + days * dayMs)
+    expect({ inTime: after(30.9), late: after(31.1) }).toEqual({ inTime: [2], late: [0] })
+  })
+
+  test('is recorded once if two nodes race, and its refund is confirmed once across a failover', async () => {
+    const { app, apps } = await stockedShop({ nodes: 3 })
+    await offerReturns(app)
+    const { id, token, ask } = await buy(app, { shipped: 1 })
+    await expect
+      .poll(() => apps.map(({ node }) => node.settings.read(returnsSetting).value.days))
+      .toEqual([30, 30, 30])
+    const answers = await Promise.all(apps.map((at) => ask([one], randomUUID(), at)))
+    expect(answers.map(({ status }) => status).sort((a, b) => a - b)).toEqual([201, 409, 409])
+    const change = { to: 'refunded', reference: 'once', lines: units, isReturn: true } as const
+    await app.node.orders.change(id, change)
+    app.host.kill()
+    const survivor = apps[1]!
+    await expect.poll(() => survivor.node.orders.change(id, change)).toBeDefined()
+    expect((await asCustomer(survivor, id, token).read())['items']).toMatchObject([
+      { state: 'completed', items: [{ settled: 1 }] },
+    ])
+  })
+
+  test('needs feature level 4, while the legal form does not', async () => {
+    const { app, ask } = await start()
+    const { shop } = app.host.stores
+    shop.setClusterLevel({ ...shop.clusterLevel()!, level: 3 })
+    vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 4)
+    expect((await ask([one])).status).toBe(409)
+    const json = { name: 'Ada', email: contact.email, order: 'S-000001' }
+    const { json: receipt } = await fetchFrom(app, '/api/withdrawals', { json })
+    const resolved = await callAdmin(
+      app,
+      `withdrawals/${String(receipt['id'])}`,
+      { status: 'resolved' },
+      'PATCH',
+    )
+    expect(resolved.json).toMatchObject({ status: 'resolved' })
+  })
+})
+
+describe('staff', () => {
+  test('confirm the filled-in exchange and refund once each, also with Back or a double click', async () => {
+    const { app, id, ask, states } = await start()
+    const exchangeFor = variantOf(app, 'SHIRT-M')
+    const [first, second] = [await ask([one]), await ask([{ ...one, exchangeFor }])]
+    const exchanging = await review(app, second.json['id'], 'exchange')
+    for (const _ of [1, 2]) await exchanging.confirm()
+    expect(await states()).toEqual(['requested', 'completed'])
+    expect((await exchanging.clerk.get(exchanging.href)).text).not.toContain('name="variant-0"')
+    expect((await app.node.orders.list({ limit: 10 })).items).toMatchObject([
+      { exchangeFor: { order: id }, lines: [{ sku: 'SHIRT-M', quantity: 1 }] },
+      { id },
+    ])
+    const refunding = await review(app, first.json['id'], 'refund')
+    for (const _ of [1, 2]) expect((await refunding.confirm()).status).toBe(303)
+    expect(await states()).toEqual(['completed', 'completed'])
+    expect(await app.node.withdrawals.countOpen()).toBe(0)
+  })
+
+  test('settle a return by any refund of its units, and reopen it by voiding that refund or exchange', async () => {
+    const { app, id, ask, read, states } = await start()
+    await ask([{ ...one, quantity: 2, exchangeFor: variantOf(app, 'SHIRT-M') }])
+    await refund(app, id, 'first')
+    expect((await read())['items']).toMatchObject([{ state: 'requested', items: [{ settled: 1 }] }])
+    const replacement = await exchange(app, id, 'SHIRT-M')
+    expect(await states()).toEqual(['completed'])
+    await app.node.orders.change(replacement.id, { to: 'cancelled', voidsReturn: true })
+    expect(await read()).toMatchObject({
+      items: [{ state: 'requested', items: [{ settled: 1 }] }],
+      offered: [],
+    })
+    await app.node.orders.change(id, { to: 'refund-voided', reference: 'first' })
+    expect((await read())['items']).toMatchObject([{ state: 'requested', items: [{ settled: 0 }] }])
+    await app.node.orders.change(id, { to: 'refunded', reference: 'all' })
+    expect(await states()).toEqual(['completed'])
+  })
+
+  test('settle no return by crediting a unit that has not shipped', async () => {
+    const { app, id, ask, states } = await start({ shipped: 1 })
+    await ask([one])
+    await refund(app, id)
+    expect(await states()).toEqual(['requested'])
+  })
+
+  test('refund in the order’s currency', async () => {
+    const app = await mailingShop()
+    await offerReturns(app)
+    await app.node.currency.put(forints)
+    const { ask, states } = await buy(app, { query: '?currency=HUF' })
+    const { words, confirm } = await review(app, (await ask([one])).json['id'], 'refund')
+    expect(words).toMatch(/Refund total HUF/)
+    await confirm()
+    expect(await states()).toEqual(['completed'])
+  })
+
+  test('refund to the gift card that has paid, and a bought card can’t be returned', async () => {
+    const { app } = await cards.startCardShop()
+    await offerReturns(app)
+    const card = await cards.issue(app, 5_000)
+    const book = await cards.order(app, { BOOK: 1 }, [card.code])
+    await app.node.orders.change(book.id as OrderId, { to: 'shipped' })
+    const { json } = await asCustomer(app, book.id as OrderId, book.token).ask([one])
+    await (await review(app, json['id'], 'refund')).confirm()
+    expect(await cards.readBalance(app, card.id)).toBe(5_000)
+    const bought = await cards.order(app, { CARD: 1 })
+    await app.node.orders.change(bought.id as OrderId, { to: 'paid', reference: 'paid' })
+    expect((await asCustomer(app, bought.id as OrderId, bought.token).ask([one])).status).toBe(409)
+  })
+
+  test('decline with a message that is mailed once and erased with the customer, and the export keeps the reason', async () => {
+    const { app, ask, read } = await start({ shipped: 2 })
+    const path = `withdrawals/${String((await ask([{ ...one, quantity: 2 }])).json['id'])}`
+    expect((await callAdmin(app, `${path}/decline`, { message: ' ' })).status).toBe(400)
+    expect((await callAdmin(app, path, { orderNumber: null }, 'PATCH')).status).toBe(409)
+    for (const _ of [1, 2]) await callAdmin(app, `${path}/decline`, { message: 'They were worn, Ada.' })
+    expect((await read())['items']).toMatchObject([{ state: 'declined', message: 'They were worn, Ada.' }])
+    expect((await readMails(app)).filter(({ text }) => text.includes('They were worn')).at(-1)).toMatchObject(
+      {
+        to: contact.email,
+        subject: 'Return declined: S-000001',
+      },
+    )
+    const { events } = await app.node.feed.read({ after: null, types: ['withdrawal'], limit: 10 })
+    expect(events.map(({ type }) => type)).toEqual(['withdrawal.received', 'withdrawal.declined'])
+    expect((await ask([one])).status).toBe(201)
+    expect((await callAdmin(app, path, { status: 'open' }, 'PATCH')).status).toBe(409)
+    await callAdmin(app, 'erasures', { email: contact.email })
+    const { text } = await fetchFrom(app, '/api/admin/withdrawals/export', { headers: asAdmin })
+    expect(text).toMatch(/"state":"declined".*"reason":"too-small".*"sku":"SHIRT-S"/)
+    expect(text).not.toMatch(/ada|worn/i)
+  })
+
+  test('find the return by its slip, and a packer gets no button but the one for its arrival', async () => {
+    const { app, ask } = await start()
+    const { json } = await ask([one])
+    const { client } = await hire(app, 'Pat', 'packer')
+    const scan = async () => toWords(await client.get('/admin/orders/pack?order=S-000001'))
+    expect(await scan()).toMatch(/Return requested 1 × Linen Shirt – S Too small · Refund/)
+    expect(await scan()).not.toMatch(/Review refund|Decline|Lovelace/)
+    await (await review(app, json['id'], 'refund')).confirm()
+    expect(await scan()).toContain('Mark as arrived')
+  })
+})
+
+test('a guest asks through the link in an e-mail, and gets the address and the slip in the order’s language', async () => {
+  const app = await mailingShop()
+  await offerReturns(app)
+  await setLanguages(app, { fr: true })
+  await translate(app, 'fr', { [address]: 'Retours <Loom>' }, 'shipping')
+  const { id } = await buy(app, { query: '?language=fr' })
+  const findLink = async (pattern: RegExp) => pattern.exec((await readMails(app)).at(-1)!.text)![1]!
+  const shopper = new Shopper(app)
+  await shopper.open(await findLink(/shop\.example(\S+\?token=\S+)/))
+  const path = /href="([^"]+\/return\?[^"]+)"/.exec(shopper.text)![1]!
+  await shopper.open(path)
+  expect((await shopper.send(path, { 'quantity-0': '1' })).status).toBe(400)
+  expect((await shopper.send(path, { 'quantity-0': '3', 'reason-0': 'other' })).status).toBe(409)
+  await shopper.send(path, { 'quantity-0': '1', 'reason-0': 'damaged' })
+  const slip = /Retour demandé[^]*Retours &lt;Loom&gt;[^]*class="barcode"[^>]*aria-label="S-000001"/
+  expect(shopper.text).toMatch(slip)
+  expect((await readMails(app)).at(-1)!.text).toMatch(/Endommagé[^]*Retours <Loom>/)
+  expect((await new Shopper(app).open(await findLink(/shop\.example(\S+\/return\?\S+)/))).text).toMatch(slip)
+  expect((await new Shopper(app).open(`/orders/${id}/return`)).text).not.toContain('Linen Shirt')
+  expect((await readMails(app, 'merchant')).at(-1)).toMatchObject({ subject: 'Return for order S-000001' })
+})

@@ -54,6 +54,8 @@ export const storedCardSchema = giftCardSchema.omit({ status: true }).extend({
   isClosed: optionalTrue,
   /** The recipient's address, from `normalizeEmail`. */
   emailKey: text().optional(),
+  /** The day of the delivery, until `sendAt` is that day's start in the shop's time zone. */
+  sendDay: text().optional(),
   /** The index of the order's line that bought the card. */
   line: z.int().optional(),
   /** What refunds and chargebacks of the purchase have taken off the card. */

@@ -45,8 +45,8 @@ export class GiftCardTable {
 
   /** Stores a card, except for its balance. */
   put(card: StoredCard): StoredCard {
-    const { recipient, isClosed, balance, issuedAt, sendAt, forgetAt } = card
-    const dueAt = isClosed && balance > 0 ? issuedAt : (sendAt ?? forgetAt ?? null)
+    const { recipient, isClosed, balance, issuedAt, sendDay, sendAt, forgetAt } = card
+    const dueAt = sendDay !== undefined || (isClosed && balance > 0) ? issuedAt : (sendAt ?? forgetAt ?? null)
     const json = JSON.stringify({
       ...card,
       balance: undefined,

@@ -5,7 +5,9 @@ import type { Core } from '#node/core/core.ts'
 import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, succeeded } from '#node/core/module.ts'
-import { orderIdSchema } from '#util/id-schemas.ts'
+import { findDayStart } from '#node/shop/quotes/validation.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
+import type { OrderId } from '#util/ids.ts'
 import { repeatingTask } from '#util/timing.ts'
 import { deliver } from './cards.ts'
 import type { GiftCardRows } from './gift-cards-table.ts'
@@ -21,11 +23,14 @@ const proposedMax = 20
  */
 export const attendCard = command('gift-card.attend', {
   level: 4,
-  body: z.object({ id: orderIdSchema }),
+  /** `dayStart` is when the card's `sendDay` begins in the shop's time zone. */
+  body: z.object({ id: orderIdSchema, dayStart: text().max(40).optional() }),
   result: z.boolean(),
-  apply(rows: GiftCardRows, { id }, position) {
+  apply(rows: GiftCardRows, { id, dayStart }, position) {
     const { giftCards, orders } = rows
-    const card = giftCards.get(id)!
+    let card = giftCards.get(id)!
+    if (card.sendDay !== undefined && dayStart !== undefined)
+      card = giftCards.put({ ...card, sendDay: undefined, sendAt: card.sendAt && dayStart })
     const { isClosed, balance, order, sendAt, forgetAt } = card
     if (isClosed && balance > 0) {
       followPurchase(rows, orders.read(order!), position)
@@ -36,7 +41,7 @@ export const attendCard = command('gift-card.attend', {
     }
     const dueAt = sendAt ?? forgetAt
     const now = formatInstant(getTrustedMs(rows))
-    if (dueAt === undefined || dueAt > now) return succeeded(false)
+    if (dueAt === undefined || dueAt > now) return succeeded(dayStart !== undefined)
     if (sendAt !== undefined) deliver(rows, card, now)
     else {
       // Catch up on an erasure of the buyer that came while the card was waiting.
@@ -47,6 +52,12 @@ export const attendCard = command('gift-card.attend', {
   },
 })
 
+/** Returns the body of `gift-card.attend` for a card. */
+export function toAttendBody({ giftCards, pricing }: GiftCardRows, id: OrderId) {
+  const { sendDay } = giftCards.get(id)!
+  return { id, dayStart: sendDay && findDayStart(sendDay, pricing.settings().value.timeZone) }
+}
+
 /** While this node is the primary, proposes `gift-card.attend` for the cards that are due. */
 export function attendCards(context: Core<GiftCardRows>): void {
   const { clusterTime, failedItems, log, shop } = context
@@ -55,7 +66,7 @@ export function attendCards(context: Core<GiftCardRows>): void {
   const attend = async (): Promise<void> => {
     for (let hasMore = true; hasMore && log.mayRunJobs();)
       hasMore = await failedItems.runDue(attendCard.kind, listDue, async (ids) => {
-        const results = await Promise.all(ids.map((id) => log.submit(attendCard, { id })))
+        const results = await Promise.all(ids.map((id) => log.submit(attendCard, toAttendBody(shop, id))))
         return results.includes(true)
       })
   }

@@ -20,7 +20,6 @@ import type { Credit } from '#node/shop/quotes/credits.ts'
 import { dayMs } from '#util/durations.ts'
 import { descending, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
-import { Temporal } from '#util/temporal.ts'
 import { issue } from './cards.ts'
 import { batchMax, deliveryKeys, toCardId, type StoredCard } from './gift-card.ts'
 import type { GiftCardRows } from './gift-cards-table.ts'
@@ -37,12 +36,15 @@ function isFor(credit: Credit | undefined, card: StoredCard): boolean {
   return !credit?.lines.length || credit.lines.some(({ line }) => line === card.line)
 }
 
-/** Returns when a day begins in the shop's time zone, or undefined unless `day` is a day in the future. */
-function toSendAt({ pricing }: GiftCardRows, day: string | undefined, atMs: number): string | undefined {
-  if (!z.iso.date().safeParse(day).success) return undefined
-  const start = Temporal.PlainDate.from(day!).toZonedDateTime(pricing.settings().value.timeZone)
-  const startMs = Math.min(start.epochMilliseconds, atMs + waitMsMax)
-  return startMs > atMs ? formatInstant(startMs) : undefined
+/**
+ * Returns the fields of a card that waits for a day, or none unless `day` is one. A command knows no time
+ * zones, so `sendAt` is noon in UTC until the primary's job corrects it.
+ */
+function toSchedule(day: string | undefined, atMs: number): Pick<StoredCard, 'sendAt' | 'sendDay'> {
+  if (!z.iso.date().safeParse(day).success) return {}
+  const lastDay = formatInstant(atMs + waitMsMax).slice(0, 10)
+  const sendDay = day! < lastDay ? day : lastDay
+  return { sendDay, sendAt: `${sendDay}T12:00:00.000Z` }
 }
 
 function issueCards(rows: GiftCardRows, order: OrderRecord, { atMs, index }: EntryPosition): void {
@@ -52,8 +54,17 @@ function issueCards(rows: GiftCardRows, order: OrderRecord, { atMs, index }: Ent
     const metadata = order.lineMetadata?.[line] ?? {}
     const email = metadata[deliveryKeys.to] || contact?.email
     const recipient = email ? { email, message: metadata[deliveryKeys.message], from } : undefined
-    const sendAt = toSendAt(rows, metadata[deliveryKeys.day], atMs)
-    const card = { origin: 'sold', order: id, line, currency, amount, locale, recipient, sendAt } as const
+    const schedule = toSchedule(metadata[deliveryKeys.day], atMs)
+    const card = {
+      origin: 'sold',
+      order: id,
+      line,
+      currency,
+      amount,
+      locale,
+      recipient,
+      ...schedule,
+    } as const
     for (let unit = 0; unit < quantity; unit += 1)
       issue(rows, { ...card, id: toCardId(id, line, unit) }, { at: formatInstant(atMs) }, index)
   }

@@ -215,12 +215,19 @@ export function normalizeTaxRate(rate: TaxRate): TaxRate {
   }
 }
 
+/** Returns the instant at which a day (`YYYY-MM-DD`) begins in a time zone. No command may call this. */
+export function findDayStart(day: string, timeZone: string): string {
+  return Temporal.PlainDate.from(day)
+    .toZonedDateTime(timeZone)
+    .toInstant()
+    .toString({ fractionalSecondDigits: 3 })
+}
+
 /** Adds the instant at which a scheduled rate starts, unless its day or the time zone is invalid. */
 function withStart(rate: TaxRate, timeZone: string | null): TaxRate {
   const day = taxRateSchema.shape.firstDay.safeParse(rate.firstDay).data
   if (day === undefined || timeZone === null) return rate
-  const start = Temporal.PlainDate.from(day).toZonedDateTime(timeZone).toInstant()
-  return { ...rate, startsAt: start.toString({ fractionalSecondDigits: 3 }) }
+  return { ...rate, startsAt: findDayStart(day, timeZone) }
 }
 
 /**

@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto'
 import { toGiftCard } from '#features/gift-cards/node/cards.ts'
 import { toCardId, type GiftCard } from '#features/gift-cards/node/gift-card.ts'
+import { toAttendBody } from '#features/gift-cards/node/job.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -120,6 +121,7 @@ export class CardShop extends SockShop {
     const { shop } = this.voter
     this.voter.extraTimeMs += waitMs
     const now = formatInstant(shop.clusterTimeMs() + waitMs + 1_000)
-    for (const id of shop.giftCards.listDue(now, 200, [])) this.run({ kind: 'gift-card.attend', id })
+    for (const id of shop.giftCards.listDue(now, 200, []))
+      this.run({ kind: 'gift-card.attend', ...toAttendBody(shop, id) })
   }
 }

@@ -95,6 +95,7 @@ describe('delivery', () => {
     const [{ id, recipient }] = shop.listCards(shop.change(shop.orderCards(1, present), 'paid')) as [never]
     expect(recipient).toMatchObject({ email: 'bo@example.com', message: 'Enjoy' })
     shop.attend(58 * dayMs)
+    expect(shop.card(id).sendAt).toBe('2026-02-28T23:00:00.000Z')
     expect(shop.listEvents(id)).toEqual([])
     shop.attend(dayMs)
     shop.attend(dayMs)

@@ -74,7 +74,8 @@ export function createRefundValues(order: OrderRecord, { all, unshipped, assign 
   )
   return {
     ...Object.fromEntries(lines),
-    shipping: String(isAll),
+    // The form has no box for free shipping, so its first summary must not include that either.
+    shipping: String(isAll && sum(getRemainder(order).shipping) > 0),
     alreadyCredited: String(isAssigning),
   }
 }

@@ -13,7 +13,7 @@ import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
 import { hasLink } from '#http/shop/carts/fields.ts'
 import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
-import { shopperOrderDocuments } from '#http/shop/orders/slots.ts'
+import { shopperOrderNotices } from '#http/shop/orders/slots.ts'
 import { mayChange, openOrder, orderPath, withoutReferrer } from '#http/shop/orders/storefront/access.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
@@ -118,10 +118,10 @@ export const giftCardLinks = [
         ? { footerLinks: [{ label: i18n.t('giftCard.check'), href: balancePath }] }
         : {},
   }),
-  shopperOrderDocuments.fill({
+  shopperOrderNotices.fill({
     async render({ i18n, node }, access) {
       const { order } = access.found
-      if (!isCardPurchase(order)) return ''
+      if (!isCardPurchase(order) || !mayChange(access)) return ''
       const isOwnConfirmation = access.wantsConfirmation && access.link === null
       const cart = isOwnConfirmation ? await bestEffort(node.carts.view(order.user)) : null
       const print = buttonLink(orderPath(access, '/gift-cards'), i18n.t('giftCard.print'), 'secondary')

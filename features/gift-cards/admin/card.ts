@@ -81,15 +81,14 @@ async function movementsHtml({ shop, context }: AdminVisit, { id, currency }: Gi
   const page = check(cardsQuery, { cursor: context.req.query('cursor') }, 'query')
   const { items, next } = await giftCardsOf(shop).listMovements({ ...page, card: id })
   const rows = items.map(({ at, by, reason, order, reference, note, amount, balance }) => [
-    withDetail(branding.admin.time(at), by),
     withDetail(
       order === undefined ? t(reasonLabels[reason]) : textLink(orderHref(order), t(reasonLabels[reason])),
-      note ?? reference,
+      [branding.admin.time(at), by, note ?? reference].filter(Boolean).join(' · '),
     ),
     formatSignedMoney(i18n, amount, currency),
     i18n.money(balance, currency),
   ])
-  const heads = [t('Date'), t('Reason'), t('Amount'), t('card|Balance')]
+  const heads = [t('Reason'), t('Amount'), t('card|Balance')]
   return section(t('Movements'), [table('list amounts', heads, rows), nextPageLink(cardHref(id), {}, next)])
 }
 

@@ -94,8 +94,8 @@ function readCard(shop: AppContext, table: Table, row: Row, columns: Columns): F
   if (!isActive || isExpired || balance.amount === 0) return null
   const email = emailField.safeParse(read('email')).data
   if (email === undefined && read('email') !== '') throw new LineError(line, 'the email address is not valid')
-  // A masked code, such as XXXX-XXXX-XXXX-1234, would be easy to guess.
-  const typed = /[•*…]|^x{4}/i.test(read('code')) ? '' : (parseCode(read('code')) ?? '')
+  // A masked code, such as XXXX-XXXX-XXXX-1234, would be easy to guess. Two lines may be two codes.
+  const typed = /[•*…\t\n]|^x{4}/i.test(read('code')) ? '' : (parseCode(read('code')) ?? '')
   const code = parseCardCode(dropZeroDecimals(typed))?.plain
   if ((code ?? email) === undefined)
     throw new LineError(

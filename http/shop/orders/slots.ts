@@ -60,10 +60,12 @@ export const orderSheets = defineSlot<{
 export type ShopperOrder = OrderAccess & { readonly wantsConfirmation: boolean }
 
 /**
- * A slot on the shopper's order page, above the order's history. Neither this slot nor the next is rendered
- * for a visitor who came by a `payment` link.
+ * A slot on the shopper's order page, above the order's history. Neither this slot nor the next two are
+ * rendered for a visitor who came by a `payment` link.
  */
 export const shopperOrderDocuments = defineVisitorSlot<ShopperOrder>()
+/** A slot on the shopper's order page, above the order's items. */
+export const shopperOrderNotices = defineVisitorSlot<ShopperOrder>()
 /** A slot on the shopper's order page, below the order's history. */
 export const shopperOrderBlocks = defineVisitorSlot<ShopperOrder>()
 /** A slot at the end of an account's list of orders. */

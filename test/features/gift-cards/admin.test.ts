@@ -34,7 +34,7 @@ test('staff issue, find, correct, replace and close a card, once each, and the a
 
   const correction = { key: 'c', sign: '-1', amount: '26.90', note: 'Lost order' }
   for (const _ of [1, 2]) await clerk.post(path, correction)
-  expect(toWords(await clerk.get(path))).toContain('Corrected Lost order −€26.90 €23.10')
+  expect(toWords(await clerk.get(path))).toMatch(/Corrected .*Zoë · Lost order −€26.90 €23.10/)
   expect((await clerk.post(path, { ...correction, key: 'd' })).status).toBe(409)
 
   const replaced = readSecret(await clerk.post(`${path}/replace`, { key: 'r', email: '' }))
@@ -106,6 +106,9 @@ describe('an order’s page', () => {
     for (const _ of [1, 2]) expect(toWords(await confirm())).toBe('')
     await expect.poll(readPayment).toBe('refunded')
     expect(await readBalance(app, card.id)).toBe(5_000)
+    const mail = (await readMails(app)).find(({ subject }) => subject.includes('canceled'))!
+    expect(mail.text).toMatch(/refunded €50.00[^]*€100.00/)
+    expect(mail.text).not.toContain('€150.00')
   })
 
   test('staff pay what is due with a card, and refund a credit to it with one button', async () => {

@@ -31,6 +31,7 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, isWithdrawn } from '#node/shop/orders/ledger/due.ts'
 import { getLatest } from '#node/shop/orders/ledger/events.ts'
 import { listExchanges, sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
+import { listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getPublishedName, getRevision } from '#node/shop/orders/ledger/history.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getLedger, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
@@ -154,13 +155,15 @@ const cancelled: Compose = (shop, order, number) => {
   const reason =
     kind === 'expired' ? expiryTexts[explainExpiry(shop, order)] : by === 'user' ? 'asked' : 'text'
   const { lines } = getCurrent({ ...order, ...getOrderAtRevision(order, index) })
+  // Gift cards get their share back at once, and the section about that refund says what is still due.
+  const owesRefund = listCardShares([order]).some(({ amount }) => amount > 0) ? [] : refundDue(i18n, order)
   const owesNothing = paragraph(getLedger(order).paid === 0 ? i18n.t('mail.cancelled.unpaid') : '')
   return {
     subject: i18n.t('mail.cancelled.subject', { number }),
     title: i18n.t('mail.cancelled.title'),
     intro: i18n.t(`mail.cancelled.${reason}`, { number }),
     blocks: [
-      ...(order.exchangeFor ? exchangeCancelled(i18n, order, order.exchangeFor) : refundDue(i18n, order)),
+      ...(order.exchangeFor ? exchangeCancelled(i18n, order, order.exchangeFor) : owesRefund),
       ...owesNothing,
       ...orderLink(shop, order, 'button'),
       ...section(i18n.t('mail.cancelled.items'), quantities(shop, lines)),

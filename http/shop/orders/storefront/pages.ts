@@ -39,10 +39,11 @@ import {
   shopperOrderBlocks,
   shopperOrderViews,
   accountOrdersBlocks,
+  shopperOrderNotices,
 } from '#http/shop/orders/slots.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedPayment, isResumable } from '#node/shop/orders/ledger/due.ts'
-import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
+import { sumCardPayments, isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { isSale, isUnpaid, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { isByStaff } from '#node/shop/orders/ledger/lifecycle.ts'
@@ -76,6 +77,7 @@ const paymentPollsMax = 150
 
 /** Returns the message that says what an order waits for before it is prepared. */
 function nameFirstStep({ node }: AppContext, order: OrderRecord) {
+  if (isCardPurchase(order)) return 'giftCard.next'
   if (order.status !== 'pending') return node.payments.isAwaited(order) ? 'order.nextPay' : 'order.nextPack'
   const isPrepaid = order.total > 0 && (node.payments.getMethod(order) ?? 'on-delivery') !== 'on-delivery'
   return isPrepaid ? 'order.nextPayPending' : 'order.nextPack'
@@ -218,10 +220,14 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
   const wantsConfirmation = query['new'] === 'true'
   const { paying, isDeclined } = await readReturn(shop, order, query)
   const shown = { ...access, wantsConfirmation }
-  const [documents, blocks] =
+  const [notices, documents, blocks] =
     link?.scope === 'payment'
       ? []
-      : await Promise.all([shopperOrderDocuments.render(shop, shown), shopperOrderBlocks.render(shop, shown)])
+      : await Promise.all(
+          [shopperOrderNotices, shopperOrderDocuments, shopperOrderBlocks].map(({ render }) =>
+            render(shop, shown),
+          ),
+        )
   // Once money has arrived, show the "thank you" confirmation only on the return from the payment page. Its
   // URL stays in the browser's history, and opening it later should show the normal order page.
   const isPaidEarlier = getLedger(order).paid > sumCardPayments(order) && paying === 0
@@ -252,7 +258,7 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
       hx-select="#order"
       hx-swap="outerMorph"
     >
-      <div>${staleNotice(i18n, found)} ${alert(problem)} ${doubt && notice(doubt)} ${head}</div>
+      <div>${staleNotice(i18n, found)} ${alert(problem)} ${doubt && notice(doubt)} ${head} ${notices}</div>
       <div class="order-contents">${orderContents(shop, order)}</div>
       <div>
         ${orderContact(i18n, order)}${orderFieldsHtml(shop, order)}

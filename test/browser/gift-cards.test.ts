@@ -1,0 +1,97 @@
+/** A gift card in a real browser, on a phone and in French: bought, received, spent beside Stripe, and refunded to. */
+
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import type { Page } from 'playwright-core'
+import { expect, onTestFinished, test } from 'vitest'
+import { callAdmin, contact, startCardShop } from '#test/features/gift-cards/card-shop.ts'
+import { setLanguages } from '#test/fixtures/languages.ts'
+import { listenLocally } from '#test/fixtures/listen.ts'
+import { adminToken } from '#test/fixtures/shop.ts'
+import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
+import { needs } from '#test/harness/requirements.ts'
+import { readMails } from '#test/http/shop/mail/mailbox.ts'
+import { chromium, fillIn, launchBrowser, newPage } from './browser.ts'
+
+/** The shop needs its own URL before it starts. */
+async function findFreePort(): Promise<number> {
+  const server = createServer()
+  await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve))
+  const { port } = server.address() as AddressInfo
+  await new Promise((resolve) => server.close(resolve))
+  return port
+}
+
+async function add(page: Page): Promise<void> {
+  await page.click('#add')
+  await page.waitForSelector('.added')
+}
+
+test('a card is bought, spent beside Stripe, and refunded to', needs(chromium), async () => {
+  const stripe = new StripeConnection()
+  await stripe.gateway.load()
+  const port = await findFreePort()
+  const baseURL = `http://127.0.0.1:${port}`
+  const { app } = await startCardShop({ http: { publicUrl: baseURL }, gateways: [stripe.gateway] })
+  await setLanguages(app, { fr: true })
+  await listenLocally(app.app, { port })
+  const browser = await launchBrowser()
+  onTestFinished(() => browser.close())
+  const page = await newPage(browser, { baseURL, viewport: { width: 390, height: 844 } })
+  await page.route(`${stripe.account.pageUrl}/**`, (route) =>
+    route.fulfill({ contentType: 'text/html', body: '<p id="stripe">Stripe' }),
+  )
+  const orderAndPay = async () => {
+    await fillIn(page, '.checkout', contact)
+    await page.click('#order')
+    await page.waitForSelector('#stripe')
+    const { amount_total: amount, success_url: back } = stripe.account.getSession(page.url())
+    stripe.account.pay(page.url())
+    await page.goto(back!)
+    await page.waitForSelector('#order:is([data-status=paid], [data-status=shipped])')
+    return { amount, id: /orders\/(\w+)/.exec(page.url())![1]! }
+  }
+
+  await page.goto('/fr/products/jacket')
+  await add(page)
+  await page.goto('/fr/products/card')
+  await page.fill('[name="metadata[giftCard.to]"]', 'bo@example.org')
+  await page.fill('[name="metadata[giftCard.message]"]', 'Joyeux anniversaire !')
+  await add(page)
+  await page.goto('/fr/checkout')
+  expect((await orderAndPay()).amount).toBe(5_000)
+  const mail = (await readMails(app)).find(({ to }) => to === 'bo@example.org')!
+  const [code] = /(?:[\dA-Z]{4}-){3}[\dA-Z]{4}/.exec(mail.text)!
+  await page.click('text=Afficher et imprimer')
+  expect(await page.textContent('.gift-card .code')).toBe(code)
+
+  await page.goto('/fr/checkout')
+  await page.click('#discount-panel summary')
+  const enterCard = async () => {
+    await page.fill('#code', code)
+    await page.press('#code', 'Enter')
+    await page.waitForSelector('#totals :text("Carte cadeau")')
+  }
+  await enterCard()
+  expect(await page.inputValue('#code')).toBe('')
+  await page.click('#totals button')
+  await page.waitForSelector('#totals button', { state: 'detached' })
+  await enterCard()
+  await page.goto('/fr/cart')
+  await page.goBack()
+  const { amount, id } = await orderAndPay()
+  expect(amount).toBe(10_000)
+
+  await page.goto('/admin/login')
+  await page.request.post('/admin/login', { form: { token: adminToken, name: 'Zoë' } })
+  await page.goto(`/admin/orders/${id}/refund`)
+  await page.fill('[name=quantity-0]', '1')
+  await page.waitForSelector('#summary [name=confirm]')
+  expect(await page.textContent('#summary')).toMatch(/Stripe returns €100.00[^]*gets €50.00/)
+  await page.dblclick('#summary [name=confirm]')
+  await expect.poll(async () => (await callAdmin(app, `orders/${id}`)).json['payment']).toBe('refunded')
+  await page.goto('/fr/gift-card')
+  await page.fill('[name=code]', code)
+  await page.press('[name=code]', 'Enter')
+  expect(await page.textContent('.gift-card .amount')).toMatch(/50,00\s€/)
+})

@@ -14,7 +14,7 @@ import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { withdrawalsModule } from './node/module.ts'
 import type { Statement, Withdrawal } from './node/withdrawal.ts'
-import { describeItems, getReturnAddress } from './returns.ts'
+import { describeItems, getReturnAddress, listShown } from './returns.ts'
 import { getReturnState } from './schemas.ts'
 import { listReceiptFacts } from './storefront.ts'
 
@@ -93,7 +93,7 @@ async function draftReturn(shop: AppContext, withdrawal: Withdrawal): Promise<Ma
   const { order } = await shop.node.orders.get(withdrawal.order!.id)
   const state = getReturnState(withdrawal)
   const title = i18n.t(`withdraw.return.${state}`)
-  const rows = describeItems(shop, order, withdrawal.return!.items).map(([label, value]) => ({
+  const rows = describeItems(shop, order, listShown(withdrawal)).map(([label, value]) => ({
     label,
     value,
   }))

@@ -13,11 +13,12 @@ import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
+import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { sum, sumBy } from '#util/lists.ts'
 import { listUnsettled } from './node/returns.ts'
 import { statementLengthsMax, type Withdrawal } from './node/withdrawal.ts'
-import { describeItems } from './returns.ts'
+import { describeItems, listShown } from './returns.ts'
 import { addressLengthMax, declineBody, getReturnState, pathWithdrawal, returnsSetting } from './schemas.ts'
 import { withdrawalsOf } from './service.ts'
 
@@ -35,7 +36,10 @@ function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withd
       ? buttonLink(`${orderHref(order.id)}/${page}${query}`, label)
       : ''
   }
-  const isAll = sumBy(refunded, ({ quantity }) => quantity) === sum(getRemainder(order).quantities)
+  // Select the shipping if the customer keeps nothing, not even a replacement.
+  const isAll =
+    listExchanges(order).every(({ isVoided }) => isVoided) &&
+    sumBy(refunded, ({ quantity }) => quantity) === sum(getRemainder(order).quantities)
   const exchange = exchanged.map(({ line, quantity, exchangeFor }) => ({
     [`returned-${line}`]: `${quantity}`,
     [`variant-${line}`]: exchangeFor!,
@@ -48,7 +52,12 @@ function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withd
   }))
   const message = field(
     { typed: {}, optional: '' },
-    { name: 'message', label: t('Message to the customer'), rows: 3, lengthMax: statementLengthsMax.reply },
+    {
+      name: `message-${one.id}`,
+      label: t('Message to the customer'),
+      rows: 3,
+      lengthMax: statementLengthsMax.reply,
+    },
   )
   const decline = html`<form method="post" action="/admin/withdrawals/${one.id}/decline">
     ${message} ${secondaryButton(t('Decline return'))}
@@ -71,7 +80,7 @@ export function returnCard(visit: AdminVisit, order: OrderRecord, one: Withdrawa
   if (!one.return) return ''
   const i18n = shop.branding.admin
   const isOpen = one.resolvedAt === null
-  const items = isOpen ? listUnsettled(one.return.items) : one.return.items
+  const items = isOpen ? listUnsettled(one.return.items) : listShown(one)
   return section(i18n.t(`withdraw.return.${getReturnState(one)}`), [
     factList('statement', describeItems(shop, order, items, { ...shop, i18n })),
     isOpen ? actionsHtml(visit, order, one) : '',
@@ -96,7 +105,7 @@ export const adminReturnPages = [
   }),
   adminPage('orders:write').post('/admin/withdrawals/:id/decline', async ({ shop, context }) => {
     const id = pathWithdrawal(context)
-    const { message } = await readForm(context)
+    const message = (await readForm(context))[`message-${id}`]
     await withdrawalsOf(shop).decline(id, check(declineBody, { message }, 'form').message)
     return seeOther(shop, `/admin/withdrawals/${id}`)
   }),

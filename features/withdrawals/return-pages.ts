@@ -38,6 +38,7 @@ import {
   getReturnAddress,
   listOffered,
   listOfOrder,
+  listShown,
   submitReturn,
 } from './returns.ts'
 import { getReturnState, returnBody } from './schemas.ts'
@@ -45,8 +46,8 @@ import { getReturnState, returnBody } from './schemas.ts'
 /** Renders a return's state and items, and what staff have replied. */
 function returnHtml(shop: AppContext, { found }: OrderAccess, one: Withdrawal): Content {
   return html`<h2>${shop.i18n.t(`withdraw.return.${getReturnState(one)}`)}</h2>
-    <address>${one.statement?.reply}</address>
-    ${factList('return-items', describeItems(shop, found.order, one.return!.items))}`
+    <p class="reply">${one.statement?.reply}</p>
+    ${factList('return-items', describeItems(shop, found.order, listShown(one)))}`
 }
 
 /** Renders the returns on an order's page, and the button that asks for another. */

@@ -10,7 +10,7 @@ import { findVariant } from '#http/shop/orders/shipping/ready.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
-import { countOffered } from './node/returns.ts'
+import { countOffered, listUnsettled } from './node/returns.ts'
 import { linkedMax, statementLengthsMax, type RequestedItem, type Withdrawal } from './node/withdrawal.ts'
 import { returnsSetting, type returnBody } from './schemas.ts'
 import { withdrawalsOf } from './service.ts'
@@ -40,6 +40,11 @@ export function listOffered(shop: AppContext, order: OrderRecord, withdrawals: r
   return countOffered(order, withdrawals, days, clusterTime.calendarMs()).flatMap((quantity, line) =>
     quantity > 0 ? { line, quantity, exchangeFor: listSizes(shop, order.lines[line]!) } : [],
   )
+}
+
+/** Returns the items to show with a return's state. Staff can have declined only those that are unsettled. */
+export function listShown({ return: request }: Withdrawal): RequestedItem[] {
+  return request!.isDeclined ? listUnsettled(request!.items) : request!.items
 }
 
 /** Returns the text of a choice: a refund, or an exchange for `variant`. */

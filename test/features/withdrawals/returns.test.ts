@@ -220,6 +220,8 @@ describe('staff', () => {
       { id },
     ])
     const refunding = await review(app, first.json['id'], 'refund')
+    // The customer keeps the replacement, so the shipping is not refunded.
+    expect(refunding.words).toContain('Refund total $53.90')
     for (const _ of [1, 2]) expect((await refunding.confirm()).status).toBe(303)
     expect(await states()).toEqual(['completed', 'completed'])
     expect(await app.node.withdrawals.countOpen()).toBe(0)
@@ -248,6 +250,22 @@ describe('staff', () => {
     await ask([one])
     await refund(app, id)
     expect(await states()).toEqual(['requested'])
+  })
+
+  test('decline the rest of a return in its form, and the customer’s page names only that rest', async () => {
+    const { app, id, token, ask } = await start()
+    const withdrawal = String((await ask([{ ...one, quantity: 2 }])).json['id'])
+    await refund(app, id)
+    const clerk = await AdminClient.at(app)
+    await clerk.post(`/admin/withdrawals/${withdrawal}/decline`, {
+      [`message-${withdrawal}`]: 'One was <worn>',
+    })
+    const page = await fetchFrom(app, `/orders/${id}`, { token })
+    expect(toWords(page)).toContain('Return declined One was &lt;worn&gt; 1 × Linen Shirt')
+    await callAdmin(app, `withdrawals/${withdrawal}`, { status: 'open' }, 'PATCH')
+    expect(toWords(await fetchFrom(app, `/orders/${id}`, { token }))).toContain(
+      'Return requested 2 × Linen Shirt',
+    )
   })
 
   test('refund in the order’s currency', async () => {

@@ -48,15 +48,6 @@ describe('placing', () => {
     expect(shop.card(card).balance).toBe(2_310)
   })
 
-  test('an order is refused as a whole if one of its cards has less than the shopper saw', () => {
-    const shop = new CardShop()
-    const [one, other] = [shop.issue(), shop.issue()]
-    shop.spend({ book: 1 }, [other, 2_690])
-    expect(shop.spend({ jacket: 1, mug: 1 }, [one, 5_000], [other, 5_000])).toMatchObject(refused)
-    expect(shop.card(one).balance).toBe(5_000)
-    expect(shop.stock('mug')).toBe(10)
-  })
-
   test('a card is refused if it is named twice, exceeds the total, or is closed, replaced or in another currency', () => {
     const shop = new CardShop()
     shop.run({ kind: 'currency.put', change: { ...zloty, isEnabled: true, languages: [] } })

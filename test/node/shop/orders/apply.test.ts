@@ -9,6 +9,7 @@ import { describe, expect, test } from 'vitest'
 import type { OrderIntent } from '#crdt/types.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { CardShop } from '#test/features/gift-cards/node/card-shop.ts'
 import { summarize } from '#test/fixtures/reports.ts'
 import {
   createStateMachine,
@@ -377,4 +378,16 @@ describe('accounts', () => {
     })
     expect(shop.shop.accounts.erasedSince(0, 9)).toHaveLength(1)
   })
+})
+
+test('an order is refused as a whole if one of its gift cards has less than the shopper saw (P32)', () => {
+  const shop = new CardShop()
+  const [one, other] = [shop.issue(), shop.issue()]
+  shop.spend({ book: 1 }, [other, 2_690])
+  expect(shop.spend({ jacket: 1, mug: 1 }, [one, 5_000], [other, 5_000])).toMatchObject({
+    status: 'refused',
+    reason: 'gift-card-changed',
+  })
+  expect(shop.card(one).balance).toBe(5_000)
+  expect(shop.stock('mug')).toBe(10)
 })

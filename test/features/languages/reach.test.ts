@@ -152,6 +152,7 @@ test('the OpenAPI document describes every field of each translated response', a
     json: { title: 'About', text: '' },
   })
   const checked = []
+  let order = ''
   // Sort the paths, so that the cart is read before it is ordered.
   for (const path of Object.keys(paths).toSorted())
     for (const [method, { parameters = [], responses }] of Object.entries(paths[path]!)) {
@@ -163,6 +164,7 @@ test('the OpenAPI document describes every field of each translated response', a
       const url = path
         .replace('{handle}', path.includes('/collections/') ? 'picks' : 'shirt')
         .replace('{name}', 'about')
+        .replace('{id}', order)
       const wanted = { q: 'shirt', facets: 'true', language: 'fr' }
       const query = Object.entries(wanted).filter(([key]) => parameters.some(({ name }) => name === key))
       const isKeyed = path === '/api/orders'
@@ -174,6 +176,7 @@ test('the OpenAPI document describes every field of each translated response', a
         }),
       })
       expect(status, path).toBeLessThan(300)
+      if (isKeyed && method === 'post') order = String(json['id'])
       const validate = ajv.compile(close(responses[status]!.content!['application/json']!.schema) as object)
       expect(validate(json) ? [] : validate.errors, path).toEqual([])
       checked.push(path)

@@ -17,6 +17,7 @@ import {
   toSharedId,
 } from './entry-ids.ts'
 import { isSameText } from './same-text.ts'
+import type { Original } from './texts.ts'
 
 /** About how many rows one query of `listChanged` reads. */
 const pageLength = 1_000
@@ -88,6 +89,20 @@ export class DictionaryTable {
     const generalId = toSharedId(id) === id ? toGeneralId(id) : id
     const kinds = this.#connection.column<string>(sql, JSON.stringify(locales.map(toKindName)), id, generalId)
     return kinds.map((kind) => kind.slice(kindPrefix.length))
+  }
+
+  /**
+   * Returns the `texts` whose wording has an edit, or an entry in one of the `locales`, in any context. It
+   * takes one query, although a product can have 20,000 texts. It does not find messages.
+   */
+  filterKnown(locales: readonly string[], texts: readonly Original[]): Original[] {
+    // All ids of a wording begin with the same hash, and continue with a colon if at all.
+    const sql = `SELECT key FROM json_each(?) AS hash WHERE EXISTS (SELECT 1 FROM records
+      WHERE kind IN (SELECT value FROM json_each(?)) AND id BETWEEN hash.value AND hash.value || ';')`
+    const hashes = texts.map(({ source, context }) => toEntryId(source, context === 'payment' ? context : ''))
+    return this.#connection
+      .numbers(sql, JSON.stringify(hashes), JSON.stringify([editsKind, ...locales.map(toKindName)]))
+      .map((at) => texts[at]!)
   }
 
   /** Returns whether a language has an entry for this id, or for an earlier wording of its text. */

@@ -166,7 +166,8 @@ export class EditRecorder {
     const dictionaries = this.#dictionaries
     const { before, after, handles: [oldHandle, product] = [] } = change
     const listEdits = (texts: Original[]): Edit[] =>
-      texts
+      dictionaries
+        .filterKnown([], texts)
         .flatMap((text) => (isMessageContext(text.context) ? [] : this.#listIds(text, product)))
         .flatMap((id) => dictionaries.getEdit(id) ?? [])
         .filter((edit) => edit.product === oldHandle)
@@ -189,12 +190,18 @@ export class EditRecorder {
     }
     // Souk itself replaces the URL of a picture at another host with the URL of its copy.
     const html = body.kind === 'remote-images.rewrite' ? 'html-text' : 'html'
-    for (const [text, old] of findReplaced(added, removed)) {
-      if (isMessageContext(text.context)) continue
+    const replaced = findReplaced(added, removed)
+    const known = new Set(dictionaries.filterKnown(locales, [...replaced.values()]))
+    const linked = new Set<string>()
+    for (const [text, old] of replaced) {
+      // A log entry can't store more edits than this.
+      if (linked.size >= changesMax) break
+      if (isMessageContext(text.context) || !known.has(old)) continue
       const previousIds = this.#listIds(old, product)
       for (const [at, id] of this.#listIds(text, product).entries()) {
         const { earlier, reformatted } = this.#listEarlier(id, previousIds[at]!, locales)
         if (earlier.length === 0) continue
+        linked.add(id)
         const isSame =
           old.context === text.context && isSameText(old.source, text.source, text.isHtml ? html : 'plain')
         this.#edits.push({ id, earlier, corrected: isSame ? reformatted : [], product, clusterTimeMs })
@@ -209,8 +216,9 @@ export class EditRecorder {
   #listEarlier(id: string, previous: string, locales: string[]) {
     const dictionaries = this.#dictionaries
     const { earlier: older = [], corrected = [] } = dictionaries.getEdit(previous) ?? {}
-    const isMissed = (one: string): boolean =>
-      dictionaries.listHaving(locales, one).some((locale) => !dictionaries.findId(locale, id))
+    const translated = new Set(dictionaries.listHaving(locales, id))
+    const lacking = locales.filter((locale) => !translated.has(locale))
+    const isMissed = (one: string): boolean => dictionaries.listHaving(lacking, one).length > 0
     const missed = [previous, ...older].filter(isMissed).slice(0, earlierMax)
     // Another product may already read its translations through an edit to the same wording.
     const earlier = missed.length > 0 && dictionaries.getEdit(id)?.corrected.length ? [] : missed

@@ -1,10 +1,11 @@
 /** What becomes of a translation when the merchant edits its original. */
 
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { Dictionary, editRecords } from '#features/languages/dictionary.ts'
 import { DictionaryTable } from '#features/languages/node/dictionary-table.ts'
 import { toEntryId } from '#features/languages/node/entry-ids.ts'
 import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
+import { changesMax } from '#node/shop/records/messages.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { configure, shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import { translate } from '#test/fixtures/languages.ts'
@@ -359,22 +360,36 @@ test('an edit reaches a non-voter, and survives a restore', async () => {
   expect(find({ node: restored.hosts[0]!.api }, 'Brass  Lamp')).toBe(lamp.translation)
 })
 
-test('renaming values takes as many queries with six dictionaries as with one', async () => {
-  const { app } = await start()
-  const rename = (word: string) =>
-    putProduct(app, 'sock', {
-      variants: Array.from({ length: 200 }, (_, at) => ({ price, options: { Size: `${word} ${at}` } })),
-    })
-  await rename('First')
-  using each = vi.spyOn(DictionaryTable.prototype, 'findId')
-  using all = vi.spyOn(DictionaryTable.prototype, 'listHaving')
-  const countQueries = async (word: string): Promise<number> => {
-    for (const spy of [each, all]) spy.mockClear()
-    await rename(word)
-    return each.mock.calls.length + all.mock.calls.length
+describe('the queries for renamed values', () => {
+  const names = (word: string, length: number) => Array.from({ length }, (_, at) => `${word} ${at}`)
+  /** Renames `count` values that are translated into `locales`, and counts the queries for single texts. */
+  async function countQueries(count: number, locales: string[]): Promise<number> {
+    const { app } = await start()
+    const rename = (word: string) =>
+      putProduct(app, 'sock', {
+        variants: names(word, count / 2).map((value) => ({ price, options: { A: value, B: value } })),
+      })
+    await rename('First')
+    const translations = Object.fromEntries(names('First', count / 2).map((name) => [name, 'x']))
+    for (const locale of locales) await translate(app, locale, translations)
+    using each = vi.spyOn(DictionaryTable.prototype, 'findId')
+    using all = vi.spyOn(DictionaryTable.prototype, 'listHaving')
+    using edits = vi.spyOn(DictionaryTable.prototype, 'getEdit')
+    await rename('Second')
+    return each.mock.calls.length + all.mock.calls.length + edits.mock.calls.length
   }
-  const withOne = await countQueries('Second')
-  for (const locale of ['de', 'es', 'it', 'nl', 'sv']) await translate(app, locale, { Mug: locale })
-  expect(withOne).toBeGreaterThanOrEqual(200)
-  expect(await countQueries('Third')).toBe(withOne)
+
+  test('skip values without a translation', async () => {
+    expect(await countQueries(200, [])).toBe(0)
+  })
+
+  test('are as many with six dictionaries as with one', async () => {
+    const withOne = await countQueries(200, ['de'])
+    expect(withOne).toBeGreaterThanOrEqual(200)
+    expect(await countQueries(200, ['de', 'es', 'it', 'nl', 'sv', 'pl'])).toBe(withOne)
+  })
+
+  test('end when the log entry has no room for more edits', async () => {
+    expect(await countQueries(changesMax + 200, ['de'])).toBe(4 * changesMax)
+  })
 })

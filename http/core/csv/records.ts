@@ -50,6 +50,7 @@ const columnsMax = 16_384
 const bytesPerTick = 4_096
 
 const delimiters = [',', ';', '\t', '|']
+const tooManyCells: Message = 'the row has too many cells; delete some'
 const quoteAdvice = 'put the whole cell in quotes, and write each quote inside it twice'
 const parseErrors: { readonly [code: string]: Message } = {
   CSV_QUOTE_NOT_CLOSED: 'a quote is never closed; close it, or export the file again if it was cut off',
@@ -160,7 +161,7 @@ class RowParser {
   #take(): Row[] {
     const rows = this.#found.splice(0)
     for (const { line, cells } of rows) {
-      if (cells.length > columnsMax) this.#fail('the row has too many cells; delete some', line, columnsMax)
+      if (cells.length > columnsMax) this.#fail(tooManyCells, line, columnsMax)
       const damaged = this.#file.isDamaged ? cells.findIndex((cell) => cell.includes('\uFFFD')) : -1
       if (damaged !== -1)
         this.#fail('a character is not valid UTF-8; retype it, and save the file as CSV UTF-8', line, damaged)
@@ -175,6 +176,8 @@ class RowParser {
       relax_column_count: true,
       relax_quotes: this.#dialect.allowsQuotes === true,
       max_record_size: recordLengthMax,
+      // That limit counts no delimiters. So put all excess columns into one cell, instead of into millions.
+      ignore_last_delimiters: columnsMax + 1,
       record_delimiter: ['\r\n', '\n', '\r'],
       on_record: (cells: string[]) => this.#add(cells),
     })
@@ -196,7 +199,9 @@ class RowParser {
       await ended
     } catch (error) {
       if (!(error instanceof CsvError)) throw error
-      this.#fail(parseErrors[error.code] ?? error.message, this.#line, Number(error['index']))
+      const column = Number(error['index'])
+      const why = column < columnsMax ? parseErrors[error.code] : tooManyCells
+      this.#fail(why ?? error.message, this.#line, column)
     }
     if (lastByte !== 10 && lastByte !== 13) this.unterminatedLine = this.#lastLine
     yield* this.#take()

@@ -1,5 +1,5 @@
 import { zipSync } from 'fflate'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import type { TableChoice } from '#http/core/csv/choices.ts'
 import { DateReader, toInstant } from '#http/core/csv/dates.ts'
@@ -174,4 +174,15 @@ describe('dates', () => {
 
 test('a yes-or-no value may be a whole number with decimals', () => {
   expect(['1.0', '0,00', 'Ja', '1.5'].map(parseBoolean)).toEqual([true, false, true, undefined])
+})
+
+test.each([
+  ['empty', ''],
+  ['quoted', '"a"'],
+])('a row of too many %s cells is refused before all are split', async (_, cell) => {
+  using trims = vi.spyOn(String.prototype, 'trim')
+  await expect(read(`SKU,Price\n${'boot,1\n'.repeat(20_000)}${`${cell},`.repeat(100_000)}`)).rejects.toThrow(
+    /column 16385.*too many cells/,
+  )
+  expect(trims.mock.calls.length).toBeLessThan(100_000)
 })

@@ -91,13 +91,24 @@ function claimUnits(
 ): Claim[][] {
   const free = [...replaced]
   const claims = draft.lines.map((): Claim[] => [])
+  // Read each variant once, up front, because the matching below compares it with several lines.
+  const known = new Map(
+    [...draft.lines, ...order.lines].map(({ variant }) => [variant, variants.get(variant)]),
+  )
+  const byProduct = Map.groupBy(free.keys(), (origin) => known.get(order.lines[origin]!.variant)?.handle)
+  /** Returns the order lines of a variant's product, and those whose variant was deleted, in order. */
+  const listOrigins = (variant: VariantId): number[] =>
+    [known.get(variant)?.handle, undefined]
+      .flatMap((handle) => byProduct.get(handle) ?? [])
+      .sort((a, b) => a - b)
   const claim = (
     fits: (wanted: Draft['lines'][number], origin: number, isFirst: boolean) => boolean,
   ): void => {
     for (const [row, wanted] of draft.lines.entries()) {
       const own = claims[row]!
       let missing = wanted.quantity - sumUnits(own)
-      for (const origin of wanted.line === undefined ? free.keys() : [wanted.line]) {
+      if (missing === 0) continue
+      for (const origin of wanted.line === undefined ? listOrigins(wanted.variant) : [wanted.line]) {
         const units = Math.min(missing, free[origin] ?? 0)
         if (units === 0 || !fits(wanted, origin, own.length === 0)) continue
         own.push({ origin, units })
@@ -106,11 +117,6 @@ function claimUnits(
       }
     }
   }
-  // Read each variant once, up front, because the matching below may compare every draft line with every
-  // order line.
-  const known = new Map(
-    [...draft.lines, ...order.lines].map(({ variant }) => [variant, variants.get(variant)]),
-  )
   const catalog = { variants: { get: (id: VariantId) => known.get(id) ?? null } }
   const isSame = (variant: VariantId, origin: number): boolean => order.lines[origin]!.variant === variant
   claim(({ variant, line }, origin) => line !== undefined && isSame(variant, origin))

@@ -32,9 +32,9 @@ function classify({ kind, isReversal, isRepeat, replaces }: Document): string {
  * invoice had left before it, less what is left after it, so that all documents of a refunded order cancel out
  * to the cent. A reversal prints the invoice's full shipping, but takes only what was left.
  */
-function getShipping(document: Document, earlier: readonly Document[], rate: string) {
-  const { pricesIncludeTax, taxes, books, isReversal } = document
-  const names = new Map(taxes.map((one) => [one.rate, one.parts]))
+function getShipping(document: Document, earlier: readonly Document[], { rate, parts }: TaxLine) {
+  const { pricesIncludeTax, books, isReversal } = document
+  const names = new Map([[rate, parts]])
   const sumShares = ({ kind, shipping }: Document): number =>
     getSign(kind) * sumBy(shipping?.shares ?? [], (share) => (share.rate === rate ? share.amount : 0))
   const book = (amount: number) =>
@@ -66,7 +66,7 @@ export function addToTotals(connection: Connection, document: Document, earlier:
       const amounts = [sign * line.net, sign * line.tax, ...shipping]
       connection.run(upsert, ...key, line.rate, reason, scope, name, count, ...amounts)
     }
-    const shipping = getShipping(document, earlier, rate)
+    const shipping = getShipping(document, earlier, printed)
     add(parts ? 'sum' : 'unnamed', currency, { rate, net, tax }, Number(index === 0), shipping)
     for (const part of parts ?? []) add('part', part.name, { ...part, net })
     if (books) add('currency', currency, printed)

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { sum } from '#util/lists.ts'
+import { sum, sumBy } from '#util/lists.ts'
 import { allocate, scale } from './rounding.ts'
 import { computeTaxes, sumGross, taxLineSchema, withSums, type TaxLine, type Totals } from './totals.ts'
 
@@ -92,14 +92,15 @@ export type CreditRequest = {
 type Amounts = number[][]
 
 /**
- * Converts tax lines to one row for each of the order's rates. Missing rates get zeros: a credit has no line
+ * Sums tax lines into one row for each of the order's rates. Missing rates get zeros: a credit has no line
  * for a rate that an edit added later.
  */
 function toAmounts(totals: Totals, taxes: readonly TaxLine[]): Amounts {
   const byRate = Map.groupBy(taxes, ({ rate }) => rate)
   return totals.taxes.map(({ rate, parts: names }) => {
-    const { net = 0, tax = 0, parts = names?.map(() => ({ tax: 0 })) } = byRate.get(rate)?.[0] ?? {}
-    return [...(parts?.map((part) => part.tax) ?? [tax]), net]
+    const lines = byRate.get(rate) ?? []
+    const named = names?.map((_, at) => sumBy(lines, ({ parts }) => parts?.[at]?.tax ?? 0))
+    return [...(named ?? [sumBy(lines, ({ tax }) => tax)]), sumBy(lines, ({ net }) => net)]
   })
 }
 
@@ -144,16 +145,17 @@ export function computeRemainder(totals: Totals, credits: readonly Credit[]): Re
   const quantities = totals.lines.map(({ quantity }) => quantity)
   const values = totals.lines.map(({ amount, discount }) => amount - discount)
   const shipping = totals.shipping.map(({ amount }) => amount)
-  let taxes = toAmounts(totals, totals.taxes)
-  let unassigned = subtract(taxes, taxes)
+  const sumCredited = (field: 'taxes' | 'unassigned'): Amounts =>
+    toAmounts(
+      totals,
+      credits.flatMap((credit) => credit[field] ?? []),
+    )
   for (const credit of credits) {
     for (const { line, quantity, amount } of credit.lines) {
       quantities[line]! -= quantity
       values[line]! -= amount
     }
     for (const [index, share] of (credit.shippingShares ?? []).entries()) shipping[index]! -= share
-    taxes = subtract(taxes, toAmounts(totals, credit.taxes))
-    if (credit.unassigned !== undefined) unassigned = add(unassigned, toAmounts(totals, credit.unassigned))
   }
   const isUntouched = shipping.length > 0 && credits.every((credit) => credit.shipping === null)
   return {
@@ -161,8 +163,8 @@ export function computeRemainder(totals: Totals, credits: readonly Credit[]): Re
     values,
     shipping,
     hasShipping: isUntouched || sum(shipping) > 0,
-    taxes: toTaxLines(totals, taxes),
-    unassigned: toTaxLines(totals, unassigned),
+    taxes: toTaxLines(totals, subtract(toAmounts(totals, totals.taxes), sumCredited('taxes'))),
+    unassigned: toTaxLines(totals, sumCredited('unassigned')),
   }
 }
 

@@ -66,17 +66,24 @@ export type TaxRate = z.infer<typeof taxRateSchema>
  * Lowercases only Latin, Greek and Cyrillic letters. Newer Unicode versions add no capitals in these ranges,
  * so every node gets the same result.
  */
-function foldCase(name: string): string {
+export function foldCase(name: string): string {
   return name.replace(/[A-Z\u00C0-\u052F]+/g, (letters) => letters.toLowerCase())
 }
 
+/** Tax classes, as a list or as the keys of a map. Null is the standard class. */
+type Classes = readonly (string | null)[] | ReadonlyMap<string | null, unknown>
+
+/** The classes by their folded names. A cart can look up 500 lines among 3,000 classes. */
+const foldedClasses = new WeakMap<Classes, Map<string | null, (string | null)[]>>()
+
 /**
  * Returns the class among `known` that `name` means: the one that is spelled exactly alike, or else one that
- * differs only by case.
+ * differs only by case. `known` must not change afterward.
  */
-export function findTaxClass(known: readonly (string | null)[], name: string): string | undefined {
-  if (known.includes(name)) return name
-  return known.find((one) => one !== null && foldCase(one) === foldCase(name)) ?? undefined
+export function findTaxClass(known: Classes, name: string): string | undefined {
+  const index = () => Map.groupBy('get' in known ? known.keys() : known, (one) => one && foldCase(one))
+  const alike = foldedClasses.getOrInsertComputed(known, index).get(foldCase(name)) ?? []
+  return alike.includes(name) ? name : (alike[0] ?? undefined)
 }
 
 /** Returns the classes that some rates name. */

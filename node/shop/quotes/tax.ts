@@ -109,7 +109,7 @@ export function findTax(rules: TaxRules, destination: Destination): DestinationT
 /** Returns the rate of a tax class, whatever its case, or else the standard rate. */
 export function findClassRate({ rates }: DestinationTax, taxClass: string | null): TaxRate | undefined {
   if (taxClass === null || rates.has(taxClass)) return rates.get(taxClass)
-  return rates.get(findTaxClass([...rates.keys()], taxClass) ?? null)
+  return rates.get(findTaxClass(rates, taxClass) ?? null)
 }
 
 /**

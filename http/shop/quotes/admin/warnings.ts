@@ -9,7 +9,7 @@ import { describeLocationGap } from '#http/shop/quotes/tax-gaps.ts'
 import { type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { otherCountries } from '#node/shop/quotes/places.ts'
 import { findShippingRates, type ShippingRate } from '#node/shop/quotes/shipping.ts'
-import { findTaxClass, isCurrent, isLocal, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
+import { foldCase, isCurrent, isLocal, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { findOtherMemberState } from '#node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '#node/shop/quotes/validation.ts'
 import { ascending } from '#util/lists.ts'
@@ -93,10 +93,10 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
         countries: name(exports),
       }),
     )
+  const byClass = Map.groupBy(whole, ({ taxClass }) => taxClass && foldCase(taxClass))
   for (const { country, taxClass } of euVat === 'home' ? [] : whole) {
     if (country !== home || taxClass === null) continue
-    const ofClass = whole.filter((rate) => findTaxClass([rate.taxClass], taxClass) !== undefined)
-    const reduced = new Set(ofClass.map((rate) => rate.country))
+    const reduced = new Set(byClass.get(foldCase(taxClass))!.map((rate) => rate.country))
     const lacking = members.filter((rate) => !reduced.has(rate.country))
     if (lacking.length > 0)
       warnings.push(

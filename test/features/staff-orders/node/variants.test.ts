@@ -1,6 +1,7 @@
 /** What another size costs, and what a discount code covers, after the catalog has changed. */
 
 import { describe, expect, test } from 'vitest'
+import { listParts } from '#features/staff-orders/node/parts.ts'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { LedgerShop, toLines } from '#test/fixtures/ledger-shop.ts'
@@ -173,4 +174,21 @@ test('a code for coats gives nothing to a vase whose return is voided after the 
   shop.edit(id, { m: 1 })
   shop.change(exchange, { to: 'cancelled', voidsReturn: true })
   expect(shop.cost(id)).toBe(175)
+})
+
+test('an exchange does not compare each new line with each returned line', () => {
+  const shop = new LedgerShop()
+  const names = Array.from({ length: 400 }, (_, at) => `p${at}`)
+  for (const some of [names.slice(0, 200), names.slice(200)]) {
+    const changes = some.map((name) => replace(name, { variants: [variant(name, 100)] }))
+    shop.run({ kind: 'catalog.write', changes, by: 'test' })
+  }
+  const toItems = (some: string[]) => Object.fromEntries(some.map((name) => [name, 1]))
+  const order = shop.get(shop.create(toItems(names.slice(0, 200))))
+  const returns = order.lines.map((_, line) => ({ line, quantity: 1 }))
+  const draft = { lines: toLines(toItems(names.slice(200))), exchange: { order: order.id, lines: returns } }
+  let reads = 0
+  const lines = new Proxy(order.lines, { get: (...read) => ((reads += 1), Reflect.get(...read) as unknown) })
+  expect(listParts(shop.voter.shop, draft, { ...order, lines }, false)).toHaveLength(200)
+  expect(reads).toBeLessThan(200 * 50)
 })

@@ -1,4 +1,9 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import type { Connection } from '#node/core/sqlite/connection.ts'
+import { addToTotals } from '#node/shop/invoices/invoice-totals.ts'
+import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { computeCredit, computeRemainder } from '#node/shop/quotes/credits.ts'
+import { findTaxClass } from '#node/shop/quotes/tax-rate.ts'
 import { allocateTaxes, computeTotals } from '#node/shop/quotes/totals.ts'
 
 test('splitting the taxes of 500 lines with 500 rates does not read each part for each rate', () => {
@@ -17,4 +22,43 @@ test('splitting the taxes of 500 lines with 500 rates does not read each part fo
   const allocated = allocateTaxes({ ...totals, shipping: [shipping] })
   expect(allocated.lines).toEqual(lines.map((_, at) => at + 1))
   expect(reads).toBeLessThan(5)
+})
+
+test('the remainder of an order groups its taxes as often after 25 credits as after one', () => {
+  const totals = computeTotals({
+    pricesIncludeTax: false,
+    lines: [{ unitPrice: 100, quantity: 30, rate: '10' }],
+  })
+  const request = { quantities: [1], shipping: null, amount: 0 }
+  const credit = computeCredit(totals, computeRemainder(totals, []), request)
+  using groupings = vi.spyOn(Map, 'groupBy')
+  computeRemainder(totals, [credit])
+  const afterOne = groupings.mock.calls.length
+  const { taxes } = computeRemainder(
+    totals,
+    Array.from({ length: 25 }, () => credit),
+  )
+  expect(groupings).toHaveBeenCalledTimes(2 * afterOne)
+  expect(taxes).toEqual([{ rate: '10', net: 500, tax: 50 }])
+})
+
+test('looking up 500 tax classes among 500 folds each name once', () => {
+  const known = Array.from({ length: 500 }, (_, at) => `Class ${at}`)
+  using folds = vi.spyOn(String.prototype, 'replace')
+  const found = known.map((name) => findTaxClass(known, name.toUpperCase()))
+  expect(folds.mock.calls.length).toBe(1_000)
+  expect(found).toEqual(known)
+})
+
+test('booking an invoice with 500 rates does not read all rates for each rate', () => {
+  let reads = 0
+  const taxes = new Proxy(
+    Array.from({ length: 500 }, (_, at) => ({ rate: String((at + 1) / 100), net: 10_000, tax: at + 1 })),
+    { get: (...read) => ((reads += 1), Reflect.get(...read) as unknown) },
+  )
+  const run = vi.fn<Connection['run']>()
+  const invoice = { kind: 'invoice', issuedAt: '2027-01-05T12:00:00.000Z', timeZone: 'UTC', taxes }
+  addToTotals({ run } as unknown as Connection, invoice as Invoice, [])
+  expect(run).toHaveBeenCalledTimes(500)
+  expect(reads).toBeLessThan(500 * 5)
 })

@@ -91,6 +91,12 @@ export function toApiProduct(shop: SharedContext, product: Product, audience: Au
   return buildApiProduct(shown, audience, getCurrency(shop), stock.wasAnySoldOut() ? stock : alwaysAvailable)
 }
 
+/** Returns the length of an item's JSON as the endpoint at `path` sends it, with its translations. */
+export function measureSent(shop: SharedContext, json: string, path = ''): number {
+  const translator = shop.inOwnLanguage && languageProviders.list(shop)[0]
+  return (translator?.translateJson(shop, json, path) ?? json).length
+}
+
 /**
  * Returns a page of products as JSON. The page ends early if it would exceed `pageLengthMax` as it is sent,
  * with the vendors' attributes and the translations. Facets are opt-in, because they cost more than the page.
@@ -104,12 +110,11 @@ export function serializeProductList(
   const { node } = shop
   const wanted = convertQuery(shop, given)
   const page = node.search.products(wanted)
-  const translator = shop.inOwnLanguage && languageProviders.list(shop)[0]
   const items = takePage(
     page.items
       .values()
       .map((text) => JSON.stringify(toApiProduct(shop, JSON.parse(text) as Product, audience))),
-    (text) => (translator?.translateJson(shop, text, '') ?? text).length,
+    (text) => measureSent(shop, text),
   )
   const { next, total, nearest, matchingVariants } =
     items.length < page.items.length ? node.search.products({ ...wanted, limit: items.length }) : page

@@ -23,9 +23,10 @@ import {
 } from './variant.ts'
 
 /**
- * Maximum JSON size of one catalog change. It fits a product with 2,048 variants and all their fields.
+ * Maximum JSON size of one catalog change, which is that of a log command. It fits the export of the largest
+ * product, which also has the stock and the default values that a stored product omits.
  */
-export const catalogChangeSizeBytesMax = 2 * 1024 * 1024
+export const catalogChangeSizeBytesMax = 3 * 1024 * 1024
 /** Maximum products in one catalog change. Applying that many blocks the event loop for about 20 ms. */
 export const catalogChangeItemsMax = 200
 /** Maximum length of a product's description. */

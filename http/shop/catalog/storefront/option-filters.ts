@@ -11,7 +11,12 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { formatOptionFilter } from '#http/shop/catalog/schemas.ts'
 import { attributeSetting } from '#node/shop/catalog/attribute-setting.ts'
 import { toOptionKey, toValueKey } from '#node/shop/search/option-keys.ts'
-import type { OptionFacet, OptionValue, ProductQuery } from '#node/shop/search/product-query.ts'
+import {
+  optionValuesMax,
+  type OptionFacet,
+  type OptionValue,
+  type ProductQuery,
+} from '#node/shop/search/product-query.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { canNarrow, facetMenu, removalLink, type FacetPanel } from './filters.ts'
@@ -21,6 +26,12 @@ import { canNarrow, facetMenu, removalLink, type FacetPanel } from './filters.ts
  * products offers only its most common options, and the others appear once the list is narrowed.
  */
 const menusMax = 6
+
+/**
+ * The name of the unchecked boxes once the most values are selected. A form sends its boxes in the order of the
+ * page, so only this name tells which value is the one too many.
+ */
+export const excessParameter = 'excess'
 
 /** The filters that are selected. */
 type Chosen = {
@@ -56,13 +67,9 @@ function optionMenu(
     const count =
       equal.length === 1 ? equal[0]!.count : countAny(equal.map((one) => ({ name, value: one.name })))
     const label = html`${isColor ? swatch(value) : ''}<span>${text}</span>`
-    return checkbox(
-      'option',
-      formatOptionFilter({ name, value }),
-      chosen.has(toValueKey(value)),
-      label,
-      count,
-    )
+    const isChecked = chosen.has(toValueKey(value))
+    const parameter = isChecked || all.length < optionValuesMax ? 'option' : excessParameter
+    return checkbox(parameter, formatOptionFilter({ name, value }), isChecked, label, count)
   })
   const apply = html`<noscript><button>${panel.i18n.t('catalog.go')}</button></noscript>`
   return facetMenu(

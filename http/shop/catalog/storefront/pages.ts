@@ -53,7 +53,7 @@ import {
   toFilter,
   type FacetPanel,
 } from './filters.ts'
-import { activeOptionFilters, optionFilters } from './option-filters.ts'
+import { activeOptionFilters, excessParameter, optionFilters } from './option-filters.ts'
 import { listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'
 import { createFilterTranslator, withEqualValues } from './translated-filters.ts'
@@ -169,7 +169,8 @@ function getListHeaders({ isWhole, isPartial }: { isWhole: boolean; isPartial: b
  */
 function readListQuery({ shop, query: given, queries }: SharedVisit) {
   const currency = getCurrency(shop)
-  const option = [...new Set(queries?.['option'])].filter(Boolean)
+  const selected = ['option', excessParameter].flatMap((name) => queries?.[name] ?? [])
+  const option = [...new Set(selected)].filter(Boolean)
   const options = option.length > 0 && { option: option.slice(0, optionValuesMax) }
   const { q: typed = '' } = given
   const q = typed.slice(0, queryTextLengthMax).toWellFormed()

@@ -2,22 +2,24 @@
 
 import { describe, expect, test, vi } from 'vitest'
 import { queryTextLengthMax } from '#http/core/limits.ts'
+import { catalogVersionSizeBytesMax } from '#node/shop/catalog/apply.ts'
+import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { optionValuesMax } from '#node/shop/search/product-query.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
 import { asAdmin, fetchFrom, shareStockedShop, startShop, type TestNode } from '#test/fixtures/shop.ts'
 import { pageLengthMax } from '#util/batches.ts'
-import { put, write } from './attribute-shop.ts'
+import { price, put, withOption, write } from './attribute-shop.ts'
 
 const names = (length: number) => Array.from({ length }, (_, at) => `n${String(at).padStart(2, '0')}`)
 /** 360 kB of attributes. */
 const attributes = names(9).map((name) => ({ name, values: names(20).map((one) => one.padEnd(2_000, 'x')) }))
 
 /** Reads all pages of a list, and returns the values of one field, with the length of each page. */
-async function readAll(app: TestNode, path: string, field: string) {
+async function readAll(app: TestNode, path: string, field: string, limit = '&limit=200') {
   const values: unknown[] = []
   const lengths: number[] = []
   for (let cursor: string | null = ''; cursor !== null;) {
-    const query: string = `&limit=200${cursor && `&cursor=${encodeURIComponent(cursor)}`}`
+    const query: string = `${limit}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`
     const { json, text } = await fetchFrom(app, path + query, { headers: asAdmin })
     values.push(...json['items']!.map((item) => item[field]))
     lengths.push(text.length)
@@ -44,6 +46,18 @@ describe('a page ends at its length limit, and the next page continues it', () =
     const { values, pages, longest } = await readAll(app, '/api/products?language=fr', 'handle')
     expect({ values, pages }).toEqual({ values: names(50), pages: 2 })
     expect(longest).toBeLessThan(pageLengthMax)
+  })
+
+  test('in the list of collections', async () => {
+    const { app } = await startShop()
+    for (const name of names(50))
+      await write(app, 'PUT', `collections/${name}`, { title: name, description: 'Short', products: [] })
+    await setLanguages(app, { fr: true })
+    await translate(app, 'fr', { Short: 'x'.repeat(100_000) })
+    const { values, pages, longest } = await readAll(app, '/api/collections?language=fr', 'handle', '')
+    expect({ values, pages }).toEqual({ values: names(50), pages: 2 })
+    expect(longest).toBeLessThan(pageLengthMax)
+    expect((await fetchFrom(app, '/api/collections?cursor=gone')).status).toBe(400)
   })
 
   test('in the list of vendors', async () => {
@@ -77,6 +91,20 @@ describe('a shopper keeps the list, and gets a sentence', () => {
     expect(text).toContain('/products/shirt')
   })
 
+  test('and the value that is left out is the one that was clicked last', async () => {
+    const { app } = await startShop()
+    for (const name of ['a', 'b', 'z']) await put(app, name, {}, withOption('Size', name))
+    const readBoxes = async (query: string) => {
+      const { text } = await fetchFrom(app, `/products?${query}`)
+      const boxes = text.matchAll(/"checkbox" name="(\w+)" value="Size:([abz])" (checked)?/g)
+      return [...boxes].map((box) => box.slice(1).join(' ').trim()).sort()
+    }
+    const full = [...names(optionValuesMax - 1), 'z'].map((value) => `option=Size:${value}`).join('&')
+    expect(await readBoxes(full)).toEqual(['excess a', 'excess b', 'option z checked'])
+    expect(await readBoxes(`excess=Size:a&${full}`)).toEqual(await readBoxes(full))
+    expect(await readBoxes('excess=Size:a&option=Size:z')).toContain('option a checked')
+  })
+
   test('for a long search, also if the limit is within an emoji', async () => {
     const { status, text } = await read(
       `q=${encodeURIComponent(`${'shirt'.padEnd(queryTextLengthMax - 1)}😀`)}`,
@@ -93,4 +121,21 @@ test('a step of the feed reads only one product with long attributes', async () 
   using reads = vi.spyOn(app.node.catalog, 'allProductJson')
   expect((await fetchFrom(app, '/feeds/google.xml')).text.match(/<item>/g)).toHaveLength(4)
   expect(reads.mock.calls.flat()).toEqual(['', ...names(4)])
+})
+
+test('the export of the largest product can be imported', async () => {
+  const { app } = await startShop()
+  const variants = Array.from({ length: variantsMax }, (_, at) => ({
+    price,
+    options: { Size: String(at).padEnd(255, 'x') },
+    sku: String(at).padEnd(115, 'x'),
+  }))
+  await put(app, 'large', {}, { variants })
+  const [stored = ''] = app.node.catalog.allProductJson('')
+  expect(stored.length).toBeGreaterThan(0.97 * catalogVersionSizeBytesMax)
+  for (const [format, type] of Object.entries({ jsonl: 'application/jsonl', csv: 'text/csv' })) {
+    const { text: body } = await fetchFrom(app, `/api/admin/export?format=${format}`, { headers: asAdmin })
+    const { json, text } = await fetchFrom(app, '/api/admin/import', { headers: asAdmin, body, type })
+    expect(json, text.slice(0, 500)).toMatchObject({ unchanged: 1 })
+  }
 })

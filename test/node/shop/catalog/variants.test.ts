@@ -3,8 +3,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { applyVersion } from '#node/shop/catalog/apply-broadcast.ts'
+import { catalogVersionSizeBytesMax } from '#node/shop/catalog/apply.ts'
 import {
-  catalogChangeSizeBytesMax,
   catalogVersionSchema,
   type CatalogChangeResult,
   type ProductChange,
@@ -227,7 +227,7 @@ describe('storage', () => {
     }))
     const { version } = shop.change(merge('clog', { title: 'Clog', seoTitle: 'Clogs', variants: patches }))
     expect(read(shop).at(-1)).toMatchObject(attributes)
-    expect(JSON.stringify(read(shop)).length).toBeLessThan(catalogChangeSizeBytesMax)
+    expect(JSON.stringify(read(shop)).length).toBeLessThan(catalogVersionSizeBytesMax)
     expect(shop.shop.variants.get(readIds(shop)[0] as VariantId)).toMatchObject({
       sku: 'CLOG',
       image: attributes.image,

@@ -51,7 +51,7 @@ const statusLabels = { active: msg('Active'), frozen: msg('card|Frozen'), closed
 export const statusBadge = ({ status }: GiftCard): Html => badge(t(statusLabels[status]), status)
 
 /** The labels of the reasons for which a balance changes. */
-export const reasonLabels = {
+const reasonLabels = {
   sold: msg('card|Sold'),
   imported: msg('card|Imported'),
   credited: msg('Store credit'),

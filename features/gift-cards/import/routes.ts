@@ -3,7 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import { listPath } from '#features/gift-cards/admin/card.ts'
-import { tableChoiceSchema } from '#http/core/csv/choices.ts'
+import { tableChoiceSchema, workbookType } from '#http/core/csv/choices.ts'
 import { createColumnsSchema } from '#http/core/csv/columns.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
@@ -101,7 +101,8 @@ export const importRoutes = [
   administrator('gift-cards:write').post(`/api${path}`, {
     summary: 'Import open gift cards from CSV or a workbook. Repeating an import adds nothing',
     uploadSizeBytesMax: fileSizeBytesMax,
-    bodyTypes: ['text/csv', 'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet'],
+    body: z.string(),
+    bodyTypes: ['text/csv', workbookType],
     query: dryRunQuery.extend({
       ...tableChoiceSchema.omit({ dateOrder: true }).shape,
       columns: createColumnsSchema(Object.keys(cardFields).join(', ')),

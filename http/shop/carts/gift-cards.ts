@@ -90,7 +90,7 @@ export function getRest(total: number, cards: readonly CardPayment[] = []): numb
 }
 
 /** Returns what a card is called, and what it keeps or why it pays nothing. */
-export function describeCard(i18n: I18n, { last4, currency, remaining, refusal }: PlannedCard) {
+function describeCard(i18n: I18n, { last4, currency, remaining, refusal }: PlannedCard) {
   const detail = refusal
     ? i18n.t(`giftCard.${refusal}`, { currency })
     : i18n.t('giftCard.remaining', { amount: i18n.money(remaining, currency) })

@@ -105,7 +105,7 @@ export const quoteRoutes = [
       const { total } = quoted.quote
       const codes = body.giftCards
       const cards = codes && (await findTender(shop)?.planCodes({ shop, context }, cart, total, codes))
-      if (codes && !cards) throw invalidField('giftCards', 'no gift card has this code')
+      if (codes?.length && !cards) throw invalidField('giftCards', 'no gift card has this code')
       const purchase = toPurchase(shop, cart, getRest(total, cards), choices)
       const currency = getCurrency(shop)
       const { shippingOptions, discountRefusal } = quoted

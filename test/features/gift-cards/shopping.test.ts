@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { nearMissesMax } from '#features/gift-cards/guesses.ts'
+import { giftCardsModule } from '#features/gift-cards/node/module.ts'
 import { putCode } from '#test/fixtures/checkout.ts'
 import { zloty } from '#test/fixtures/currencies.ts'
 import { setLanguages } from '#test/fixtures/languages.ts'
@@ -10,6 +11,7 @@ import { Shopper } from '#test/fixtures/shopper.ts'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
+import { noPrimary } from '#util/timing.ts'
 import {
   callAdmin,
   contact,
@@ -132,6 +134,18 @@ describe('paying', () => {
     await shopper.send('/checkout')
     expect(toWords(shopper)).toMatch(/Thank you, Ada.*Amount due €16.90/)
     expect(await readBalance(app, id)).toBe(0)
+  })
+
+  test('an entered card still pays while its balance can’t be read', async () => {
+    const { app } = await startCardShop()
+    const { id, code } = await issue(app, 5_000)
+    const shopper = await openCheckout(app, { BOOK: 1 })
+    await apply(shopper, code)
+    app.node.servicesOf(giftCardsModule).giftCards.find = () =>
+      Promise.reject(noPrimary('there is no quorum'))
+    await shopper.open('/checkout')
+    await shopper.send('/checkout', contact)
+    expect(await readBalance(app, id)).toBe(2_310)
   })
 
   test('the field says why a card can’t pay, and takes at most five', async () => {

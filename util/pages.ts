@@ -8,14 +8,9 @@
 export const docsDirectory = process.env['DOCS_DIRECTORY'] ?? 'docs'
 
 /**
- * Returns the path of a documentation page, such as `troubles/lost-disk`. Pass a string literal, so that a
+ * Returns the sentence that refers to a page, such as `troubles/lost-disk`. Pass a string literal, so that a
  * test can check that the page exists.
  */
-export function pagePath(page: string): string {
-  return `${docsDirectory}/operating/${page}.md`
-}
-
-/** Returns the sentence that refers to a page. */
 export function seePage(page: string): string {
-  return `See ${pagePath(page)}.`
+  return `See ${docsDirectory}/operating/${page}.md.`
 }

@@ -46,7 +46,7 @@ test('every documentation page that the code names exists', () => {
 })
 
 test('every documentation page that a message or a deployment file names exists', () => {
-  const inCode = sources.flatMap((path) => findAll(read(path), /(?:seePage|pagePath)\('([^']+)'/g))
+  const inCode = sources.flatMap((path) => findAll(read(path), /seePage\('([^']+)'/g))
   const ofIssues = Object.values(troubleKinds).map(({ page }) => `troubles/${page}`)
   const installed = files
     .filter((path) => path.startsWith('deploy/'))

@@ -36,9 +36,15 @@ export async function removeMember(client: ClusterClient, node: string, isConfir
   try {
     await client.write(toMemberPath(node), { method: 'DELETE' }, isConfirmed)
   } catch (error) {
+    if (!(error instanceof CliError) || error instanceof ReplicationPendingError) throw error
+    const { members, condition } = await client.fetchStatus()
     // Treat the error as success if the member is gone. If the response to the first attempt was lost, the
     // retry fails because the member was already removed.
-    if (!(error instanceof CliError) || (await isMember(client, node))) throw error
+    if (members.every((member) => member.node !== node)) return
+    // A retry's error does not tell that an earlier attempt has taken the member's vote.
+    for (const { kind, sentence, remedy } of condition.troubles)
+      if (kind === 'unfinished-removal') error.message += `\n${sentence} ${remedy}`
+    throw error
   }
 }
 

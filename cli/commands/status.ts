@@ -31,9 +31,9 @@ function formatStatus({ node, condition, members }: ClusterView): string {
     ...(remedy === null ? [] : [`  ${remedy}`]),
   ])
   const head = ['NODE', 'ROLE', 'STATE', 'SHOPPERS', 'CARTS', 'LOAD', hasOwnUrls ? 'URL' : 'ADDRESS']
-  return [condition.sentence, ...troubles, '', formatTable([head, ...rows]), '', `Reported by ${node}.`].join(
-    '\n',
-  )
+  // The members don't talk to a removed node, which would list them all as dead.
+  const table = members.some((member) => member.node === node) ? [formatTable([head, ...rows]), ''] : []
+  return [condition.sentence, ...troubles, '', ...table, `Reported by ${node}.`].join('\n')
 }
 
 function formatFaultTolerance({ faultTolerance }: Partial<ClusterView>): string {

@@ -15,6 +15,7 @@ import { loadCommand, loadCommands } from '#cli/commands.ts'
 import { CliError } from '#cli/errors.ts'
 import { saveFile } from '#cli/files.ts'
 import { slowPollIntervalMs } from '#cli/wait.ts'
+import { retireMember } from '#node/core/cluster/commands.ts'
 import { parseCommandLine } from '#server/flags/command-line.ts'
 import { processHeap } from '#server/runtime/idle-gc.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
@@ -101,6 +102,30 @@ test('`souk status`, `backup` and `restore` report failure without waiting if no
   await expect(souk('backup', file('partial.backup'), ...there)).rejects.toThrow('but is incomplete')
   expect(existsSync(file('partial.backup'))).toBe(true)
   expect((await souk('restore', file('partial.backup'))).exitCode).toBe(1)
+})
+
+test('`souk status` at a removed node does not list the members, of which it hears nothing', async () => {
+  const { cluster, app, apps } = await startShop({ nodes: 3 })
+  cluster.mayLog = /this node was removed/
+  const there = ['--url', `http://127.0.0.1:${(await listenLocally(apps[1]!.app)).port}`]
+  await app.node.cluster.removeMember(cluster.host('n2').name)
+  await vi.waitFor(() => expect(apps[1]!.node.cluster.ready().isRemoved).toBe(true), waitTimeoutMs)
+  const { text } = await souk('status', ...there)
+  expect(text).toMatch(/^n2 was removed from the cluster\.\n.*\n\nReported by n2/)
+})
+
+test('`souk remove` says that its removal is unfinished if the quorum is lost halfway', async () => {
+  const { cluster, app } = await startShop({ nodes: 3 })
+  const there = ['--url', `http://127.0.0.1:${(await listenLocally(app.app)).port}`]
+  await cluster.host('n1').parts.log.submit(retireMember, { id: cluster.host('n2').id, confirmed: false })
+  const listKinds = () => app.node.cluster.health().troubles.map(({ kind }) => kind)
+  await vi.waitFor(() => expect(cluster.voters()).toHaveLength(2), waitTimeoutMs)
+  await vi.waitFor(() => expect(listKinds()).toEqual(['unfinished-removal']), waitTimeoutMs)
+  cluster.host('n3').kill()
+  await vi.waitFor(() => expect(listKinds()).toContain('no-majority'), waitTimeoutMs)
+  await expect(souk('remove', 'n2', ...there)).rejects.toThrow(
+    /Start n3.*\nThe removal of n2 has not finished/,
+  )
 })
 
 test('`souk remove` and `souk drain` wait until every other member has a copy of the node’s images', async () => {

@@ -155,6 +155,11 @@ function canCommit({ isMember, refusal, primary, upgradeWait }: HealthInput): bo
   return isMember && refusal === null && primary !== null && !upgradeWait
 }
 
+/** A member reports its own unfinished removal, and that report outlasts a cancellation by a moment. */
+function isCanceledRemoval({ eligible }: HealthInput, { kind, nodes }: Trouble): boolean {
+  return kind === 'unfinished-removal' && eligible.some(({ node }) => node === nodes[0])
+}
+
 /** Returns everything that is wrong, most severe first. */
 export function listTroubles(input: HealthInput): Trouble[] {
   // The members don't talk to a removed node, so it can't tell how they are.
@@ -171,7 +176,7 @@ export function listTroubles(input: HealthInput): Trouble[] {
     findUnsharedBackup(input),
     findAbandonedBackup(input),
     ...findReplicationIssues(collectReports(input.members)),
-    ...(input.added ?? []),
+    ...(input.added ?? []).filter((trouble) => !isCanceledRemoval(input, trouble)),
     findFailedCommand(input),
     findBackupRepair(input),
   ]

@@ -141,6 +141,11 @@ function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
     oldestUndeliveredMs > backlogNoticeMs &&
       `${carts} ${formatDuration(oldestUndeliveredMs)} to be replicated. ` +
         'Replication resumes when all nodes are back.',
+    // Only a node itself can report its unfinished removal, and 1.0.0-rc.5 does not.
+    !member.eligible &&
+      member.featureLevel < 4 &&
+      'Not eligible to vote. If you have not chosen that, a removal has failed halfway: upgrade this node ' +
+        'first, and then cancel its removal here.',
     capacityInUse < capacity && `Weight temporarily reduced to ${capacityInUse} of ${capacity}.`,
     catalogVersion < view.catalog.version &&
       `Catalog is behind, at version ${catalogVersion} of ${view.catalog.version}.`,
@@ -160,7 +165,7 @@ function renderActions({ view }: ConsoleState, member: MemberStatus): Html[] {
     // problem, such as a full disk, resumes automatically.
     [draining && troubles.every(({ kind }) => kind === 'replicating'), 'take', 'Undrain'],
     [!alive && !replaceable, 'succeed', 'Replace'],
-    [true, 'remove', isHalfRemoved(view, member) ? 'Finish removal' : 'Remove'],
+    [view.members.length > 1, 'remove', isHalfRemoved(view, member) ? 'Finish removal' : 'Remove'],
     [isHalfRemoved(view, member), 'keep', 'Cancel removal'],
   ]
   return actions

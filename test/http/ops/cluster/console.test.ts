@@ -177,7 +177,25 @@ test('the console offers to finish or cancel a removal that was interrupted', as
     expect(card(text, 'n3')).toMatch(/n3\/remove">Finish removal[^]*n3\/keep">Cancel removal/)
   }, waitTimeoutMs)
   expect((await post('/admin/cluster/n3/keep')).status).toBe(303)
+  expect(await page(app)).not.toContain('has not finished')
   await vi.waitFor(async () => expect(await page(app)).toMatch(/is healthy[^]*any one node/), waitTimeoutMs)
+})
+
+test('the console names a member of 1.0.0-rc.5 that is not eligible, which can’t report that itself', async () => {
+  const { app, cluster } = await startShop({ nodes: 3 })
+  await app.node.cluster.patchMember(cluster.host('n3').name, { eligible: false })
+  expect(await page(app)).not.toContain('Not eligible to vote')
+  const view = app.node.cluster.view()
+  const members = view.members.map((member) => ({ ...member, featureLevel: 3 }))
+  vi.spyOn(app.node.cluster, 'view').mockReturnValue({ ...view, members })
+  const text = await page(app)
+  expect(text.match(/Not eligible to vote/g)).toHaveLength(1)
+  expect(card(text, 'n3')).toContain('upgrade this node first')
+})
+
+test('the console does not offer to remove the only node', async () => {
+  const { app } = await startShop({ nodes: 1 })
+  expect(card(await page(app), 'n1')).toMatch(/n1\/drain">Drain…<\/a>\s*<\/nav>/)
 })
 
 test('removing one of three nodes warns of two voters, and the removed node says only that it can be stopped', async () => {

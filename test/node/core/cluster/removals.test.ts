@@ -97,6 +97,7 @@ test.for(['finished', 'canceled', 'declared a choice'])(
       one.kill()
     } else await cluster.run(control.patchMember(one.name, { eligible: ending === 'canceled' }))
     await waitUntilHealthy(cluster)
+    await cluster.waitFor('the voters have settled', () => cluster.voters().length > 0)
     expect(cluster.voters()).toHaveLength(ending === 'canceled' ? 3 : 2)
   },
 )

@@ -35,7 +35,8 @@ const allProperties = Object.keys(usualNames) as Property[]
 /** The patterns that Shopify's exports list in the same cell as the colors. */
 const patterns =
   toNames(`abstract, animal, camouflage, checkered, chevron, damask, dots, floral, geometric, hearts,
-  leaves, logo, paisley, plaid, solid, stars, striped, text, tie dye`)
+  leaves, logo, paisley, plaid, solid, stars, striped, text, tie dye, geblumt, geblümt, gepunktet, gestreift,
+  kariert, einfarbig, fleuri, raye, rayé, rayures, uni, rayas, cuadros, liso, floreale, righe, gestreept, geruit`)
 
 /**
  * Returns the key of a product's metadata whose value names the option or attribute with a property. For
@@ -54,17 +55,18 @@ export function findUsualProperty(name: string): Property | undefined {
 }
 
 /**
- * Returns the property that an option's name usually means. Variants differ by their options, so a kind of
- * color or size counts too, as in "Fabric color" or "Rahmengröße". "Color temperature" does not.
+ * Returns the property of an option that is a kind of color or size, such as "Fabric color" or "Rahmengröße".
+ * "Color temperature" is none, and neither is "Light color" with the value "2700 K".
  */
-function findOptionProperty(name: string): Property | undefined {
+function findKindOfProperty(name: string, values: readonly string[]): Property | undefined {
   const [, color, size] = /(\scolou?r|farbe)$|(\ssize|gr(?:ö|oe)(?:ß|ss)e)$/i.exec(name) ?? []
-  return findUsualProperty(name) ?? (color ? 'color' : size ? 'size' : undefined)
+  if (size) return 'size'
+  return color && values.some((value) => findColors(value).length > 0) ? 'color' : undefined
 }
 
 /**
  * Maps the names of a product's options and attributes to schema.org properties. Each property is used once,
- * and an option takes precedence.
+ * and an option takes precedence. A kind of color or size counts only if no whole name has that property.
  *
  * A name has the property for which the merchant has chosen it, or else the one that the product's metadata
  * gives it. The usual names, and their translations, count only for a property without chosen names.
@@ -76,18 +78,19 @@ export function mapProperties(
 ): ReadonlyMap<string, string> {
   const chosen = node.settings.read(attributeSetting).value
   const names = new Map<string, string>()
-  for (const [index, { name }] of [...options, ...attributes].entries()) {
+  const findUsual = (name: string, find: typeof findUsualProperty): Property | undefined =>
+    [name, ...listTranslations(name)].map(find).find((usual) => usual && chosen[usual].length === 0)
+  for (const { name } of [...options, ...attributes]) {
     const isNamed = (other = ''): boolean => toNameKey(other) === toNameKey(name)
-    const findUsual = (text: string): Property | undefined => {
-      const usual = index < options.length ? findOptionProperty(text) : findUsualProperty(text)
-      return usual && chosen[usual].length === 0 ? usual : undefined
-    }
     const property =
       allProperties.find((one) => chosen[one].some(isNamed)) ??
       allProperties.find((one) => isNamed(metadata?.[toPropertyKey(one)])) ??
-      findUsual(name) ??
-      listTranslations(name).map(findUsual).find(Boolean)
+      findUsual(name, findUsualProperty)
     if (property !== undefined) names.getOrInsert(property, name)
+  }
+  for (const { name, values } of options) {
+    const property = findUsual(name, (text) => findKindOfProperty(text, values))
+    if (property && ![...names.values()].includes(name)) names.getOrInsert(property, name)
   }
   return new Map([...names].map(([property, name]) => [name, property]))
 }
@@ -108,7 +111,7 @@ function toPhrase(text: string): string {
  *
  * An attribute often lists the values of all variants. With the option "Model: Black, Pink", the color
  * "Black, Pink" gives each variant its own color, and the color "Pink" gives the black variant none. Several
- * colors are shared only if the variants differ by nothing but sizes and other numbers.
+ * values are shared only if the variants differ by nothing but other properties and measures, such as "2 m".
  */
 function createSelector(
   { options }: Product,
@@ -121,13 +124,16 @@ function createSelector(
   const phrases = values.map(toPhrase)
   const listNamed = (text: string): string[] => {
     const phrase = toPhrase(text)
-    return values.filter((_value, at) => phrase.includes(phrases[at]!))
+    const named = phrases.filter((one) => phrase.includes(one))
+    // "Light blue" does not also name "Blue".
+    const longest = named.filter((one) => named.every((other) => other === one || !other.includes(one)))
+    return values.filter((_value, at) => longest.includes(phrases[at]!))
   }
-  const isColor = property === 'color'
   const differs = choices.some(
     (choice) =>
       listNamed(choice).length > 0 ||
-      (isColor && (findColors(choice).length > 0 || (values.length > 1 && !/\d/.test(choice)))),
+      (property === 'color' && findColors(choice).length > 0) ||
+      (values.length > 1 && !/^\d.*\D$/.test(choice)),
   )
   if (!differs) return () => [...values]
   return (variant) =>

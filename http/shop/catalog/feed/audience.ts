@@ -74,7 +74,7 @@ export function isUsualAudienceName(attribute: string, name: string): boolean {
 /**
  * Returns a function that finds the gender or the age group of a variant by its `options`. The function returns
  * undefined if nothing names one, and null if its values are unknown or contradict each other. Both genders
- * together are `unisex`.
+ * together are `unisex`, unless the variant's options name one of them.
  *
  * The usual words count only under a name that means the attribute, because "Baby" can be a color or a motif.
  * The merchant's own words count under any name. The product's metadata has such a name, or the value itself.
@@ -108,7 +108,10 @@ export function createAudienceFinder(
     ]
     const found = all.find((one) => one.found.size > 0)?.found
     if (found === undefined) return all.some(({ isMeant }) => isMeant) ? null : undefined
-    if (found.size === 1) return [...found][0]
+    const isChosen = (one: keyof Audience): boolean =>
+      found.size === 1 || Object.values(options).some((value) => usualWords[one].has(toNameKey(value)))
+    const chosen = [...found].filter(isChosen)
+    if (chosen.length === 1) return chosen[0]
     return attribute === 'gender' ? 'unisex' : null
   }
 }

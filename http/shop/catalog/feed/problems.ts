@@ -57,9 +57,11 @@ function listReasons(shop: AppContext, stored: Product): string[] {
     return [
       checkPhoto(isShown(photo) ? photo : firstPhoto),
       price.amount === 0 && msg('Its price is 0.'),
-      isClothing && !gender && msg('As clothing, it needs a gender that Souk knows.'),
-      isClothing && !findAgeGroup(options) && msg('As clothing, it needs one age group that Souk knows.'),
-      isClothing && !hasColor() && msg('As clothing, it needs a color for each variant.'),
+      isClothing && !gender && msg('If it is clothing, it needs a gender that Souk knows.'),
+      isClothing &&
+        !findAgeGroup(options) &&
+        msg('If it is clothing, it needs one age group that Souk knows.'),
+      isClothing && !hasColor() && msg('If it is clothing, it needs a color for each variant.'),
     ]
   })
   return [...new Set(reasons)].filter((reason) => typeof reason === 'string')

@@ -94,6 +94,29 @@ test('a word in a name does not make it a property', async () => {
   expect(await listItems(app)).toEqual(['', 'pattern Baby'])
 })
 
+test('a whole name goes before a kind of color or size, and a kind of color needs colors', async () => {
+  const { app } = await startShop()
+  await put(app, 'a', {}, { variants: [{ options: { 'Thread color': 'Red', Color: 'Blue' }, price }] })
+  await put(app, 'b', {}, { variants: [{ options: { 'Pack size': '3', Size: 'XL' }, price }] })
+  await put(app, 'c', { Color: ['Blue'] }, withVariants('Print color', 'Red'))
+  await put(app, 'd', {}, withVariants('Light color', '2700 K'))
+  expect(await listItems(app)).toEqual(['color Blue', 'size XL', 'color Blue', ''])
+})
+
+test.for([
+  ['Color', ['Blue', 'Light blue'], ['Blue', 'Light blue'], ['color Blue', 'color Light blue']],
+  ['Color', ['Black', 'Pink'], ['No. 1', '2'], ['', '']],
+  ['Color', ['Black', 'Pink'], ['1 m', '2 m'], ['color Black/Pink', 'color Black/Pink']],
+  ['Color', ['Schwarz', 'Gestreift'], ['1 m', '2 m'], ['color Schwarz', 'color Schwarz']],
+  ['Material', ['Oak', 'Walnut'], ['Anna', 'Bert'], ['', '']],
+  ['Gender', ['Women', 'Men'], ['Women', 'Men'], ['gender female', 'gender male']],
+  ['Gender', ['Women', 'Men'], ['Anna', 'Bert'], ['gender unisex', 'gender unisex']],
+] as const)('with %s %j, the models %j get %j', async ([name, values, models, expected]) => {
+  const { app } = await startShop()
+  await put(app, 'a', { [name]: values }, withVariants('Model', ...models))
+  expect(await listItems(app)).toEqual(expected)
+})
+
 test('the feed’s page says why Google will refuse a product, and the merchant can map a gender', async () => {
   const { app } = await startShop()
   const withPhoto = (size: string) => ({
@@ -109,10 +132,10 @@ test('the feed’s page says why Google will refuse a product, and the merchant 
   await put(app, 'small', {}, withPhoto('900x400'))
   const clerk = await AdminClient.at(app)
   const listReasons = async () =>
-    (await clerk.get('/admin/feed')).text.match(/(It has|Its photo|As clothing)[^.]*/g)
+    (await clerk.get('/admin/feed')).text.match(/(It has|Its photo|If it is clothing)[^.]*/g)
   const photoReasons = ['It has no photo', 'Its photo is smaller than 500 × 500 pixels']
   expect(await listReasons()).toEqual(
-    photoReasons.toSpliced(1, 0, 'As clothing, it needs a gender that Souk knows'),
+    photoReasons.toSpliced(1, 0, 'If it is clothing, it needs a gender that Souk knows'),
   )
   expect((await clerk.get('/admin/feed/audience')).text).toMatch(/<h1>\s*Genders and age groups/)
   await clerk.post('/admin/feed/audience', { female: 'ladys', revision: '0' })

@@ -109,7 +109,7 @@ function toCustomerValues(shop: AppContext, { contact = {}, locale }: Prefill): 
 
 /** The names of the fields that are not about the customer. */
 const orderFieldPattern =
-  /^(key|q|currency|note|shipping\w+|discountCode|paymentMethod|metadata\[.+|\w+-\d+)$/
+  /^(key|q|currency\w*|note|shipping\w+|discountCode|paymentMethod|metadata\[.+|\w+-\d+)$/
 
 /**
  * Returns the form values with the details of another customer. All fields of the previous customer are
@@ -118,6 +118,16 @@ const orderFieldPattern =
 export function withCustomer(shop: AppContext, typed: FormValues, customer: Prefill): FormValues {
   const kept = Object.entries(typed).filter(([name]) => orderFieldPattern.test(name))
   return { ...Object.fromEntries(kept), ...toCustomerValues(shop, customer) }
+}
+
+/**
+ * Returns the names of the fields with a price that staff typed while the form was in another currency. The
+ * hidden field `currencyShown` has the currency in which the form was rendered.
+ */
+export function listOutdatedPrices(typed: FormValues): string[] {
+  const { currency, currencyShown = currency } = typed
+  if (currency === currencyShown) return []
+  return Object.keys(typed).filter((name) => /^(price-\d+|shippingPrice)$/.test(name) && typed[name])
 }
 
 /** Returns the initial values of the form. For a new order, `customer` prefills the customer's details. */

@@ -27,7 +27,15 @@ import { SoukError, ignoreNotFound, isSoukError } from '#util/errors.ts'
 import { type OrderId, type Sku } from '#util/ids.ts'
 import { descending } from '#util/lists.ts'
 import { changePaymentMethod, withPaymentMethod, requireDraftFields } from './actions.ts'
-import { applyButton, createValues, readDraftForm, type ReadForm, type Task, withCustomer } from './form.ts'
+import {
+  applyButton,
+  createValues,
+  listOutdatedPrices,
+  readDraftForm,
+  type ReadForm,
+  type Task,
+  withCustomer,
+} from './form.ts'
 import type { Draft, Preview } from './node/draft.ts'
 import { staffOrdersModule } from './node/module.ts'
 import { findEditProblem, findExchangeProblem } from './node/problems.ts'
@@ -41,7 +49,7 @@ const customersMax = 5
  */
 const candidatesMax = 200
 
-type Failure = { readonly message: string; readonly status: number; readonly errors?: Errors }
+type Failure = { readonly message?: string; readonly status: number; readonly errors?: Errors }
 
 /**
  * Returns the variants that best match the search text. If the text is empty, an exchange suggests the
@@ -160,6 +168,12 @@ async function submit(visit: AdminVisit, task: Task): Promise<View | Response> {
   const typed = isChoice
     ? withCustomer(shop, sent, await shop.node.servicesOf(customersModule).customers.get(customer))
     : sent
+  const outdated = listOutdatedPrices(typed)
+  if (outdated.length > 0) {
+    const cleared = { ...typed, ...Object.fromEntries(outdated.map((name) => [name, ''])) }
+    const currency = t('Your own prices were in another currency, and have been cleared. Enter them again.')
+    return await show(shop, task, cleared, { status: 200, errors: { currency } })
+  }
   const form = readDraftForm(shop, task, typed)
   const startOver = async (): Promise<View> => {
     const current = await loadTask(visit, task.kind)

@@ -63,9 +63,9 @@ export type DraftPage = {
  * Returns the htmx attributes that make an event inside an element post the form, and re-render the element
  * `id` from the response. A newer request for the same `id` cancels an older one.
  */
-function refreshes(id: string, trigger = 'input delay:200ms'): Html {
+function refreshes(id: string, trigger = 'input delay:200ms', swap = 'outerMorph'): Html {
   return html`hx-post="" hx-trigger="${trigger}" hx-sync="#${id}:replace" hx-target="#${id}"
-  hx-select="#${id}" hx-swap="outerMorph"`
+  hx-select="#${id}" hx-swap="${swap}"`
 }
 
 const searchField = { type: 'search', isOptional: true, marker: '', lengthMax: queryTextLengthMax } as const
@@ -173,10 +173,12 @@ function linesHtml(page: DraftPage): Html {
 }
 
 /** Renders the choice of a new order's currency, in a shop that has several. */
-function currencyHtml({ shop, task, form }: DraftPage): Html | '' {
+function currencyHtml({ shop, task, form, currency }: DraftPage): Html | '' {
   const choices = shop.node.currency.listOffered().map((code): Choice => [code, code])
   if (task.order !== null || (choices.length === 1 && form.typed['currency'] === undefined)) return ''
-  return html`<div ${refreshes('draft', 'change')}>
+  // Replace the fields, because morphing would keep a typed price that the response has cleared.
+  return html`<div ${refreshes('draft', 'change', 'outerHTML')}>
+    ${hidden({ currencyShown: currency.code })}
     ${field(form, { name: 'currency', label: t('Currency'), choices })}
   </div>`
 }

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { forints } from '#test/fixtures/currencies.ts'
 import { buyerContact as contact } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
-import { AdminClient } from '#test/http/admin-client.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 
 const huf = (amount: number) => ({ amount, currency: 'HUF', digits: 0 })
 const usd = (amount: number) => ({ amount, currency: 'USD' })
@@ -45,6 +45,29 @@ test('the API takes an order’s amounts only in the order’s currency', async 
   })
   expect(edit.json).toMatchObject({ total: huf(9_000), balance: huf(-11_000) })
   expect((await (await AdminClient.at(app)).get('/admin/audit-log')).text).toMatch(/<ins>HUF\s20,000<\/ins>/)
+})
+
+test('prices that were typed in another currency are cleared, and make no order', async () => {
+  const app = await openShop()
+  const admin = await AdminClient.at(app)
+  const variant = app.node.catalog.product('lamp' as never)!.variants[0]!.id
+  const typed = {
+    ...contact,
+    key: 'k',
+    'variant-0': variant,
+    'quantity-0': '1',
+    'price-0': '90',
+    shippingPrice: '0',
+  }
+  const switched = { ...typed, currencyShown: 'USD', currency: 'HUF', confirm: '90' }
+  const { status, text } = await admin.post('/admin/orders/new', switched)
+  expect(status).toBe(200)
+  expect(text).toContain('Your own prices were in another currency')
+  expect(readFormFields(text, 'draft')).toMatchObject({
+    currencyShown: 'HUF',
+    'price-0': '',
+    shippingPrice: '',
+  })
 })
 
 test('the form prices a new order in the chosen currency', async () => {

@@ -9,7 +9,7 @@ import { keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
 import { quantityMax, type CartChange } from '#node/shop/carts/cart.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { convertItemPrice } from '#node/shop/currency/conversion.ts'
 import { orderRecordSchema } from '#node/shop/orders/order.ts'
 import { hasErrorCode, SoukError } from '#util/errors.ts'
 import { parseSku } from '#util/ids.ts'
@@ -50,7 +50,10 @@ async function respondToChange({ shop, context, user }: ShopperRequest, change: 
     if (!hasErrorCode(error, 'not-for-sale')) throw error
     const { data = [] } = orderRecordSchema.shape.changes.safeParse(error.data['changes'])
     const currency = getCurrency(shop)
-    const converted = data.map((one) => ({ ...one, old: convertPrice(one.old, currency) }))
+    const converted = data.map((one) => ({
+      ...one,
+      old: convertItemPrice(one.old, currency, shop.node.quotes.isGiftCard(one.variant)),
+    }))
     const changes = encode(priceChangesResponse, converted, currency)
     throw new SoukError(error.code, error.source.message, { ...error.source.data, changes }, { cause: error })
   }

@@ -6,6 +6,7 @@
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
+import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { exceedsPriorPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import {
@@ -177,11 +178,14 @@ export function findAddedTax(shop: SharedContext): AddedTax | undefined {
 /**
  * Adapts a query whose price bounds are in the currency of the context. The conversion keeps the sequence of
  * prices, so the bounds can be converted back exactly. An `addedTax` converts the prices itself, because each
- * tax class would need other bounds.
+ * tax class would need other bounds. So would gift cards, which have no price ending.
  */
 export function convertQuery(shop: SharedContext, query: ProductQuery): ProductQuery {
   const currency = getCurrency(shop)
   if (!isFurther(currency) || query.addedTax) return query
+  // Only a shop that has saved this setting can have gift cards.
+  if (shop.node.settings.read(giftCardSetting).revision > 0)
+    return { ...query, addedTax: { currency, key: JSON.stringify(currency) } }
   const { minPrice, maxPrice } = query
   return {
     ...query,

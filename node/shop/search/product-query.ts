@@ -30,14 +30,17 @@ export type ProductScope = { readonly key: string } & (
 export type OptionValue = { readonly name: string; readonly value: string }
 /** The most option values in a query. Each option takes a bit of a 32-bit mask. */
 export const optionValuesMax = 28
-/** The tax that shoppers see on top of the entered prices. */
+/** The conversion and the tax with which shoppers see the entered prices. */
 export type AddedTax = {
   /** Every price, taxable or not, is first converted to this currency. */
   readonly currency: SellingCurrency
   /** Changes whenever the results of `add` do. */
   readonly key: string
-  /** Returns a taxable price with its tax, in minor units. Null is the standard class. */
-  readonly add: (amount: number, taxClass: string | null) => number
+  /**
+   * Returns a taxable price with its tax, in minor units. Null is the standard class. Without it, prices are
+   * only converted.
+   */
+  readonly add?: (amount: number, taxClass: string | null) => number
 }
 /** The search text, filters, sort order and page of a product list. */
 export type ProductQuery = {

@@ -1,6 +1,6 @@
 import type { StoredProduct } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle } from '#node/shop/catalog/variant.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { convertItemPrice } from '#node/shop/currency/conversion.ts'
 import { ListColumn } from './arrays.ts'
 import type { Part, TakePart } from './cache/parts.ts'
 import { OptionPool } from './option-pool.ts'
@@ -12,18 +12,25 @@ const placeholderPattern = new RegExp(`^\\s*(?:${singleVariantTitle}\\s*)?$`, 'i
 /** The length limit of an attribute's value that can be a filter. */
 const filterLengthMax = 60
 
+/** The codes that stand in for the tax class of a variant without one. */
+const untaxedCode = -1
+const giftCardCode = -2
+
 /** The prices and option values of the variants, and the attributes that they share, by product row id. */
 export class VariantColumns {
   /** The prices of a product: one for each distinct pair of a price and a tax class. */
   readonly prices = new ListColumn()
   /**
-   * For each of a product's `prices`: the index of its class in `#taxClassNames`, or -1 if it is not taxable.
+   * For each of a product's `prices`: the index of its class in `#taxClassNames`, `untaxedCode` or `giftCardCode`.
    */
   readonly #taxClasses = new ListColumn(Int32Array)
   /** The tax classes that have occurred. The standard class is ''. */
   readonly #taxClassNames: string[] = []
   readonly #taxClassCodes = new Map<string, number>()
-  /** By currency, `prices` with the tax that was last asked for. `set` keeps them up to date. */
+  /**
+   * By currency, and by whether a tax is added: `prices` as they were last asked for. `set` keeps them up to
+   * date.
+   */
   readonly #taxed = new Map<string, { readonly tax: AddedTax; readonly prices: ListColumn }>()
   /** The distinct option values of a product in the merchant's order, as codes of `pool`. */
   readonly values = new ListColumn(Int32Array)
@@ -45,13 +52,14 @@ export class VariantColumns {
     const prices = new Map<string, { place: number; amount: number; taxClass: number }>()
     const values = new Map<number, number>()
     let width = 0
+    const untaxed = product.isGiftCard ? giftCardCode : untaxedCode
     const variants = product.variants.map(({ options, price: { amount }, taxable, taxClass: name }) => {
       const codes = Object.entries(options)
         .filter(([, value]) => !placeholderPattern.test(value))
         .map(([name, value]) => pool.intern({ name, value }))
       for (const code of codes) values.getOrInsert(pool.valueIds[code]!, code)
       width = Math.max(width, codes.length)
-      const taxClass = taxable === false ? -1 : this.#internTaxClass(name ?? '')
+      const taxClass = taxable === false ? untaxed : this.#internTaxClass(name ?? '')
       const { place } = prices.getOrInsert(`${amount} ${taxClass}`, { place: prices.size, amount, taxClass })
       return { place, codes }
     })
@@ -88,19 +96,21 @@ export class VariantColumns {
   #addTax(id: number, { add, currency }: AddedTax): number[] {
     const codes = [...this.#taxClasses.get(id)]
     return Array.from(this.prices.get(id), (entered, at) => {
-      const amount = convertPrice(entered, currency)
-      return codes[at] === -1 ? amount : add(amount, this.#taxClassNames[codes[at]!] || null)
+      const code = codes[at]!
+      const amount = convertItemPrice(entered, currency, code === giftCardCode)
+      return add && code >= 0 ? add(amount, this.#taxClassNames[code] || null) : amount
     })
   }
 
   /** Returns `prices`, with a tax added if one is given. Each product's prices keep their sequence. */
   getPrices(tax: AddedTax | undefined): ListColumn {
     if (tax === undefined) return this.prices
-    const known = this.#taxed.get(tax.currency.code)
+    const name = `${tax.currency.code} ${!tax.add}`
+    const known = this.#taxed.get(name)
     if (known?.tax.key === tax.key) return known.prices
     const prices = new ListColumn()
     for (let id = 0; id < this.prices.ends.length; id += 1) prices.set(id, this.#addTax(id, tax))
-    this.#taxed.set(tax.currency.code, { tax, prices })
+    this.#taxed.set(name, { tax, prices })
     return prices
   }
 

@@ -86,21 +86,30 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
   const { i18n, node } = shop
   const { country } = node.quotes.settings().value
   const advertised = listAdvertised(shop, variant)
+  const money = (amount: number): string =>
+    i18n.money(addTax(amount, findAddedRate(node, variant)), getCurrency(shop).code)
   const toTitles = (some: typeof advertised): string[] =>
-    some.flatMap(({ title }) => (title === undefined ? [] : i18n.translate(title, 'promotion')))
+    some.flatMap(({ title, value, subtotalMin }) => {
+      if (title === undefined) return []
+      const text = i18n.translate(title, 'promotion')
+      if (shop.currencyCode === undefined) return text
+      // A title can name amounts only in the shop's own currency, so add the converted amounts.
+      const terms = [
+        value.type === 'amount' ? `−${money(value.amount)}` : [],
+        subtotalMin ? i18n.t('product.ordersFrom', { amount: money(subtotalMin) }) : [],
+      ].flat()
+      return terms.length === 0 ? text : `${text} (${terms.join(' ')})`
+    })
   const delivery = findDelivery(shop, variant, advertised)
   if (delivery === null) return { promotions: toTitles(advertised), delivery: [], shipsFree: false }
   const { promotion, minimum, amount, cheapest, waivers, shipsFree } = delivery
   const texts = [
     (findPreorderDate(shop, variant) ?? findBackorderDate(shop, variant)) ? '' : deliveryText(i18n, cheapest),
   ]
-  // A title can name its minimum only in the shop's own currency.
-  if (promotion?.title === undefined || shop.currencyCode !== undefined) {
-    const shown = (): string =>
-      i18n.money(addTax(minimum, findAddedRate(node, variant)), getCurrency(shop).code)
+  if (promotion?.title === undefined) {
     if (shipsFree) texts.push(i18n.t('product.shipsFree'))
     else if (minimum > amount && minimum !== Infinity)
-      texts.push(i18n.t('product.freeFrom', { amount: shown() }))
+      texts.push(i18n.t('product.freeFrom', { amount: money(minimum) }))
   }
   const inCountry = (text: string) =>
     i18n.t('product.inCountry', { text, country: countryName(i18n, country!) })

@@ -232,12 +232,36 @@ describe('the checkout', () => {
     expect(toText(shopper.text)).toContain('Total PLN 220.00')
   })
 
-  test('a product’s page states the converted minimum of a promotion for free shipping', async () => {
+  test.each([true, false])(
+    'price filters take a gift card at its round amount (prices include tax: %s)',
+    async (pricesIncludeTax) => {
+      const app = await start()
+      await configure(app.node, { ...settings, pricesIncludeTax })
+      await app.node.settings.update(giftCardSetting, () => ({ isMultiPurpose: true }))
+      const json = { title: 'card', isGiftCard: true, variants: [{ price: eur(5_000) }] }
+      await fetchFrom(app, '/api/admin/products/card', { method: 'PUT', headers: asAdmin, json })
+      await put(app, 'stamp', 5_000, { taxable: false })
+      const list = async (query: string) =>
+        listCards((await fetchFrom(app, `/pl/products?sort=-price&${query}`)).text)
+      expect(await list('from=100&to=220')).toEqual(['card'])
+      expect(await list('from=220,01&to=300')).toEqual(['stamp'])
+      const found = await fetchFrom(app, '/api/products?currency=PLN&minPrice=4499&maxPrice=22000&sort=price')
+      expect(found.json['items']).toMatchObject([{ handle: 'sock' }, { handle: 'mug' }, { handle: 'card' }])
+    },
+  )
+
+  test('a promotion’s title is followed by its converted amounts, in a further currency only', async () => {
     const app = await start()
     const promotion = { isAutomatic: true, title: 'Ships free from €50', subtotalMin: 5_000 } as const
     await putCode(app.node, 'SHIP', { ...promotion, value: { type: 'free-shipping' } })
-    const read = async () => toText((await fetchFrom(app, '/products/sock?currency=PLN')).text)
-    await expect.poll(read).toContain('Free shipping on orders from PLN 220.00')
+    const value = { type: 'amount', amount: 1_000 } as const
+    await putCode(app.node, 'TEN', { ...promotion, title: '€10 off from €80', subtotalMin: 8_000, value })
+    const read = async (path: string) => toText((await fetchFrom(app, `/products/${path}`)).text)
+    for (const path of ['sock?currency=PLN', 'mug?currency=PLN']) {
+      await expect.poll(() => read(path)).toContain('€10 off from €80 (−PLN 44.00 on orders from PLN 352.00)')
+      expect(await read(path)).toContain('Ships free from €50 (on orders from PLN 220.00)')
+    }
+    expect(await read('sock')).not.toContain('PLN 220.00')
   })
 
   test('the cart names a code’s minimum, and what is missing for free shipping, in its currency', async () => {

@@ -34,10 +34,6 @@ const optionalCss = new Map(
 const optionalApis = new Map([
   ['http/core/ui/assets/worker.js: keepalive', 'it loads a photo with its page'],
   ['http/shop/orders/admin/scanner.js: vibrate', 'it refuses a scan only in red and with a buzzer'],
-  ...['serverTiming', 'name', 'description'].map(
-    (api) =>
-      [`http/core/ui/layouts/shop.js: ${api}`, 'after Back, it compares only its cached page'] as const,
-  ),
 ])
 
 const files = repositoryFiles().filter((path) => /^(http|features)\//.test(path))

@@ -94,9 +94,9 @@ function toEntry(
     // encoding (RFC 9110, section 8.8.1).
     const tag = hash('sha256', body, 'base64url').slice(0, 22)
     headers['ETag'] = `W/"${tag}"`
-    // Tell shop.js the ETag of a page that varies by cookie. After Back, the browser's cache can't tell it,
-    // because the stored page is hidden or replaced once a cookie has changed.
-    if (vary !== undefined) headers['Server-Timing'] = `etag;desc=${tag}`
+    // Tell shop.js the ETag of a page that varies by cookie, in a comment at its end. After Back, the
+    // browser's cache can't tell it, because the stored page is hidden or replaced once a cookie has changed.
+    if (vary !== undefined && given.type.startsWith('text/html')) body += `<!--${tag}-->`
     if (isWorthCompressing(body)) {
       headers['Vary'] = vary === undefined ? 'Accept-Encoding' : `Accept-Encoding, ${vary}`
       encoding = accepted

@@ -101,6 +101,9 @@ function showAccount() {
 if (document.cookie.includes('souk_account=')) showAccount()
 addEventListener('pageshow', ({ persisted }) => persisted && showAccount())
 
+// htmx changes the URL when the shopper chooses a variant or a filter.
+const firstUrl = location.href
+
 // After Back, the browser shows a stored page without revalidating it. Reload the page if its ETag has
 // changed since, for example because of a new price.
 /** @param {PageTransitionEvent} event */
@@ -119,9 +122,9 @@ async function revalidate({ persisted }) {
   const current = await read('no-cache')
   if (current !== null && current !== stored) return location.reload()
   // In a shop with several currencies, the cache may already have the page for other cookies. Such a page
-  // knows its own ETag.
-  const shown = loaded?.serverTiming?.find(({ name }) => name === 'etag')?.description
-  if (shown && (await read('no-cache', loaded.name))?.includes(shown) === false) location.reload()
+  // ends in a comment with its own ETag.
+  const shown = document.lastChild?.nodeValue
+  if (shown && (await read('no-cache', firstUrl))?.includes(shown) === false) location.reload()
 }
 addEventListener('pageshow', (event) => void revalidate(event))
 

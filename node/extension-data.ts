@@ -108,6 +108,7 @@ export type Product = {
     readonly id: string
     readonly sku: string | null
     readonly title: string
+    /** In minor units of the shop's own currency. In the storefront's slots, with any tax that pages add. */
     readonly price: number
     readonly isSoldOut: boolean
   }[]

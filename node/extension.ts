@@ -148,7 +148,7 @@ export type Shop = {
   /**
    * Formats an amount in minor units of `currency`, which is the shop's own by default. In the quote hook, and
    * in the storefront's slots other than `order`, an amount without a `currency` is converted like a price to
-   * the shopper's currency.
+   * the shopper's currency. In those slots, a variant's `price` becomes exactly the price on its page.
    */
   readonly money: (amount: number, currency?: string) => string
   /** Renders the value of a `richText` field, without scripts or anything else that is unsafe. */

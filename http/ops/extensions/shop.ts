@@ -91,10 +91,21 @@ function inOwnCurrency(shop: AppContext, product: StoredProduct): StoredProduct 
   return toShownProduct({ ...shop, currencyCode: undefined }, { ...product, variants })
 }
 
-/** Returns a product as an extension sees it. Its titles are in the language of the context. */
-export function toProduct(shop: AppContext, given: StoredProduct): Product {
+/**
+ * Maps the prices that an extension has been given to those that the page shows. The second can't be computed
+ * from the first, because tax is added after the conversion, and a gift card has no price ending.
+ */
+export type ShownPrices = Map<number, number>
+
+/**
+ * Returns a product as an extension sees it, and adds its prices to `prices`. Its titles are in the language
+ * of the context.
+ */
+export function toProduct(shop: AppContext, given: StoredProduct, prices?: ShownPrices): Product {
   const { node, i18n } = shop
   const product = inOwnCurrency(shop, given)
+  for (const [index, { price }] of product.variants.entries())
+    prices?.set(price.amount, given.variants[index]!.price.amount)
   const { handle, vendor, category, tags, images } = product
   const title = i18n.translate(product.title, toProductContext(product))
   const variants = product.variants.map((variant) => ({
@@ -189,6 +200,11 @@ export async function findShopper({ node }: AppContext, user: UserId | undefined
   }
 }
 
+function findProduct({ node }: AppContext, handle: unknown): StoredProduct | null {
+  const product = node.catalog.product(check(keySchema, handle, 'handle') as Handle)
+  return product?.status === 'active' ? product : null
+}
+
 /** Returns the shop for the extension `name`. Pass `staffLocale` for a page of the admin. */
 export function createShop(shop: AppContext, name: string, staffLocale?: string): Shop {
   const { records, catalog } = shop.node
@@ -208,8 +224,8 @@ export function createShop(shop: AppContext, name: string, staffLocale?: string)
     richText: (value) => template`<div class="description">${safeDescription(value) as string}</div>`,
     image: (src, alt, size = 'card') => template`${productImage(src, alt, size) as string}`,
     product(handle) {
-      const product = catalog.product(check(keySchema, handle, 'handle') as Handle)
-      return product?.status === 'active' ? toProduct(shop, product) : null
+      const product = findProduct(shop, handle)
+      return product && toProduct(shop, product)
     },
     find(list, id) {
       const found = records.find(requireRecords(list).typed, check(keySchema, id, 'id'))
@@ -238,12 +254,24 @@ export function createShop(shop: AppContext, name: string, staffLocale?: string)
  * Like `createShop`, for a part that stands among the shopper's prices. Its `money` converts an amount that
  * names no currency like those prices.
  */
-export function createPricedShop(shop: AppContext, name: string): Shop {
+export function createPricedShop(shop: AppContext, name: string, prices?: ShownPrices): Shop {
   const money: Shop['money'] = (amount, code) => {
     const shown = getCurrency(shop)
-    return shop.i18n.money(code === undefined ? convertPrice(amount, shown) : amount, code ?? shown.code)
+    return shop.i18n.money(
+      code === undefined ? (prices?.get(amount) ?? convertPrice(amount, shown)) : amount,
+      code ?? shown.code,
+    )
   }
   return Object.assign(createShop(shop, name), { money })
+}
+
+/** Like `createPricedShop`, for a slot of the storefront. Its products include the tax that pages add. */
+export function createSlotShop(shop: AppContext, name: string, prices: ShownPrices): Shop {
+  const product: Shop['product'] = (handle) => {
+    const found = findProduct(shop, handle)
+    return found && toProduct(shop, toShownProduct(shop, found), prices)
+  }
+  return Object.assign(createPricedShop(shop, name, prices), { product })
 }
 
 /**

@@ -27,7 +27,7 @@ import { trackValue } from '#util/read-set.ts'
 import { parse, textSchema, toHtml } from './content.ts'
 import { functionSchema, permissionSchema, withDeadline } from './routes.ts'
 import { runInScope, type Scope } from './scope.ts'
-import { createPricedShop, createShop, toLines, toOrder, toProduct } from './shop.ts'
+import { createShop, createSlotShop, type ShownPrices, toLines, toOrder, toProduct } from './shop.ts'
 
 /** How long a page waits for the HTML that an extension inserts into it (a "part"). */
 const partTimeoutMs = 500
@@ -87,14 +87,20 @@ export class PartGuard {
    * Runs a synchronous part of a cached page. Returns its result, or null if it fails or is being skipped. A
    * slow call can't be interrupted, but counts as a timeout.
    */
-  run<Result>(shared: SharedContext, render: (shop: Shop, app: AppContext) => Result): Result | null {
+  run<Result>(
+    shared: SharedContext,
+    render: (shop: Shop, app: AppContext, prices: ShownPrices) => Result,
+  ): Result | null {
     // The cast is safe. At run time, `shared` is a full `AppContext`. Its type only hides the data that the
     // response cache does not track, and `createShop` reads none of that data.
     const shop = shared as AppContext
     if (this.#admit(shop)) {
       const startedAtMs = performance.now()
+      const prices: ShownPrices = new Map()
       try {
-        return runInScope(this.#scope, () => render(createPricedShop(shop, this.#scope.name), shop))
+        return runInScope(this.#scope, () =>
+          render(createSlotShop(shop, this.#scope.name, prices), shop, prices),
+        )
       } catch (error) {
         this.#report(shop, error)
       } finally {
@@ -166,7 +172,9 @@ function onProductPage(slot: typeof productBlocks): Adapters['product'] {
   return (own, guard) =>
     slot.fill({
       render: (shared, { product, variant }) =>
-        guard.run(shared, (shop, app) => toHtml(own(shop, toProduct(app, product), variant.id))) ?? '',
+        guard.run(shared, (shop, app, prices) =>
+          toHtml(own(shop, toProduct(app, product, prices), variant.id)),
+        ) ?? '',
     })
 }
 
@@ -176,12 +184,14 @@ const adapters: Adapters = {
   card: (own, guard) =>
     productCardNotes.fill({
       render: (shared, product) =>
-        guard.run(shared, (shop, app) => toHtml(own(shop, toProduct(app, product)))) ?? '',
+        guard.run(shared, (shop, app, prices) => toHtml(own(shop, toProduct(app, product, prices)))) ?? '',
     }),
   productData: (own, guard) =>
     productData.fill({
       read: (shared, product) =>
-        guard.run(shared, (shop, app) => parse('the data', dataSchema, own(shop, toProduct(app, product)))),
+        guard.run(shared, (shop, app, prices) =>
+          parse('the data', dataSchema, own(shop, toProduct(app, product, prices))),
+        ),
     }),
   head: (own, guard) =>
     sharedViews.fill({
@@ -209,9 +219,9 @@ const adapters: Adapters = {
     cartNotices.fill({
       render(app, { items }) {
         const translated = items.map((item) => ({ ...item, title: translateItemTitle(app, item) }))
-        return guard.wait(app, () =>
-          own(createPricedShop(app, name), { lines: toLines(app, name, translated) }),
-        )
+        const lines = toLines(app, name, translated)
+        const prices = new Map(lines.map(({ unitPrice }, index) => [unitPrice, items[index]!.unitPrice]))
+        return guard.wait(app, () => own(createSlotShop(app, name, prices), { lines }))
       },
     }),
   order: (own, guard, name) =>

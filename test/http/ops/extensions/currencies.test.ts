@@ -69,6 +69,21 @@ test('a product’s slot gets the price with tax in a shop that enters prices wi
     expect((await fetchFrom(app, `/products/shirt${query}`)).text).toContain('Only 5831!')
 })
 
+test('a slot formats a product’s price as its page does, although tax is added after the conversion', async () => {
+  const { app } = await start((souk) =>
+    souk.fill({
+      product: (shop, { variants }) => `Only ${shop.money(variants[0]!.price)}!`,
+      footer: (shop) => `Try it for ${shop.money(shop.product('shirt')!.variants[0]!.price)}!`,
+    }),
+  )
+  await app.node.quotes.configure({ ...exportingSettings, pricesIncludeTax: false })
+  expect((await fetchFrom(app, '/products')).text).toContain('Try it for $58.31!')
+  expect((await fetchFrom(app, '/products?currency=PLN')).text).toMatch(/Try it for PLN\s257\.03!/)
+  expect((await fetchFrom(app, '/products/shirt?currency=PLN')).text).toMatch(
+    /class="price"[^]*?PLN\s257\.03[^]*Only PLN\s257\.03!/,
+  )
+})
+
 test('an order has its total in the shop’s currency, and what is charged in its own', async () => {
   const { app, send } = await start((souk) =>
     souk.fill({

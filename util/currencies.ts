@@ -32,6 +32,9 @@ const isoDigits = digitsByCode({
   4: 'CLF UYW',
 })
 
+/** The codes of the current currencies, in alphabetical order. */
+export const isoCurrencyCodes: readonly string[] = [...isoDigits.keys()].sort()
+
 /**
  * Returns the currency with its ISO 4217 decimal places, or null if the code is unknown, withdrawn or has no
  * minor unit.

@@ -5,7 +5,8 @@ import { listenLocally } from '#test/fixtures/listen.ts'
 import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
 import { needs } from '#test/harness/requirements.ts'
 import { eur, start } from '#test/http/shop/currency/german-shop.ts'
-import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
+import { chromium, fillIn, launchBrowser, newPage, openShop } from './browser.ts'
+import { logInToAdmin } from './visited-shop.ts'
 
 test(
   'the switch keeps the variant and the checkout’s input, and Back shows today’s currency and rate',
@@ -25,6 +26,8 @@ test(
     const browser = await launchBrowser()
     onTestFinished(() => browser.close())
     const page = await openShop(browser, `http://127.0.0.1:${port}/products`)
+    // Old Safari has no Server-Timing, and no browser has it over plain HTTP.
+    await page.addInitScript('delete PerformanceResourceTiming.prototype.serverTiming')
     await page.click('.product-card:has-text("Hat")')
     await page.click('.options label:has-text("XL")')
     await page.waitForURL(/variant=/)
@@ -54,5 +57,43 @@ test(
     await fillIn(page, '.checkout', { country: 'PL' })
     await page.waitForSelector('#totals:has-text("€162.90")')
     expect(await page.inputValue('.checkout [name=name]')).toBe('Ola')
+  },
+)
+
+test(
+  'the admin previews prices without scripts, fits a phone in German, and clears a price of another currency',
+  needs(chromium),
+  async () => {
+    const app = await start()
+    await app.node.currency.put({ code: 'CHF', isEnabled: false })
+    const { port } = await listenLocally(app.app)
+    const browser = await launchBrowser()
+    onTestFinished(() => browser.close())
+    const phone = { baseURL: `http://127.0.0.1:${port}`, viewport: { width: 360, height: 740 }, locale: 'de' }
+    const plain = await newPage(browser, { ...phone, javaScriptEnabled: false })
+    await logInToAdmin(plain)
+    await plain.goto('/admin/currencies')
+    const lastHead = (await plain.locator('th:has-text("Buchhaltung")').boundingBox())!
+    expect(lastHead.x + lastHead.width).toBeLessThanOrEqual(346)
+    await plain.goto('/admin/currencies/new')
+    await fillIn(plain, 'main', { code: 'SEK', rate: '11,5', step: '1' })
+    const [preview] = await Promise.all([
+      plain.context().waitForEvent('page'),
+      plain.getByRole('button', { name: 'Vorschau anzeigen' }).click(),
+    ])
+    await preview.waitForSelector('#prices:has-text("SEK 138.00")')
+
+    const page = await newPage(browser, { ...phone, locale: 'en' })
+    await logInToAdmin(page)
+    await page.goto('/admin/orders/new')
+    await page.fill('.draft [name=q]', 'jacket')
+    await page.click('[aria-label="Add jacket"]')
+    await fillIn(page, '.draft', { 'price-0': '120' })
+    await page.waitForSelector('#summary:has-text("€120.00")')
+    await page.selectOption('[name=currency]', 'PLN')
+    await page.waitForSelector('text=Your own prices were in another currency')
+    expect(await page.inputValue('[name=price-0]')).toBe('')
+    await page.fill('[name=price-0]', '500')
+    await page.waitForSelector('#summary:has-text("PLN 500.00")')
   },
 )

@@ -21,7 +21,7 @@ import { accountInput } from '#http/shop/payments/admin/methods.ts'
 import { prepareAccount } from '#http/shop/payments/settings.ts'
 import type { FurtherCurrency } from '#node/shop/currency/further.ts'
 import { describeChange } from '#util/audit.ts'
-import { findIsoCurrency } from '#util/currencies.ts'
+import { isoCurrencyCodes } from '#util/currencies.ts'
 import { dayMs } from '#util/durations.ts'
 import { createRuleInputs, previewHtml, rateInput } from './rule-form.ts'
 
@@ -40,32 +40,33 @@ function getRatesSetAt({ setAt: { rate, bookRate } }: FurtherCurrency): string {
 
 function listView(visit: AdminVisit): View {
   const { node, i18n, branding } = visit.shop
-  const rows = node.currency
-    .listFurther()
-    .map((one) => [
-      textLink(`${path}/${one.code}`, nameCurrency(one.code)),
-      one.isEnabled ? formatDecimal(one.rate, i18n.locale) : t('Switched off'),
+  const rows = node.currency.listFurther().map((one) => {
+    const link = textLink(`${path}/${one.code}`, nameCurrency(one.code))
+    const state = one.isEnabled
+      ? html`${t('Rates entered')}: ${branding.admin.time(getRatesSetAt(one))}`
+      : t('Switched off')
+    return [
+      html`${link}<small class="subline">${state}</small>`,
+      formatDecimal(one.rate, i18n.locale),
       formatDecimal(one.bookRate, i18n.locale),
-      branding.admin.time(getRatesSetAt(one)),
-    ])
+    ]
+  })
   const title = t('Currencies')
   const intro = t(
     'You enter prices and keep your books in {code}. Shoppers can also pay in these currencies.',
     node.currency.get(),
   )
-  const heads = [t('Currency'), t('Rate for prices'), t('Rate for the books'), t('Rates entered')]
+  const heads = [t('Currency'), t('Rate for prices'), t('Rate for the books')]
   const body = html`${pageHead(title, addLink(`${path}/new`, t('Add {noun}', { noun: t('currency') })))}
   ${doneNotice(visit, 'Currency')} ${paragraph(intro)}
-  ${listTable('list records', heads, rows, t('Nothing here yet.'))}`
+  ${listTable('list', heads, rows, t('Nothing here yet.'))}`
   return { title, body }
 }
 
 function createInputs(input: InputTypes, { shop, staff, stored }: Edit<{ value: FurtherCurrency } | null>) {
   const { currency } = shop.node
   const own = currency.get()
-  const codes = Intl.supportedValuesOf('currency').filter(
-    (code) => findIsoCurrency(code) && code !== own.code,
-  )
+  const codes = isoCurrencyCodes.filter((code) => code !== own.code)
   const locales = [...listLanguages(shop).map(({ i18n }) => i18n.locale), ...(stored?.value.languages ?? [])]
   return {
     code: stored
@@ -136,6 +137,16 @@ export const currencyPages = [
             fields.confirmation,
             pair(fields.step, fields.less),
             fields.preview,
+            html`<noscript
+              ><button
+                class="secondary outline"
+                formaction="${path}/preview"
+                formtarget="_blank"
+                formnovalidate
+              >
+                ${t('Show preview')}
+              </button></noscript
+            >`,
           ])}
         </div>
         ${section(t('Languages'), fields.languages, t('Shoppers in these languages see this currency first.'))}

@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { table } from '#http/core/ui/components.ts'
+import { paragraph, table } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { Invalid, parseInputs } from '#http/core/ui/forms/input.ts'
 import { createInputs, type InputTypes } from '#http/core/ui/forms/inputs.ts'
@@ -68,7 +68,8 @@ export function previewHtml(shop: AppContext, typed: FormValues): Html {
     }),
   ]
   const rows = currency && [...indexBy(products, 'handle').values()].map((one) => toRow(one, currency))
+  const hint = t('With a currency, a rate and a step, the preview shows some of your prices.')
   return html`<div id="prices" aria-live="polite">
-    ${rows ? table('list', [t('Preview'), own.code, currency.code], rows) : ''}
+    ${rows ? table('list', [t('Preview'), own.code, currency.code], rows) : paragraph(hint)}
   </div>`
 }

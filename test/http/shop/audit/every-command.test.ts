@@ -1,12 +1,14 @@
 /** An entry is permanent, so one that the log's readers refuse would close the log for good. */
 
 import { expect, onTestFinished, test } from 'vitest'
+import { toCardId } from '#features/gift-cards/node/gift-card.ts'
 import { toRedirectId } from '#features/redirects/node/redirect.ts'
 import { actingAs } from '#http/core/auth/actor.ts'
 import type { AuditEntry } from '#node/shop/audit/entry.ts'
 import { beginReview } from '#node/shop/orders/review/apply-review.ts'
 import { application } from '#server/modules.ts'
-import { configure, putCode, setStock } from '#test/fixtures/checkout.ts'
+import { configure, putCode, setStock, shippingRate } from '#test/fixtures/checkout.ts'
+import { zloty } from '#test/fixtures/currencies.ts'
 import { readAuditPage } from '#test/fixtures/reports.ts'
 import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
 import { memberJoin, orderId, user } from '#test/fixtures/stores.ts'
@@ -46,6 +48,7 @@ test('every kind of audited command adds a readable entry to the audit log that 
   const member = memberJoin('n9')
   const withdrawal = { id: orderId(9), periodDays: 14 }
   const by = zoe.name
+  const [card, hash] = [toCardId('till'), 'a'.repeat(64)]
   const orderOnDelivery = async () => {
     await setStock(node, 'SHIRT-S', 9)
     return await order(app, { paymentMethod: 'on-delivery' })
@@ -135,6 +138,23 @@ test('every kind of audited command adds a readable entry to the audit log that 
       const items = [{ line: 0, quantity: 1, reason: 'other' } as const]
       await node.withdrawals.requestReturn({ id: orderId(8), order: shipped.id, statement, items, days: 30 })
       await node.withdrawals.decline(orderId(8), 'No')
+    },
+    'currency.put': { change: zloty },
+    'currency.delete': { code: zloty.code },
+    'gift-card.issue': {
+      origin: 'sold',
+      cards: [{ reference: 'till', currency: 'USD', amount: 500, code: { hash, last4: 'ABCD' } }],
+    },
+    'gift-card.move': { id: card, reason: 'corrected', amount: 100, reference: 'more' },
+    'gift-card.pay': async () => submit('gift-card.pay', { order: (await orderOnDelivery()).id, hash, by }),
+    'gift-card.replace': { id: card },
+    'gift-card.close': { id: card },
+    'gift-card.erase': { ids: [card] },
+    'order.collect': async () => {
+      const pickup = { instructions: 'Ring twice' }
+      await configure(node, { shippingRates: [shippingRate('Store', 0, { pickup })] })
+      const ready = await node.orders.change((await orderOnDelivery()).id, { to: 'shipped' })
+      await submit('order.collect', { order: ready.id, by })
     },
     'review.end': {},
     'order.release': async () => {

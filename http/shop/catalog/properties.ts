@@ -36,7 +36,8 @@ const allProperties = Object.keys(usualNames) as Property[]
 const patterns =
   toNames(`abstract, animal, camouflage, checkered, chevron, damask, dots, floral, geometric, hearts,
   leaves, logo, paisley, plaid, solid, stars, striped, text, tie dye, geblumt, geblümt, gepunktet, gestreift,
-  kariert, einfarbig, fleuri, raye, rayé, rayures, uni, rayas, cuadros, liso, floreale, righe, gestreept, geruit`)
+  kariert, einfarbig, fleuri, raye, rayé, rayures, uni, rayas, cuadros, liso, floreale, righe,
+  gestreept, geruit`)
 
 /**
  * Returns the key of a product's metadata whose value names the option or attribute with a property. For
@@ -55,7 +56,7 @@ export function findUsualProperty(name: string): Property | undefined {
 }
 
 /**
- * Returns the property of an option that is a kind of color or size, such as "Fabric color" or "Rahmengröße".
+ * Returns the property of an option for a kind of color or size, such as "Fabric color" or "Rahmengröße".
  * "Color temperature" is none, and neither is "Light color" with the value "2700 K".
  */
 function findKindOfProperty(name: string, values: readonly string[]): Property | undefined {

@@ -92,6 +92,7 @@ test.each([
     currency: initialCurrency(code),
     timeZone: 'UTC',
     checkCurrency: () => undefined,
+    sellsGiftCards: false,
     ambiguities: new Map(),
   }
   const values = new ValueReader(

@@ -48,11 +48,13 @@ export function toPropertyKey(property: string): string {
 }
 
 /**
- * Returns the property that a whole name usually means. A note in parentheses, as in "Size (EU)", is ignored.
+ * Returns the property that a whole name usually means. A note in parentheses is ignored after a size, as in
+ * "Size (inches)", or if it is an abbreviation, as in "Color (RAL)". "Color (temperature)" is no color.
  */
 export function findUsualProperty(name: string): Property | undefined {
   const key = toNameKey(name.normalize().replace(/\([^()]*\)\s*$|:\s*$/, ''))
-  return allProperties.find((property) => usualNames[property].has(key))
+  const found = allProperties.find((property) => usualNames[property].has(key))
+  return found === 'size' || !/\([^()]*\p{Ll}{3}/u.test(name) ? found : undefined
 }
 
 /**

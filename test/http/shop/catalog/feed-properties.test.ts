@@ -103,6 +103,14 @@ test('a whole name goes before a kind of color or size, and a kind of color need
   expect(await listItems(app)).toEqual(['color Blue', 'size XL', 'color Blue', ''])
 })
 
+test('a word in parentheses changes the meaning of any name but a size', async () => {
+  const { app } = await startShop()
+  await put(app, 'a', { 'Color (temperature)': ['2700 K'], 'Material (thickness)': ['3 mm'] })
+  await put(app, 'b', { 'Color (RAL)': ['Blue'] })
+  await put(app, 'c', { 'Size (inches)': ['12'] })
+  expect(await listItems(app)).toEqual(['', 'color Blue', 'size 12'])
+})
+
 test.for([
   ['Color', ['Blue', 'Light blue'], ['Blue', 'Light blue'], ['color Blue', 'color Light blue']],
   ['Color', ['Black', 'Pink'], ['No. 1', '2'], ['', '']],

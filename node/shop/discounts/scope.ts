@@ -75,12 +75,23 @@ function readItems(
   })
 }
 
+/** The filters of the collections that have been read, by handle. Null means that a collection has none. */
+export type FilterCache = Map<string, CollectionSummary['filter']>
+
 /** Returns the items that are in a collection, as a set that has the bit `1n << index` for each. */
-function findMembers({ records }: ScopeRows, handle: string, items: readonly (Item | null)[]): bigint {
+function findMembers(
+  { records }: ScopeRows,
+  handle: string,
+  items: readonly (Item | null)[],
+  filters: FilterCache,
+): bigint {
   const { kind } = collectionRecords
-  const stored = JSON.parse(records.getJson(kind, handle) ?? 'null') as CollectionSummary | null
+  const filter = filters.getOrInsertComputed(
+    handle,
+    () => (JSON.parse(records.getJson(kind, handle) ?? 'null') as CollectionSummary | null)?.filter ?? null,
+  )
   const isMember = (item: Item): boolean => {
-    if (stored?.filter) return item.matches(stored.filter)
+    if (filter) return item.matches(filter)
     item.chosenBy ??= new Set(records.listNaming(kind, toProductId(records, item.handle)).map(({ id }) => id))
     return item.chosenBy.has(handle)
   }
@@ -109,12 +120,13 @@ export type Scope<Line> = {
 /**
  * Creates the scope of some lines, which is valid until the rows change. It reads each product and each
  * collection once, and tests each line against each collection once, however many discounts list that
- * collection. The lines' prices are in `currency`.
+ * collection. The lines' prices are in `currency`. Scopes of the same rows can share their `filters`.
  */
 export function createScope<Line extends ScopeLine>(
   rows: ScopeRows,
   lines: readonly Line[],
   currency?: SellingCurrency,
+  filters: FilterCache = new Map(),
 ): Scope<Line> {
   let read: readonly (Item | null)[] | undefined
   const membersByCollection = new Map<string, bigint>()
@@ -123,7 +135,9 @@ export function createScope<Line extends ScopeLine>(
     const items = (read ??= readItems(rows, lines, currency))
     let members = 0n
     for (const handle of collections ?? [])
-      members |= membersByCollection.getOrInsertComputed(handle, () => findMembers(rows, handle, items))
+      members |= membersByCollection.getOrInsertComputed(handle, () =>
+        findMembers(rows, handle, items, filters),
+      )
     const digits = members.toString(2)
     return lines.filter((_line, index) => {
       const item = items[index]

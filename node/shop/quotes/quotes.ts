@@ -10,7 +10,7 @@ import {
   type DiscountRefusal,
 } from '#node/shop/discounts/discount.ts'
 import type { DiscountService } from '#node/shop/discounts/discounts.ts'
-import { createScope } from '#node/shop/discounts/scope.ts'
+import { createScope, type FilterCache } from '#node/shop/discounts/scope.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { StockRows } from '#node/shop/stock/stock-table.ts'
@@ -91,6 +91,8 @@ export class QuoteService {
    */
   readonly #refusedAtMs = new LruMap<UserId, number>(refusedUsersMax)
   #isPayable: PayableCheck = () => true
+  /** The collections' filters as of a log index. Each card of a list tests up to 1,000 of them. */
+  #advertised = { index: -1, filters: new Map() as FilterCache }
 
   /**
    * Returns the active promotions that an order of only this variant can earn, if it is large enough. A
@@ -107,7 +109,9 @@ export class QuoteService {
     read: (variant: VariantId): Advertised[] => {
       const { shop } = this.#context
       if (shop.pricing.isGiftCard(variant)) return []
-      const scope = createScope(shop, [{ variant }])
+      const index = shop.records.newestIndex()
+      if (index !== this.#advertised.index) this.#advertised = { index, filters: new Map() }
+      const scope = createScope(shop, [{ variant }], undefined, this.#advertised.filters)
       const canEarn = ({ value }: Discount): boolean => {
         if (value.type === 'free-shipping') return shop.pricing.requiresShipping(variant)
         if (value.type !== 'gift') return true

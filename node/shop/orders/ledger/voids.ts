@@ -32,7 +32,8 @@ function dependsOn(event: HistoryEvent, { lines, shipping }: Credit): boolean {
   const credit = getCredit(event)
   if (event.kind === 'edited') return true
   if (credit === undefined) return false
-  const sharesLine = credit.lines.some(({ line }) => lines.some((one) => one.line === line))
+  const own = new Set(lines.map(({ line }) => line))
+  const sharesLine = credit.lines.some(({ line }) => own.has(line))
   return sharesLine || (credit.shipping !== null && shipping !== null)
 }
 
@@ -49,14 +50,6 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
   if (credit === undefined || event!.kind === 'edited')
     return { problem: 'this history entry has no credit or write-off that can be voided' }
   if (refunding > 0) return { problem: 'a refund of the order is still in progress' }
-  const before = countFulfillable(order)
-  const after = countFulfillable(withPlanned(order, { status: 'voided', voids: index }))
-  const isUnshipping = order.lines.some(
-    (one, line) => one.requiresShipping !== false && after[line]! > before[line]!,
-  )
-  const plan: Plan = { voids: index, ...(isUnshipping && { isUnshipping }) }
-  const planned = withPlanned(order, { status: 'voided', ...plan })
-  const voided = { ...planned, status: getLedger(planned).status }
   // A credit can't be voided if a later history entry depends on it. The check is looser if the credit is for
   // items returned in an exchange, because the customer has simply kept those items. Only a later credit that
   // was reduced because of earlier credits then prevents the void.
@@ -65,8 +58,18 @@ export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejecti
       ? sumGross(getCredit(one)?.unassigned ?? []) < 0
       : isShortened(getCredit(one)) || dependsOn(one, credit),
   )
-  if (!isSale(voided.status) || isNeeded)
-    return { problem: 'this credit can’t be voided, because a later change of the order depends on it' }
+  const needed = { problem: 'this credit can’t be voided, because a later change of the order depends on it' }
+  // Return before the replays below, because an order's page asks about each of its credits.
+  if (isNeeded) return needed
+  const before = countFulfillable(order)
+  const after = countFulfillable(withPlanned(order, { status: 'voided', voids: index }))
+  const isUnshipping = order.lines.some(
+    (one, line) => one.requiresShipping !== false && after[line]! > before[line]!,
+  )
+  const plan: Plan = { voids: index, ...(isUnshipping && { isUnshipping }) }
+  const planned = withPlanned(order, { status: 'voided', ...plan })
+  const voided = { ...planned, status: getLedger(planned).status }
+  if (!isSale(voided.status)) return needed
   const earlier = countUnshipped(order)
   const overshipped = countOvershipped(order)
   const shipsTwice = countUnshipped(voided).some(

@@ -4,6 +4,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { catalogVersionSizeBytesMax } from '#node/shop/catalog/apply.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { RecordsTable } from '#node/shop/records/records-table.ts'
 import { optionValuesMax } from '#node/shop/search/product-query.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
 import { asAdmin, fetchFrom, shareStockedShop, startShop, type TestNode } from '#test/fixtures/shop.ts'
@@ -138,4 +139,26 @@ test('the export of the largest product can be imported', async () => {
     const { json, text } = await fetchFrom(app, '/api/admin/import', { headers: asAdmin, body, type })
     expect(json, text.slice(0, 500)).toMatchObject({ unchanged: 1 })
   }
+})
+
+test('products share one reading of a promotion’s collection until it changes', async () => {
+  // The test's node binds the methods of its tables when it starts.
+  using reads = vi.spyOn(RecordsTable.prototype, 'getJson')
+  const { app } = await startShop()
+  for (const name of names(3)) await put(app, name, {}, { category: 'Socks' })
+  const collect = (category: string) =>
+    write(app, 'PUT', 'collections/chosen', { title: 'Chosen', filter: { categories: [category] } })
+  await collect('Hats')
+  const promotion = { automatic: true, title: 'Sock week', value: { type: 'multi-buy', buy: 3, pay: 2 } }
+  await write(app, 'PUT', 'discounts/SOCKS', { ...promotion, collections: ['chosen'] })
+  const read = async (name: string) => (await fetchFrom(app, `/products/${name}`)).text
+  expect(await read('n00')).not.toContain('Sock week')
+  const countReads = () => reads.mock.calls.filter(([kind]) => kind === 'collections').length
+  await collect('Socks')
+  reads.mockClear()
+  expect(await read('n00')).toContain('Sock week')
+  const afterFirst = countReads()
+  expect(afterFirst).toBeGreaterThan(0)
+  for (const name of ['n01', 'n02']) expect(await read(name)).toContain('Sock week')
+  expect(countReads()).toBe(afterFirst)
 })

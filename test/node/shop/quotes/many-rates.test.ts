@@ -2,9 +2,11 @@ import { expect, test, vi } from 'vitest'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { addToTotals } from '#node/shop/invoices/invoice-totals.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { planEntryVoid } from '#node/shop/orders/ledger/voids.ts'
 import { computeCredit, computeRemainder } from '#node/shop/quotes/credits.ts'
 import { findTaxClass } from '#node/shop/quotes/tax-rate.ts'
 import { allocateTaxes, computeTotals } from '#node/shop/quotes/totals.ts'
+import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
 
 test('splitting the taxes of 500 lines with 500 rates does not read each part for each rate', () => {
   const lines = Array.from({ length: 500 }, (_, at) => ({
@@ -61,4 +63,16 @@ test('booking an invoice with 500 rates does not read all rates for each rate', 
   addToTotals({ run } as unknown as Connection, invoice as Invoice, [])
   expect(run).toHaveBeenCalledTimes(500)
   expect(reads).toBeLessThan(500 * 5)
+})
+
+test('a credit on which a later one depends is refused a void without replaying the units', () => {
+  const shop = new LedgerShop()
+  const id = shop.change(shop.create({ mug: 5 }), 'paid')
+  const credit = { to: 'credited' as const, lines: [{ line: 0, quantity: 1 }] }
+  shop.change(id, credit, credit)
+  const order = shop.get(id)
+  using replays = vi.spyOn(order.lines, 'map')
+  const plan = planEntryVoid(order.history.length - 2, order)
+  expect(plan).toEqual({ problem: expect.stringContaining('depends on it') })
+  expect(replays).not.toHaveBeenCalled()
 })

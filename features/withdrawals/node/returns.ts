@@ -62,10 +62,17 @@ export function countOffered(
   nowMs: number,
 ): number[] {
   const isOffered = days > 0 && order.contact?.email && !order.erasure && !isCardPurchase(order)
+  const shipments = listShipments(order).map((one) => ({ ...one, endMs: findPeriodEndMs(order, one, days) }))
   const recent = sumByLine(
     order,
-    listShipments(order).flatMap((one) => (nowMs <= findPeriodEndMs(order, one, days) ? one.lines : [])),
+    shipments.flatMap(({ endMs, lines }) => (nowMs <= endMs ? lines : [])),
   )
+  // A return from after the last period that has ended can only have named units that are still in time.
+  const endedMs = shipments.findLast(({ endMs }) => endMs < nowMs)?.endMs
+  for (const one of withdrawals)
+    // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
+    if (endedMs && Date.parse(one.receivedAt) > endedMs && one.return && !one.return.isDeclined)
+      for (const { line, quantity } of one.return.items) recent[line] = Math.max(0, recent[line]! - quantity)
   return countUnnamed(order, withdrawals).map((units, line) =>
     isOffered && order.lines[line]!.requiresShipping !== false ? Math.min(units, recent[line]!) : 0,
   )

@@ -169,6 +169,24 @@ describe('a request', () => {
     expect({ inTime: after(30.9), late: after(31.1) }).toEqual({ inTime: [2], late: [0] })
   })
 
+  test('can’t name the unit of an older parcel by asking again', async () => {
+    const { app, id, ask } = await start({ shipped: 1 })
+    await app.node.orders.change(id, { to: 'shipped' })
+    await ask([one])
+    const { order } = await app.node.orders.get(id)
+    const { items } = await app.node.withdrawals.list({ order: id, limit: 10 })
+    // The parcels leave on January 1 and on March 1, and the second request comes on March 10.
+    const history = order.history.map((entry) =>
+      entry.status === 'shipped' ? { ...entry, at: '2026-03-01T00:00:00.000Z' } : entry,
+    )
+    const offerAfter = (receivedAt: string) =>
+      countOffered({ ...order, history }, [{ ...items[0]!, receivedAt }], 30, Date.parse('2026-03-10'))
+    expect({ ofFirstParcel: offerAfter('2026-01-10'), ofSecondParcel: offerAfter('2026-03-05') }).toEqual({
+      ofFirstParcel: [1],
+      ofSecondParcel: [0],
+    })
+  })
+
   test('is recorded once if two nodes race, and its refund is confirmed once across a failover', async () => {
     const { app, apps } = await stockedShop({ nodes: 3 })
     await offerReturns(app)

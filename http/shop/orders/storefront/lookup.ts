@@ -73,6 +73,7 @@ export function foundOrderView(shop: AppContext, found: OrderReadResult, documen
   const body = html`<section class="order" data-status="${order.status}">
     ${staleNotice(i18n, found)} ${headline(shop, order)} ${paymentNotice(shop, order)}
     ${orderContents(shop, order)} ${orderHistory(i18n, order)} ${documents || finePrint(i18n.t('find.less'))}
+    ${finePrint(i18n.t('find.more'))}
   </section>`
   return { title: order.number ?? '', body }
 }

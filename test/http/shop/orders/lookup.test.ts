@@ -23,6 +23,11 @@ async function setUp() {
   return { app, order, visitor, lookUp, token }
 }
 
+test('the lookup says where to ask for a return', async () => {
+  const { lookUp } = await setUp()
+  expect((await lookUp()).text).toContain('such as a return, open the link in the latest email')
+})
+
 /** Fills every field that is not for others, and one that a later release may add. */
 function addSecrets(order: OrderRecord): OrderRecord {
   const later = { later: 'secret-later' }

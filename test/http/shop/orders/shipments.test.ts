@@ -199,7 +199,7 @@ test('bulk “Mark as paid” records each payment once, and skips an order whos
     '/admin/orders/paid',
     Object.fromEntries(orders.map(({ id }) => [`pick.${id}`, 'on'])),
   )
-  expect(text).toContain(`>$${((2 * orders[0].total) / 100).toFixed(2)}</output>`)
+  expect(text).toMatch(/>\$225\.60<\/output\s*>/)
   await app.node.orders.change(orders[1].id, { to: 'paid', reference: 'part', amount: 100 })
   for (let time = 0; time < 2; time += 1)
     expect((await clerk.post('/admin/orders/paid', readFormFields(text, 'selectable'))).text).toContain(

@@ -72,6 +72,8 @@ describe('a scanner', needs(chromium), () => {
     expect(await scan(page, barcodes.MUG)).toContain('Take the extra unit out')
     expect(await scan(page, 'TEE-Y')).toBe('TEE-Y is not to be packed for this order.')
     expect(await page.locator('.refused').isVisible()).toBe(true)
+    expect(await page.getByText('Unsaved changes').isVisible()).toBe(false)
+    expect(await page.getByPlaceholder('Scan or type a code').isVisible()).toBe(true)
     if (shots) await page.screenshot({ path: join(shots, 'packing-refused.png'), fullPage: true })
     expect(await scan(page, next.number)).toContain('is another order')
     expect(await scan(page, order.number)).toContain('Items are missing')
@@ -81,6 +83,12 @@ describe('a scanner', needs(chromium), () => {
     expect(await scan(page, `${barcodes.MUG}\n`)).toContain('Take the extra unit out')
     expect(requests).toEqual([])
     expect(await findings(page)).toEqual([])
+    // Only the server knows the items that are not in the order. The packed units stay counted.
+    for (const code of [`0${barcodes['TEE-Y']}`, 'tee-z']) {
+      await leave(page, page.keyboard.type(`${code}\n`))
+      expect(await page.locator('.refused').innerText()).toContain(`${code} is an item, and no label`)
+      expect(await scan(page, order.number)).toContain('Scan the label')
+    }
     await leave(page, page.keyboard.type('00340434161094042557\n'))
     expect(await order.read()).toMatchObject({
       status: 'shipped',
@@ -90,9 +98,11 @@ describe('a scanner', needs(chromium), () => {
     await leave(page, page.keyboard.type(`${next.number}\n`))
     await leave(page, page.keyboard.type(`CAP\n${next.number}\n${next.number}\n`))
     expect(await next.read()).toMatchObject({ status: 'shipped' })
+    expect((await next.read())['shipment']?.['tracking']).toBeUndefined()
+    expect(await page.locator('#scan-status').innerText()).toContain(`${next.number} is done`)
     await leave(page, page.keyboard.type(`${next.number}\n`))
     expect(await page.locator('.refused').innerText()).toContain('Don’t pack this order')
-    expect(errors).toEqual([])
+    expect(errors.filter((error) => !/status of 400|navigator.vibrate/.test(error))).toEqual([])
   })
 
   test('does not guess between variants with one barcode, and ships a part only on purpose', async () => {

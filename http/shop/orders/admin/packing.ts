@@ -9,6 +9,7 @@ import { paragraph, quietNotice, smallText, table, textLink } from '#http/core/u
 import { checkable, type Content, type FormState } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { parseProducts, toProductQuery } from '#http/shop/catalog/actions.ts'
 import { toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
 import { lineMetadataHtml, orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
@@ -50,15 +51,16 @@ function itemsTable(shop: AppContext, order: OrderRecord, state: FormState): Htm
       codes.length === 0
         ? t('It has no code. Enter its quantity.')
         : isShared && t('Other variants have the same code. Check the item.')
+    // A scan of an unreleased item is refused. To ship the item early, staff enter its quantity.
+    const release = shop.node.orders.findRelease(line.variant)
     const name = `ship-${index}`
     const item = html`<span
-        data-codes="${JSON.stringify(codes)}"
+        data-codes="${JSON.stringify(release ? [] : codes)}"
         data-variant="${line.variant}"
         data-title="${line.title}"
         >${line.title}</span
       >${smallText([sku, barcode, line.isGift && t('Gift')].filter(Boolean).join(' · '))}
-      ${lineMetadataHtml(shop, order, index)}
-      ${releaseWarning(shop, shop.node.orders.findRelease(line.variant))}
+      ${lineMetadataHtml(shop, order, index)} ${releaseWarning(shop, release)}
       ${remark && html`<small class="error">${remark}</small>`}`
     return [[item, unitsInput({ ...state, typed: { [name]: '0', ...state.typed } }, name, line.title, units)]]
   })
@@ -76,7 +78,8 @@ function toView(message: string, isRefused: boolean, content: Content = '', orde
           id="scan"
           name="order"
           data-order="${order}"
-          aria-label="${t('Scanned code')}"
+          aria-label="${t('Scan or type a code')}"
+          placeholder="${t('Scan or type a code')}"
           autocomplete="off"
           autocapitalize="off"
           autofocus
@@ -159,10 +162,28 @@ async function show(visit: AdminVisit): Promise<View> {
     : await orderView(visit, { order, stale: found!.stale })
 }
 
+/**
+ * Returns whether a code is a SKU or a barcode in the catalog. The browser knows only the order's own codes,
+ * and can't tell others by their form, because one in ten tracking numbers of 12 digits is also a valid UPC.
+ */
+async function isItemCode({ node: { search } }: AppContext, code: string): Promise<boolean> {
+  await search.preparingLists(code)
+  const normalize = (text?: string | null) => text?.replace(/^0+|[\s-]/g, '').toUpperCase()
+  return parseProducts(search.products(toProductQuery({ q: code, limit: 10 }))).some(({ variants }) =>
+    variants.some(({ sku, barcode }) => [sku, barcode].map(normalize).includes(normalize(code))),
+  )
+}
+
 async function submit(visit: AdminVisit): Promise<View | Response> {
   const { shop, context } = visit
   const id = pathOrder(context)
   const typed = await readForm(context)
+  const { tracking: code, ...packed } = typed
+  if (code && (await isItemCode(shop, code))) {
+    const error = t('{code} is an item, and no label. Take it out, and scan the slip again.', { code })
+    const state = { typed: packed, optional: '' }
+    return { ...(await orderView(visit, await shop.node.orders.get(id), state, error)), status: 400 }
+  }
   const failure = await submitOrderForm(visit, id, typed)
   const found = await shop.node.orders.get(id)
   if (failure === null) return seeOther(shop, `${packingPath}?done=${found.order.number}`)

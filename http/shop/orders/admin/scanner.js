@@ -66,7 +66,7 @@ function showProgress() {
 function scanSlip(number, tracking) {
   if (number.toUpperCase() !== scanInput?.dataset.order) report('otherOrder', number)
   else if (partialBox.validity.valueMissing) report('missing')
-  else if (tracking === null) shipForm?.requestSubmit()
+  else if (tracking === null) shipForm?.requestSubmit(shipForm.querySelector('button'))
   else {
     report('label', '', true)
     tracking.focus()
@@ -141,10 +141,11 @@ addEventListener('keydown', (event) => {
   typedKeys = usKeys = ''
   const isInTracking = scanInput !== null && input.name === 'tracking'
   if (input === scanInput || isInTracking) {
+    // Empty the field first, or a slip that ships the order would become its tracking number.
+    input.value = ''
     // Ignore an empty code, because some scanners send Enter twice.
-    const isHandled = code === '' || (shipForm !== null && scanCode(code, isInTracking))
-    if (isHandled) event.preventDefault()
-    input.value = isHandled ? '' : code
+    if (code === '' || (shipForm !== null && scanCode(code, isInTracking))) event.preventDefault()
+    else input.value = code
   } else if ((!isInField || input.type === 'search') && slipPattern.test(code)) {
     event.preventDefault()
     location.assign(`/admin/orders/pack?order=${code}`)

@@ -140,6 +140,7 @@ export type SharedContext = Pick<
       NodeApi['stock'],
       'isSoldOut' | 'isLow' | 'isBackordered' | 'wasAnySoldOut' | 'todayMs'
     >
+    readonly orders: Pick<NodeApi['orders'], 'today'>
     readonly isCopy: NodeApi['isCopy']
     readonly gateways: Pick<NodeApi['gateways'], 'listBrands'>
     readonly settings: Pick<NodeApi['settings'], 'read'>

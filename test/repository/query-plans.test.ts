@@ -92,6 +92,8 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
     { payment: 'paid' },
     { open: 'any' },
     { open: 'to-ship' },
+    { pickup: 'to-collect' },
+    { pickup: 'none' },
     { open: 'shipped-unpaid' },
     { open: 'awaiting-return' },
     { number: 'S-1' },

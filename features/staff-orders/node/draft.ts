@@ -57,6 +57,8 @@ export const draftSchema = z.object({
     )
     .max(orderLinesMax),
   personalKeys: personalKeysSchema,
+  /** From `findCommandDay`. */
+  today: z.iso.date().optional(),
   /**
    * Defaults to the method of the edited or exchanged order, or else to the first method offered. With
    * `shippingPrice`, it may be any name.

@@ -185,7 +185,7 @@ function describeLines(
       isGift: part.isGift,
     }
   })
-  return planFulfillment(tables, added).lines.map(
+  return planFulfillment(tables, added, subject.draft.today).lines.map(
     ({ backordered: late = 0, requiresShipping, releaseDate, catalogPrice, isGift, ...line }, index) => {
       const { quantity, origin, taken } = parts[index]!
       const old = findOld(parts[index]!)

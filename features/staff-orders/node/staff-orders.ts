@@ -6,6 +6,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
+import { findCommandDay } from '#node/shop/orders/placing/today.ts'
 import { SoukError } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId } from '#util/ids.ts'
 import { createOrder, editOrder, loadSubject, requestPayment, setPaymentMethod } from './commands.ts'
@@ -34,9 +35,12 @@ function hashDraft({
 /** Creates, edits and exchanges orders for staff. The returned orders have no personal data. */
 export class StaffOrderService {
   readonly #log: Core['log']
+  readonly #withDay: (draft: Draft) => Draft
 
-  constructor({ log, stores, clusterTime }: Core<OrderRows>) {
+  constructor(context: Core<OrderRows>) {
+    const { log, stores, clusterTime } = context
     this.#log = log
+    this.#withDay = (draft) => ({ ...draft, ...findCommandDay(context, draft) })
     log.handleQuery(previewQuery, (draft) => {
       const subject = loadSubject(stores.shop, draft)
       if (subject === null) return null
@@ -73,7 +77,12 @@ export class StaffOrderService {
    */
   async create(draft: Draft, key: string, by: string): Promise<OrderRecord> {
     const id = computeOrderId(`staff ${by}` as UserId, key)
-    return await this.#log.submit(createOrder, { id, draft, hash: hashDraft(draft), by })
+    return await this.#log.submit(createOrder, {
+      id,
+      draft: this.#withDay(draft),
+      hash: hashDraft(draft),
+      by,
+    })
   }
 
   /**
@@ -81,7 +90,7 @@ export class StaffOrderService {
    * effect. Throws the same errors as `create`.
    */
   async edit(draft: Draft & { edit: { revision: number } }, by: string): Promise<OrderRecord> {
-    return await this.#log.submit(editOrder, { draft, hash: hashDraft(draft), by })
+    return await this.#log.submit(editOrder, { draft: this.#withDay(draft), hash: hashDraft(draft), by })
   }
 
   /**

@@ -23,8 +23,11 @@ export function getBackorderDate({ node }: SharedContext): string {
  * Returns the instant at which a variant is released, if it can be pre-ordered today. That date replaces the
  * estimate for a backorder.
  */
-export function findPreorderDate({ node: { stock }, i18n }: SharedContext, variant: Variant): string | null {
-  const day = findRelease(variant.releaseDate, stock.todayMs)
+export function findPreorderDate(
+  { node: { orders, stock }, i18n }: SharedContext,
+  variant: Variant,
+): string | null {
+  const day = findRelease(variant.releaseDate, orders.today)
   return day && !stock.isSoldOut(variant.id) ? toStartOfDay(day, i18n.timeZone) : null
 }
 

@@ -52,7 +52,7 @@ async function loadDashboard(shop: AppContext) {
     shop.node.review.get({ isLinearizable: false }).catch(ignoreExpected),
     shop.node.gateways.status(),
     orders.summary(toSummaryQuery(nowMs, daysShown, timeZone)).catch(ignoreExpected),
-    orders.list({ open: 'to-ship', oldest: true, limit: ordersShown }).catch(ignoreExpected),
+    orders.list({ open: 'to-ship', pickup: 'none', oldest: true, limit: ordersShown }).catch(ignoreExpected),
     orders.list({ status: 'refused', limit: refusedShown }).catch(ignoreExpected),
   ])
   const isRecent = (iso: string): boolean => nowMs - Date.parse(iso) < recentMs
@@ -82,11 +82,12 @@ function changeText(now: number, before: number): string {
  * Renders the number of orders that are to be shipped, on hold or awaiting payment, each as a link to its
  * list. The tasks of other features follow.
  */
-function tasksHtml({ toShip, awaitingPayment, onHold }: OrderSummary, others: Content): Html {
+function tasksHtml({ toShip, toPrepare = 0, awaitingPayment, onHold }: OrderSummary, others: Content): Html {
   const task = (open: OpenOrders, count: number, text: string) => taskLink(listHref(open), count, text)
   return html`<div class="tasks">
     ${toShip === 0 ? emptyState(t('Nothing to ship')) : ''}
     ${task('to-ship', toShip, t('{count, plural, one {order} other {orders}} to ship', { count: toShip }))}
+    ${taskLink(`${listHref('to-ship')}&pickup=to-collect`, toPrepare, t('{count, plural, one {pickup} other {pickups}} to prepare', { count: toPrepare }))}
     ${task('on-hold', onHold, t('on hold'))}
     ${task('awaiting-payment', awaitingPayment, t('awaiting payment'))} ${others}
   </div>`

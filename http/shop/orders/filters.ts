@@ -51,9 +51,12 @@ export const orderFilterQuery = z.object({
   ),
   shippingMethod: z.string().min(1).max(200).optional().describe('The exact name of the shipping method'),
   pickup: z
-    .enum(['to-collect', 'ready'])
+    .enum(['to-collect', 'ready', 'none'])
     .optional()
-    .describe('`ready` has the orders with `awaitsPickup`, and `to-collect` also the open pickups'),
+    .describe(
+      '`ready` has the orders with `awaitsPickup`, and `to-collect` also the open pickups. ' +
+        '`none` leaves out all pickups',
+    ),
   q: z
     .string()
     .min(1)

@@ -43,10 +43,11 @@ const placeResult = orderRecordSchema.extend({ tags: z.array(tagSchema) })
  */
 export const placeOrder = command('order.place', {
   level: 1,
-  body: placeBody,
+  /** `today` comes from `findCommandDay`. */
+  body: placeBody.extend({ today: z.iso.date().optional() }),
   result: placeResult,
-  apply(rows: OrderRows, { intent }, position) {
-    const outcome = applyOrderPlace(rows, intent, position)
+  apply(rows: OrderRows, { intent, today }, position) {
+    const outcome = applyOrderPlace(rows, intent, position, today)
     // Mark a free order that needs no parcel as `shipped` at once. The exception is an order that takes
     // tracked stock, or uses a discount code with limited uses. That order stays open, so that it still
     // counts toward its shopper's limits on unpaid orders.

@@ -168,6 +168,15 @@ export const ordersModule = defineModule({
         additive: `CREATE INDEX orders_awaiting_pickup ON orders (json_type(json, '$.awaitsPickup'))
           WHERE json_type(json, '$.awaitsPickup') IS NOT NULL`,
       },
+      {
+        level: 4,
+        additive: `CREATE INDEX open_pickups
+          ON orders (iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(status = 'placed'
+          AND json_extract(json, '$.total') > 0,
+          iif(json_type(json, '$.requiresShipping') IS NOT NULL, 'no-parcel',
+          ifnull(json_extract(json, '$.paymentMethod'), 'none')), 'paid')))
+          WHERE status IN ('placed', 'paid') AND json ->> '$.quote.shippingMethod.pickup' IS NOT NULL`,
+      },
     ],
     local: [
       `CREATE TABLE outbox (

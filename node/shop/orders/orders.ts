@@ -9,6 +9,7 @@ import { SoukError, rethrowAfterSideEffect, isSoukError } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId, VariantId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
+import { trackValue } from '#util/read-set.ts'
 import { findRelease } from '#util/release-date.ts'
 import { inReviewProblem } from './changes/apply-change.ts'
 import { issueHeldInvoices } from './changes/expiry.ts'
@@ -45,6 +46,7 @@ import { orderChanged } from './placing/insert.ts'
 import { Outbox } from './placing/outbox.ts'
 import { followOrderOutcomes } from './placing/outcome-puller.ts'
 import { handleSoldOutQuery, readAvailabilityIndex } from './placing/sold-out.ts'
+import { readToday } from './placing/today.ts'
 import { watchLastUnits } from './placing/troubles.ts'
 import { OrderReads } from './reads/reads.ts'
 import { OrderSubscriptions } from './reads/subscriptions.ts'
@@ -359,9 +361,11 @@ export class OrderService {
 
   /** Returns the release date that a new order of a variant would be promised, if it is a pre-order. */
   findRelease(variant: VariantId): string | undefined {
-    const { shop, clusterTime } = this.#context
-    return findRelease(shop.pricing.releaseDate(variant), () => clusterTime.calendarMs())
+    return findRelease(this.#context.shop.pricing.releaseDate(variant), this.today)
   }
+
+  /** Returns the day in the shop's time zone. A cached page that reads it is rendered again on the next day. */
+  readonly today = trackValue(() => readToday(this.#context))
 
   /** Replaces an order's contact. Throws like `change`. */
   async correctContact(id: OrderId, correction: Omit<CorrectionBody, 'order'>): Promise<OrderRecord> {

@@ -132,8 +132,8 @@ export const orderPageQuerySchema = z.object({
   discount: discountCodeSchema.optional(),
   /** The exact name of the shipping method. Like `pickup`, it needs feature level 4. */
   shippingMethod: text().max(200).optional(),
-  /** Only the pickups that are still `to-collect`, or only those of them that have goods `ready`. */
-  pickup: z.enum(['to-collect', 'ready']).optional(),
+  /** Only the pickups that are still `to-collect`, only those of them that have goods `ready`, or `none`. */
+  pickup: z.enum(['to-collect', 'ready', 'none']).optional(),
   /** Words that the order must contain; see `createSearch`. */
   q: text().max(200).optional(),
   /** Bounds on `createdAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */

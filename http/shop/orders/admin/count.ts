@@ -7,12 +7,12 @@ import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
  */
 export function countOrders({ orders }: NodeApi): Promise<OrderSummary> {
   // Only the counts are needed, so ask for the sales from the year 9999 on. There are none to add up, which
-  // makes the query cheap: it only counts the entries of four indexes.
+  // makes the query cheap: it only counts the entries of indexes.
   return orders.summary({ from: '9999' })
 }
 
-/** Counts the orders that wait for staff: those to ship, and those on hold. */
+/** Counts the orders that wait for staff: those to ship or to prepare for pickup, and those on hold. */
 export async function countOpenOrders(node: NodeApi): Promise<number> {
-  const { toShip, onHold } = await countOrders(node)
-  return toShip + onHold
+  const { toShip, toPrepare = 0, onHold } = await countOrders(node)
+  return toShip + toPrepare + onHold
 }

@@ -14,6 +14,7 @@ import {
   type HistoryEvent,
 } from '#node/shop/orders/ledger/events.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import { isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
@@ -74,10 +75,13 @@ function describeEvent(order: OrderRecord, shown: HistoryEvent): string {
     return hasShipment(order)
       ? t('Completed, with nothing left to ship')
       : t('Completed, with nothing to ship')
+  const isReady = isPickup(order) && (kind === 'shipped' || kind === 'partially-shipped')
   const event =
     kind === 'refund-voided' && shown.voids
       ? t('Refund and its credit voided')
-      : t(labels[kind][0], 'exchange' in shown ? shown.exchange : {})
+      : isReady
+        ? t('Made ready for pickup')
+        : t(labels[kind][0], 'exchange' in shown ? shown.exchange : {})
   // A chargeback is made by the customer's bank, and not at the provider that reports it.
   if (by === 'system')
     return name === undefined || kind === 'charged-back' || kind === 'chargeback-reversed'

@@ -80,7 +80,14 @@ const filterNames = [
 ]
 const pageLength = 50
 
-type Count = 'toShip' | 'awaitingPayment' | 'onHold' | 'refundDue' | 'unresolved' | 'awaitingReturn'
+type Count =
+  | 'toShip'
+  | 'toPrepare'
+  | 'awaitingPayment'
+  | 'onHold'
+  | 'refundDue'
+  | 'unresolved'
+  | 'awaitingReturn'
 type StatusTab = {
   readonly label: string
   readonly list: FormValues
@@ -94,6 +101,7 @@ type StatusTab = {
 
 const statusTabs: readonly StatusTab[] = [
   { label: msg('To ship'), list: { open: 'to-ship' }, count: 'toShip', isPermanent: true },
+  { label: msg('Pickups to prepare'), list: { open: 'to-ship', pickup: 'to-collect' }, count: 'toPrepare' },
   {
     label: msg('Awaiting payment'),
     list: { open: 'awaiting-payment' },
@@ -118,6 +126,11 @@ const statusTabs: readonly StatusTab[] = [
 /** The query parameters that the order list's tabs set. */
 const tabParams = ['status', 'payment', 'open', 'pickup'] as const
 const noTab = { status: '', payment: '', open: '', pickup: '' }
+
+/** Keeps the pickups out of the tab “To ship”. The API's `to-ship` has them. */
+function omitPickups(filter: FormValues): FormValues {
+  return filter['open'] === 'to-ship' ? { pickup: 'none', ...filter } : filter
+}
 
 /**
  * Returns the order list's URL for a filter. It always includes `status`, even if empty (all orders), because
@@ -150,7 +163,7 @@ function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null, 
       href: listHref(filter, { ...noTab, ...list, sort }),
       text,
       isCurrent,
-      isTab: isPermanent || isCurrent || count > 0 || (hasPickups && list['pickup'] === 'to-collect'),
+      isTab: isPermanent || isCurrent || count > 0 || (hasPickups && label === 'Pickups'),
     }
   })
   const shown = links.filter(({ isTab }) => isTab)
@@ -263,7 +276,7 @@ function actionsHtml(shop: AppContext, staff: Staff, filter: FormValues): Html {
 function headActions(shop: AppContext, staff: Staff, filter: FormValues): Html {
   const link = (href: string, label: string): Html => buttonLink(href, label, 'secondary outline')
   const file = (label: string, format: string, options: Record<string, string> = {}): Html =>
-    textLink(`/admin/orders/export${toQueryString({ ...filter, format, ...options })}`, label)
+    textLink(`/admin/orders/export${toQueryString({ ...omitPickups(filter), format, ...options })}`, label)
   const files = [
     file('CSV', 'csv'),
     file(t('CSV with decimal commas'), 'csv', { decimalMark: 'comma' }),
@@ -345,7 +358,10 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const given = Object.fromEntries(
     Object.entries(nonEmptyQuery(context)).filter(([name]) => !Object.hasOwn(doneMessages, name)),
   )
-  const { local: _local, ...query } = checkQuery({ limit: String(pageLength), ...given }, adminOrdersQuery)
+  const { local: _local, ...query } = checkQuery(
+    { limit: String(pageLength), ...omitPickups(given) },
+    adminOrdersQuery,
+  )
   const [found, counts] = await Promise.all([
     shop.node.orders.list(toOrderQuery(shop, query, staff)),
     bestEffort(countOrders(shop.node)),
@@ -387,7 +403,10 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
 async function goToNeighbor({ shop, context, staff }: AdminVisit): Promise<Response> {
   const { order } = await shop.node.orders.get(pathOrder(context))
   const filter = restoreFilter(shop.cookies.read(context, filterCookie))
-  const { local: _local, ...given } = checkQuery({ ...filter, limit: String(pageLength) }, adminOrdersQuery)
+  const { local: _local, ...given } = checkQuery(
+    { ...omitPickups(filter), limit: String(pageLength) },
+    adminOrdersQuery,
+  )
   const { oldest = false, from = '', to = '~', ...query } = toOrderQuery(shop, given, staff)
   const isLater = oldest === (context.req.query('direction') !== 'previous')
   // Include the order's own millisecond in the period to search, because other orders may have been created

@@ -72,6 +72,7 @@ import {
   orderHref,
   describeFailure,
   explainNotPacked,
+  releaseWarning,
   refusalMessages,
   restockCheckbox,
   type Failure,
@@ -137,7 +138,8 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
         html`${title}${remark(sold !== title, sold)}<small>${sku}</small>${lineMetadataHtml(shop, order, line)}
         ${remark(requiresShipping === false, t('No shipping required'))} ${backorderRemark}
         ${remark(isGift, t('Gift'))}
-        ${releaseDate && smallText(t('Pre-order, promised for {day}', { day: formatRelease(branding.admin, releaseDate) }))}`,
+        ${releaseDate && smallText(t('Pre-order, promised for {day}', { day: formatRelease(branding.admin, releaseDate) }))}
+        ${releaseWarning(shop, shop.node.orders.findRelease(variant))}`,
         html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span> ${shippedRemark}`,
         i18n.money(unitPrice * quantity, currency),
       ]

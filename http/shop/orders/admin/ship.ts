@@ -12,7 +12,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { carrierNames, findCarrier, splitTracking, toTracking } from '#http/shop/orders/carriers.ts'
 import { shipmentFields } from '#http/shop/orders/schemas.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
-import { isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { awaitsRelease, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord, Tracking } from '#node/shop/orders/order.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
@@ -125,10 +125,12 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
 
 async function ship({ shop, staff, form }: OrderSelection, order: OrderRecord): Promise<void> {
   const { id } = order
+  const isEarly = awaitsRelease(shop, order)
   const obstacle = t('{reason}. To ship it anyway, open the order.', {
-    reason: explainNotPacked(order) ?? t('Not paid yet'),
+    reason: explainNotPacked(order) ?? (isEarly ? t('Pre-order') : t('Not paid yet')),
   })
-  if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) throw new SoukError('conflict', obstacle)
+  if (isEarly || (isOpenStatus(order.status) && !isReadyToShip(shop, order)))
+    throw new SoukError('conflict', obstacle)
   const shipment = parseTracking(form['carrier'], form[`tracking.${id}`])
   const command = computeCommandId('ship', [form['key'] ?? '', id, shipment])
   // Check the revision only if the order is placed, paid or shipped (`isSale`). For a canceled or refunded

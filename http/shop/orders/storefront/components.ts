@@ -18,7 +18,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '#http/shop/addresses/billing.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { itemTitle } from '#http/shop/carts/storefront/components.ts'
-import { describePreorder, formatRelease } from '#http/shop/catalog/backorders.ts'
+import { formatRelease } from '#http/shop/catalog/backorders.ts'
 import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
 import { translateOrder, withSoldTexts } from '#http/shop/orders/language.ts'
 import { nameMethod } from '#http/shop/orders/payment/brands.ts'
@@ -49,13 +49,12 @@ import {
   isPickup,
   pickLines,
   isCollected,
-  findPromisedRelease,
+  listUnshippedLines,
   isDelayed,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { indexBy } from '#util/lists.ts'
-import { findRelease } from '#util/release-date.ts'
 import { shortageText, unpaidLimitText } from './explanations.ts'
 import { shipmentsHtml } from './shipments.ts'
 
@@ -161,9 +160,12 @@ function describeWithdrawal(i18n: I18n, order: OrderRecord): string {
   return `${i18n.t('order.withdrawn')} ${isUnpaid(order) && !isCollected ? i18n.t('order.withdrawnUnpaid') : ''}`
 }
 
-/** Returns why an order comes later than usual, or ''. */
-export function describeDelay({ i18n, now }: AppContext, order: OrderRecord): string {
-  const release = findRelease(findPromisedRelease(order), now)
+/** Returns why an order comes later than usual, or ''. A release date is today's, and not the promised one. */
+export function describeDelay({ i18n, node }: AppContext, order: OrderRecord): string {
+  const release = listUnshippedLines(order)
+    .flatMap(({ variant }) => node.orders.findRelease(variant) ?? [])
+    .sort()
+    .at(-1)
   if (release) return i18n.t('backorder.preorderOrder', { day: formatRelease(i18n, release) })
   return isBackordered(order) ? i18n.t('backorder.order') : ''
 }
@@ -206,7 +208,7 @@ export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
 
 /**
  * Returns the detail text of an order line, such as `2 × $5.00`. While the order is open, the text also says
- * when a pre-order is released, or how many units are on backorder.
+ * the day that was promised for a pre-order, or how many units are on backorder.
  */
 export function describeLine(
   i18n: I18n,
@@ -216,7 +218,7 @@ export function describeLine(
   const { quantity, unitPrice, backordered = 0 } = line
   const text = line.isGift ? i18n.t('totals.gift') : `${quantity} × ${i18n.money(unitPrice, currency)}`
   if (line.releaseDate && (isOpenStatus(status) || line.requiresShipping === false))
-    return `${text} · ${describePreorder(i18n, line.releaseDate)}`
+    return `${text} · ${i18n.t('backorder.promised', { day: formatRelease(i18n, line.releaseDate) })}`
   return backordered > 0 && isOpenStatus(status)
     ? `${text} · ${i18n.t('backorder.units', { units: backordered })}`
     : text

@@ -144,6 +144,7 @@ export function applyOrderPlace(
   tables: OrderRows,
   intent: OrderIntent,
   position: EntryPosition,
+  today?: string,
 ): ApplyOutcome<PlaceResult> {
   const { atMs, index } = position
   const at = formatInstant(atMs)
@@ -165,12 +166,14 @@ export function applyOrderPlace(
   // Anybody can reserve limited stock or a limited discount code for free by choosing payment on delivery. So
   // such an order expires unless staff confirm or ship it in time.
   const needsConfirmation = isOnDelivery && rest > 0 && unpaidItems.length > 0
+  // `today` is missing if only a gift has a release date. The day of UTC then decides.
   const placed = withCustomerTexts(tables, {
     ...base,
-    ...planFulfillment(tables, [
-      ...withQuotedPrices(base.lines, amounts.quote),
-      ...listGiftLines(tables, amounts.quote),
-    ]),
+    ...planFulfillment(
+      tables,
+      [...withQuotedPrices(base.lines, amounts.quote), ...listGiftLines(tables, amounts.quote)],
+      today ?? at,
+    ),
     number: tables.orders.nextNumber(),
     status: 'placed',
     ...(isFurther(conversion) && { conversion }),

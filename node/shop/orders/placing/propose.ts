@@ -5,6 +5,7 @@ import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import type { CommandId, Tag } from '#util/ids.ts'
+import { findCommandDay } from './today.ts'
 
 /**
  * A committed order and the tags (ids) of the cart entries that it bought. They may differ from the entries
@@ -19,11 +20,16 @@ export type OrderResult = { readonly order: OrderRecord; readonly tags: readonly
  * refused.
  */
 export async function proposeOrder(
-  { log, clock, stores: { shop } }: OrderContext,
+  context: OrderContext,
   intent: OrderIntent,
   timeoutMs: number,
   evidence: OrderIntent | null = null,
 ): Promise<OrderResult> {
+  const {
+    log,
+    clock,
+    stores: { shop },
+  } = context
   // If this node already has the order, return it. An earlier attempt may have committed although its
   // response was lost.
   const own = shop.replicationMode() === 'log' ? shop.orders.get(intent.id) : null
@@ -47,7 +53,12 @@ export async function proposeOrder(
   const { tags, ...order } =
     refusal ??
     (await log
-      .propose(placeOrder, `order:${intent.id}` as CommandId, { intent }, options)
+      .propose(
+        placeOrder,
+        `order:${intent.id}` as CommandId,
+        { intent, ...findCommandDay(context, intent) },
+        options,
+      )
       .catch(refuseFailed))
   return { order, tags }
 }

@@ -47,6 +47,7 @@ const customerPrefix = 'c_'
 const pageSizeBytesMax = 2_000_000
 
 const isOpen = `status IN ('placed', 'paid')`
+const isOpenPickup = `${isOpen} AND ${methodField('pickup')} IS NOT NULL`
 
 /**
  * A SQL expression for an order's owner: the account to which its guest has since logged in, or else its
@@ -105,6 +106,7 @@ type FilterQuery = Pick<
 
 function toOpenFilter(
   open: Exclude<OpenOrders, 'shipped-unpaid' | 'unresolved' | 'awaiting-return' | 'last-units'>,
+  arePickups: boolean,
 ): Filter {
   const unpaid = [...paymentMethodSchema.options, 'none', 'no-parcel']
   const awaited = ['online', 'bank-transfer', 'no-parcel', 'none']
@@ -116,9 +118,9 @@ function toOpenFilter(
     'to-ship': [...unpaid, 'paid'].filter((key) => !awaited.includes(key)),
     'on-hold': ['held'],
   }[open]
-  const expression = `${isOpen} AND ${dueMethod}`
+  const expression = `${arePickups ? isOpenPickup : isOpen} AND ${dueMethod}`
   const check = `${expression} IN (${keys.map(() => '?').join(', ')})`
-  return { index: 'open_orders', expression, keys, check, values: keys }
+  return { index: arePickups ? 'open_pickups' : 'open_orders', expression, keys, check, values: keys }
 }
 
 /**
@@ -203,7 +205,7 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   else if (open === 'unresolved') filters.push(unresolvedFilter)
   else if (open === 'last-units') filters.push(toListFilter(listLastUnitOrders(reader)))
   else if (open === 'awaiting-return') add('orders_awaiting_return', typeOf('awaitsReturn'), 'true')
-  else if (open !== undefined) filters.push(toOpenFilter(open))
+  else if (open !== undefined) filters.push(toOpenFilter(open, pickup === 'to-collect'))
   if (query.review === true) add('orders_in_review', typeOf('publishedRevision'), 'integer')
   if (payment !== undefined) add('orders_by_payment', valueOf('payment'), payment)
   if (status !== undefined) add('orders_by_status', 'status', status)
@@ -212,10 +214,12 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   if (shippingMethod !== undefined) filters.push(toScanFilter(`${methodField('name')} = ?`, shippingMethod))
   // A pickup is to collect while goods are ready, and also while it is open.
   const orOpen = {
-    other: toOpenFilter('any'),
-    check: `(${typeOf('awaitsPickup')} = ? OR (${isOpen} AND ${methodField('pickup')} IS NOT NULL))`,
+    other: toOpenFilter('any', true),
+    check: `(${typeOf('awaitsPickup')} = ? OR (${isOpenPickup}))`,
   }
-  if (pickup) add('orders_awaiting_pickup', typeOf('awaitsPickup'), 'true', pickup === 'ready' ? {} : orOpen)
+  if (pickup === 'none') filters.push(toScanFilter(`${methodField('pickup')} IS NULL`))
+  else if (pickup)
+    add('orders_awaiting_pickup', typeOf('awaitsPickup'), 'true', pickup === 'ready' ? {} : orOpen)
   return filters
 }
 
@@ -438,7 +442,7 @@ export function readFirstSlice(reader: Reader, query: Query): CommittedPage {
 }
 
 /** Counts the orders that match one filter, by its index alone. Call it only from a report. */
-export function countOrders(reader: Reader, query: Pick<FilterQuery, 'open' | 'payment'>): number {
+export function countOrders(reader: Reader, query: Pick<FilterQuery, 'open' | 'payment' | 'pickup'>): number {
   const [{ index, expression, keys }] = toFilters(reader, query) as [Filter]
   const sql = `SELECT count(*) FROM orders INDEXED BY ${index} WHERE ${expression} = ?`
   return sum(keys.flatMap((key) => reader.numbers(sql, key)))

@@ -65,8 +65,10 @@ export const summaryReport: Report<SummaryQuery, OrderSummary> = {
     }
     yield* subtractExchanges(reader, hours, from)
     yield
+    const toPrepare = countOrders(reader, { open: 'to-ship', pickup: 'to-collect' })
     return {
-      toShip: countOrders(reader, { open: 'to-ship' }),
+      toShip: countOrders(reader, { open: 'to-ship' }) - toPrepare,
+      toPrepare,
       onHold: countOrders(reader, { open: 'on-hold' }),
       unresolved: countOrders(reader, { open: 'unresolved' }),
       awaitingPayment: countOrders(reader, { open: 'awaiting-payment' }),

@@ -133,8 +133,11 @@ export class OrderReads {
   async list(query: OrderPageQuery): Promise<OrderPage> {
     const { user, status, payment, open, limit, cursor, number, q, from, to } = query
     const delivery = query.shippingMethod ?? query.pickup
-    if (delivery !== undefined && !this.#context.log.supports({ level: 4 }))
+    if (delivery !== undefined && !this.#context.log.supports({ level: 4 })) {
+      // Staff must still see what is to ship, so that list keeps its pickups until then.
+      if (query.pickup === 'none') return await this.list({ ...query, pickup: undefined })
       throw new SoukError('conflict', 'this filter can be used once the upgrade is finalized')
+    }
     const isPlain = [
       delivery,
       payment,

@@ -27,6 +27,8 @@ export const orderSummarySchema = z.object({
    * `refund-due`.
    */
   toShip: z.int(),
+  /** The pickups in the list `to-ship`, which `toShip` doesn't count. A node of feature level 3 omits it. */
+  toPrepare: z.int().optional(),
   onHold: z.int(),
   unresolved: z.int(),
   awaitingPayment: z.int(),

@@ -33,8 +33,8 @@ export function withBackorders({ availability }: OrderRows, lines: readonly Line
 }
 
 /** Returns a line with its `releaseDate` if it is a pre-order, and its `catalogPrice` if it is a gift. */
-function withCatalogFacts(tables: OrderRows, line: Line): Line {
-  const releaseDate = findRelease(tables.pricing.releaseDate(line.variant), () => tables.calendarMs())
+function withCatalogFacts(tables: OrderRows, line: Line, today: string): Line {
+  const releaseDate = findRelease(tables.pricing.releaseDate(line.variant), () => today)
   const catalogPrice = line.isGift && tables.variants.get(line.variant)?.price
   const isAdded = (releaseDate ?? catalogPrice) && tables.supports({ level: 4 })
   return isAdded ? { ...line, ...omitUndefined({ releaseDate, catalogPrice }) } : line
@@ -43,17 +43,19 @@ function withCatalogFacts(tables: OrderRows, line: Line): Line {
 /**
  * Returns a new order's lines with what the current catalog and stock say about their delivery, such as
  * `requiresShipping` and `backordered`. That is stored, so later changes to the catalog don't affect the order.
+ * `today` comes from `findCommandDay`. Without it, no release date is promised.
  */
 export function planFulfillment(
   tables: OrderRows,
   plain: readonly Line[],
+  today = '9999',
 ): Pick<OrderRecord, 'lines' | 'requiresShipping'> {
   const marked = plain.map((line): Line =>
     tables.pricing.requiresShipping(line.variant) ? line : { ...line, requiresShipping: false },
   )
   const lines = withBackorders(
     tables,
-    marked.map((line) => withCatalogFacts(tables, line)),
+    marked.map((line) => withCatalogFacts(tables, line, today)),
   )
   return lines.every((line) => line.requiresShipping === false)
     ? { lines, requiresShipping: false }
@@ -142,18 +144,10 @@ export function isBackordered(order: OrderRecord): boolean {
   return order.lines.some(isWaiting) && listUnshippedLines(order).some(isWaiting)
 }
 
-/** Returns the latest release date that was promised for an order's unshipped units, if any. */
-export function findPromisedRelease(order: OrderRecord): string | undefined {
-  if (order.lines.every(({ releaseDate }) => !releaseDate)) return undefined
-  return listUnshippedLines(order)
-    .flatMap(({ releaseDate }) => releaseDate ?? [])
-    .sort()
-    .at(-1)
-}
-
 /** Returns whether the delivery time of an order's shipping method does not apply, because items come later. */
 export function isDelayed(order: OrderRecord): boolean {
-  return isBackordered(order) || findPromisedRelease(order) !== undefined
+  const isLate = (line: Line): boolean => (line.backordered ?? line.releaseDate) !== undefined
+  return order.lines.some(isLate) && listUnshippedLines(order).some(isLate)
 }
 
 /**

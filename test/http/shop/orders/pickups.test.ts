@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { configure, shippingRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
-import { readFormFields } from '#test/http/admin-client.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
 import { hire } from '#test/http/staff.ts'
 
@@ -69,6 +69,27 @@ test('the lists have a pickup until all of it is collected or credited, and can 
   expect(await list('pickup=to-collect')).toEqual([open.id])
 })
 
+test('the admin lists and counts pickups to prepare apart from the parcels, and the API has both', async () => {
+  const { app, place, ready, list } = await start()
+  const [parcel, pickup, other] = [await place('Post'), await place(store), await place(store)]
+  await ready(await place(store))
+  expect(await list('open=to-ship')).toEqual([parcel.id, pickup.id, other.id])
+  expect(await list('open=to-ship&pickup=none')).toEqual([parcel.id])
+  expect(await app.node.orders.summary({ from: '9999' })).toMatchObject({ toShip: 1, toPrepare: 2 })
+  const clerk = await AdminClient.at(app)
+  const listNumbers = async (path: string) => [...new Set((await clerk.get(path)).text.match(/S-\d{6}/g))]
+  expect(await listNumbers('/admin/orders?open=to-ship&pickup=to-collect')).toEqual([
+    other.number,
+    pickup.number,
+  ])
+  expect(await listNumbers('/admin/orders?open=to-ship&sort=oldest')).toEqual([parcel.number])
+  expect((await clerk.get(`/admin/orders/${parcel.id}/neighbor`)).headers.get('location')).not.toContain(
+    pickup.id,
+  )
+  expect(await listNumbers('/admin')).toEqual([parcel.number])
+  expect((await clerk.get('/admin')).text).toContain('pickups to prepare')
+})
+
 test('the pick list has each store’s pickups after the parcels', async () => {
   const { place, call } = await start()
   for (const method of [store, 'Post', store]) await place(method)
@@ -103,7 +124,9 @@ test('a packer makes a pickup ready, is told what is due, and records it as coll
     expect((await client.post(`/admin/orders/${id}/collect`, readFormFields(page, 'collected'))).status).toBe(
       303,
     )
-  expect((await client.get(`/admin/orders/${id}`)).text).toContain('Collected by Pat')
+  expect((await client.get(`/admin/orders/${id}`)).text).toMatch(
+    /Collected by Pat[^]*Made ready for pickup by Pat/,
+  )
   expect(await list('open=shipped-unpaid')).toEqual([id])
 })
 
@@ -126,4 +149,5 @@ test('until the upgrade is finalized, a pickup can be made ready, but neither co
   expect((await app.node.orders.get(pickup.id)).order.awaitsPickup).toBeUndefined()
   expect((await collect(pickup)).status).toBe(409)
   expect((await call('orders?pickup=ready')).status).toBe(409)
+  expect((await call('orders?open=to-ship&pickup=none')).status).toBe(200)
 })

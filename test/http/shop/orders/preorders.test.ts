@@ -1,11 +1,11 @@
 /** A variant with a release date is sold as a pre-order. */
 
-import { expect, test } from 'vitest'
-import { allowBackorders, setStock } from '#test/fixtures/checkout.ts'
+import { expect, test, vi } from 'vitest'
+import { allowBackorders, configure, setStock } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, guest } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
-import { mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
+import { contact, mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
 import type { Sku } from '#util/ids.ts'
 
 const remark = 'Pre-order: available from March 1, 2090'
@@ -65,13 +65,53 @@ test('an order keeps the date that it was promised, through a postponement and a
   expect(json['lines']!.map(({ releaseDate }) => releaseDate)).toEqual(['2090-03-01', undefined])
   expect(json).toMatchObject({ shipping: { deliveryDays: null } })
   const [confirmation] = await readMails(app)
-  expect(confirmation!.text).toContain(remark)
-  expect(confirmation!.text).toContain('includes a pre-order')
+  expect(confirmation!.text).toContain('Pre-order, promised for March 1, 2090')
+  expect(confirmation!.text).toContain('includes a pre-order, which is available from June 1, 2090')
   const clerk = await AdminClient.at(app)
-  expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('promised for March 1, 2090')
+  expect((await clerk.get(`/admin/orders/${id}`)).text).toMatch(
+    /promised for March 1, 2090[^]*Not released before June 1, 2090/,
+  )
 
   await release('2020-03-01')
+  expect((await readMails(app))[0]!.text).not.toContain('available from')
   expect((await order(app)).lines[0]!.releaseDate).toBeUndefined()
+})
+
+test.for([
+  { timeZone: 'Pacific/Auckland', start: '2026-01-01T11:00:00Z' },
+  { timeZone: 'America/Los_Angeles', start: '2026-01-02T08:00:00Z' },
+])('the day of a release begins at midnight in $timeZone, for pages and for orders', async (zone) => {
+  const { app, get, release } = await start('SHIRT-S')
+  await configure(app.node, { timeZone: zone.timeZone })
+  await release('2026-01-02')
+  const variant = app.node.catalog.variantsBySku('SHIRT-S' as Sku, 1)[0]!.id
+  for (const [offsetMs, releaseDate] of [
+    [-1, '2026-01-02'],
+    [0, undefined],
+  ] as const) {
+    vi.spyOn(app.node.clusterTime, 'calendarMs').mockReturnValue(Date.parse(zone.start) + offsetMs)
+    expect((await get('/products/shirt')).includes('Pre-order')).toBe(releaseDate !== undefined)
+    expect((await order(app)).lines[0]!.releaseDate).toBe(releaseDate)
+    const created = await app.node.staffOrders.create(
+      { lines: [{ variant, quantity: 1 }], contact, paymentMethod: 'on-delivery' },
+      `key${offsetMs}`,
+      'Zoë',
+    )
+    expect(created.lines[0]!.releaseDate).toBe(releaseDate)
+  }
+})
+
+test('neither the list nor a scan ships a pre-order whose release has moved past the promised day', async () => {
+  const { app, call, release } = await start('SHIRT-S')
+  await release('2026-01-02')
+  const { id, number } = await order(app, { paymentMethod: 'on-delivery' })
+  await release('2090-06-01')
+  vi.spyOn(app.node.clusterTime, 'calendarMs').mockReturnValue(Date.parse('2026-01-02T01:00:00Z'))
+  const clerk = await AdminClient.at(app)
+  const { text } = await clerk.post('/admin/orders/ship', { [`pick.${id}`]: 'on' })
+  expect(text).toContain('Pre-order. To ship it anyway, open the order.')
+  expect((await call(`orders/${id}`)).json['status']).toBe('placed')
+  expect((await clerk.get(`/admin/orders/pack?order=${number}`)).text).toContain('data-codes="[]"')
 })
 
 test('until its release, a pre-order is picked and labeled only if staff select it', async () => {

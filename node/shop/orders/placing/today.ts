@@ -1,0 +1,29 @@
+/** The day in the shop's time zone, which decides whether a variant is a pre-order. */
+
+import type { Core } from '#node/core/core.ts'
+import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { VariantId } from '#util/ids.ts'
+import { Temporal } from '#util/temporal.ts'
+
+type Context = Pick<Core<OrderRows>, 'shop' | 'clusterTime'>
+
+/** Returns today as `YYYY-MM-DD`. No command may call this, because runtimes differ in their time zone rules. */
+export function readToday({ shop, clusterTime }: Context): string {
+  return Temporal.Instant.fromEpochMilliseconds(Math.floor(clusterTime.calendarMs()))
+    .toZonedDateTimeISO(shop.pricing.settings().value.timeZone)
+    .toPlainDate()
+    .toString()
+}
+
+/**
+ * Returns the field `today` for a command that adds lines to an order, if one of them has a release date. The
+ * field needs feature level 4, as a release date does.
+ */
+export function findCommandDay(
+  context: Context,
+  { lines }: { readonly lines: readonly { variant: VariantId }[] },
+) {
+  return (
+    lines.some(({ variant }) => context.shop.pricing.releaseDate(variant)) && { today: readToday(context) }
+  )
+}

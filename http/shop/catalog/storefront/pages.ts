@@ -32,7 +32,7 @@ import {
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { convertQuery, findAddedTax } from '#http/shop/catalog/shown-prices.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
-import { convertPrice } from '#node/shop/currency/conversion.ts'
+import { convertPrice, convertThreshold } from '#node/shop/currency/conversion.ts'
 import {
   optionValuesMax,
   type FacetCount,
@@ -184,9 +184,12 @@ function readListQuery({ shop, query: given, queries }: SharedVisit) {
   const query = checkQuery({ ...params, ...options }, productsQuery)
   // A link's bounds are in the currency that it names, or else in the shop's own. So the merchant's link to
   // gifts under €50 keeps its meaning in every currency. Typed prices are in the currency of the page.
-  for (const name of ['minPrice', 'maxPrice'] as const)
+  // The lower bound is rounded down like a gift card's price, so that a card at that bound stays in the list.
+  for (const name of ['minPrice', 'maxPrice'] as const) {
+    const convert = name === 'minPrice' ? convertThreshold : convertPrice
     if (given[name] && given['currency']?.toUpperCase() !== currency.code)
-      query[name] = Math.min(convertPrice(query[name]!, currency), priceAmountMax)
+      query[name] = Math.min(convert(query[name]!, currency), priceAmountMax)
+  }
   const named = (query.minPrice ?? query.maxPrice) !== undefined &&
     shop.currencyCode && { currency: currency.code }
   const filter: QueryValues = { ...toFilter(query), ...options, ...named }

@@ -7,6 +7,7 @@ import liveRates from '#examples/extensions/live-rates.ts'
 import { createCarrier } from '#examples/extensions/stand-in-carrier.ts'
 import type { QuoteHook, Souk } from '#node/extension.ts'
 import { configure, putCode, shippingRate } from '#test/fixtures/checkout.ts'
+import { zloty } from '#test/fixtures/currencies.ts'
 import { install, installExport } from '#test/fixtures/extensions.ts'
 import { addCourse, asAdmin, fetchFrom, stockedShop, type ShopOptions } from '#test/fixtures/shop.ts'
 import { ada, Shopper } from '#test/fixtures/shopper.ts'
@@ -230,6 +231,11 @@ test('the live rates example offers a pickup point, and falls back to the mercha
     { shipping: { code: 'locker-10001-2', isPickupPoint: true, price: { amount: 400 } } },
   ])
   expect((await readMails(app))[0]!.text).toContain(shippingMethod)
+  await app.node.currency.put(zloty)
+  await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: '2' })
+  await shopper.open('/checkout?currency=PLN')
+  const inZloty = await shopper.send('/checkout', { ...ada, shippingMethod, step: 'update' })
+  expect(inZloty.text).toMatch(/Shipping \(Locker, 20 Station Road, 10001\)[^$]{0,200}PLN\s17\.99/)
   await once(carrier.close(), 'close')
   expect((await (await newBuyer(app)).order()).json).toMatchObject({ shipping: { name: 'Standard' } })
 })

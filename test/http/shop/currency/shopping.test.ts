@@ -245,6 +245,7 @@ describe('the checkout', () => {
         listCards((await fetchFrom(app, `/pl/products?sort=-price&${query}`)).text)
       expect(await list('from=100&to=220')).toEqual(['card'])
       expect(await list('from=220,01&to=300')).toEqual(['stamp'])
+      expect(await list('minPrice=5000&maxPrice=5000')).toEqual(['stamp', 'card'])
       const found = await fetchFrom(app, '/api/products?currency=PLN&minPrice=4499&maxPrice=22000&sort=price')
       expect(found.json['items']).toMatchObject([{ handle: 'sock' }, { handle: 'mug' }, { handle: 'card' }])
     },

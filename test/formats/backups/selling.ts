@@ -1,6 +1,7 @@
-/** The promotions, attributes, costs and gift cards of the recorded shop. */
+/** The promotions, attributes, costs, gift cards and currencies of the recorded shop. */
 
 import assert from 'node:assert/strict'
+import { buyerContact } from '#test/fixtures/invoices.ts'
 import { call, privateReads } from './client.ts'
 import { one, order, usd } from './orders.ts'
 
@@ -14,6 +15,7 @@ export async function describeProducts(): Promise<void> {
   const attributes = [{ name: 'Manufacturer', values: ['Leaf & Co', 'Teeweg 1, Hamburg'] }]
   await call('PUT admin/vendors/Leaf%20%26%20Co', { name: 'Leaf & Co', attributes })
   await call('PUT admin/attributes', { filters: ['Origin', 'Size'] }, { headers: { 'if-match': '*' } })
+  await call('PUT admin/feed/audience', { female: ['Damen'] }, { headers: { 'if-match': '*' } })
   privateReads.push({ route: 'GET /api/products?option=Origin:Japan&facets=true', token: '' })
   for (const path of ['vendors', 'attributes']) privateReads.push({ route: `GET /api/admin/${path}` })
 }
@@ -66,4 +68,30 @@ export async function sellGiftCards(): Promise<void> {
   await staff('POST /refunds', { reference: 'credit', lines: one, isStoreCredit: true })
   for (const path of ['gift-cards', `gift-cards/${id}/movements`])
     privateReads.push({ route: `GET /api/admin/${path}` })
+}
+
+/**
+ * Sells in złoty with a code. After a change of both rates, it refunds and exchanges parts of that order, and
+ * reduces a price. Another order stays unpaid.
+ */
+export async function sellInZloty(): Promise<void> {
+  await call('PATCH admin/currencies/PLN', { rate: '4.4', bookRate: '4.25', step: 100, less: 1 })
+  const create = (more: object) =>
+    call('POST admin/orders', { currency: 'PLN', contact: buyerContact, shippingMethod: 'DHL', ...more })
+  const { id, total } = await create({ lines: [{ sku: 'LAMP', quantity: 2 }], discountCode: 'FIVE' })
+  assert.equal(total!['currency'], 'PLN')
+  await call(`PATCH admin/orders/${id}`, { status: 'paid', reference: 'bank' })
+  await call(`PATCH admin/orders/${id}`, { status: 'shipped' })
+  await call('PATCH admin/currencies/PLN', { rate: '4.5', bookRate: '4.4' })
+  await call(`POST admin/orders/${id}/refunds`, { reference: 'a', lines: one })
+  await call(`POST admin/orders/${id}/exchanges`, { returns: one, lines: [{ sku: 'TEA', quantity: 1 }] })
+  await create({ lines: [{ sku: 'TEA', quantity: 1 }] })
+  const { price } = (await call('GET admin/products/lamp'))['variants']![0]!
+  await call('PATCH admin/products/lamp', {
+    variants: [{ sku: 'LAMP', price: usd(9_900), compareAtPrice: price }],
+  })
+  privateReads.push(
+    { route: 'GET /api/admin/currencies' },
+    { route: 'GET /api/products/lamp?currency=PLN', token: '' },
+  )
 }

@@ -9,7 +9,7 @@ import { themeDefaultsSetting, brandDefaultsSetting } from '#node/shop/theme/set
 import { takeBackup } from '#test/fixtures/backups.ts'
 import { buyerContact } from '#test/fixtures/invoices.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
-import { fetchFrom, guest, stock } from '#test/fixtures/shop.ts'
+import { adminToken, fetchFrom, guest, stock } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { seller, transfer } from '#test/http/shop/invoices/documents.ts'
 import { SoftwarePasskey, hire, password, readToken } from '#test/http/staff.ts'
@@ -30,10 +30,18 @@ import {
   sellWithStripe,
   usd,
 } from './orders.ts'
-import { describeProducts, runPromotions, sellGiftCards } from './selling.ts'
+import { describeProducts, runPromotions, sellGiftCards, sellInZloty } from './selling.ts'
 
 const erika = { email: 'erika.m@example.org', password }
 const farFuture = '2099-01-01T00:00:00.000Z'
+
+/** Changes the quantity of the tea in an export, and imports that row. */
+async function countTeaInExport(): Promise<void> {
+  const { text } = await fetchFrom(shop.app, '/api/admin/export?format=csv', { token: adminToken })
+  const [header, ...rows] = text.split('\n')
+  const tea = rows.find((row) => row.startsWith('tea,'))!
+  await importCsv(`${header}\n${tea.replace(',70,', ',75,')}\n`)
+}
 
 async function setUpCatalog(): Promise<void> {
   await call('POST admin/sample', { discounts: ['WELCOME'] })
@@ -70,6 +78,8 @@ async function setUpCatalog(): Promise<void> {
   ]
   await call('POST admin/stock', { changes })
   await importCsv('Handle,SKU,Location,On hand\ntea,TEA,Shop,70\n')
+  await countTeaInExport()
+  await call('PUT admin/returns', { address: 'Retourenweg 1', days: 30 }, { headers: { 'if-match': '*' } })
   await call('PUT admin/backorders', { shipsWithinDays: 12 })
   await call('PUT admin/collections/light', {
     title: 'Light',
@@ -340,6 +350,10 @@ export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
   await describeProducts()
   await runPromotions()
   await sellGiftCards()
+  await sellInZloty()
+  // Earlier orders keep the language that was the shop's own at their placement.
+  const brand = await call('GET admin/shop')
+  for (const locale of ['it', brand['locale']]) await call('PUT admin/shop', { ...brand, locale })
   // The audit log needs more entries to fill a row of `audit_ranges`.
   const { connections } = february.app.host.stores
   const entries = connections.shop.numbers('SELECT count(*) FROM audit_log')[0]!

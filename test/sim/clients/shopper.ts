@@ -274,7 +274,9 @@ export class SimShopper {
       hash: random.chance(0.8) ? quoted.hash : '*',
       ...choices,
     }
-    request.giftCards = await this.#options.till?.drawPayments(quoted.total)
+    // The till's cards are in the shop's own currency, so only a few orders in złoty try them.
+    if (choices.currency === undefined || random.chance(0.1))
+      request.giftCards = await this.#options.till?.drawPayments(quoted.total)
     if (random.chance(0.3)) request.note = `for ${this.name}`
     // Only accounts give an e-mail address: erasing a guest's order would also erase the guest.
     if (this.isAccount) request.contact = { ...choices.contact, email: `${request.key}@${this.name}.test` }
@@ -299,8 +301,13 @@ export class SimShopper {
       ...(random.chance(0.7) ? { contact: { country: random.pick(countries) } } : {}),
       ...(random.chance(0.3) ? { shippingMethod: random.pick(['Standard', 'Express']) } : {}),
       ...(random.chance(0.5) ? { discountCode: random.pick(manager.codes.slice(-2)).code } : {}),
-      ...(random.chance(0.3) ? { currency: zloty.code } : {}),
+      ...this.#drawCurrency(),
     }
+  }
+
+  #drawCurrency(): Choices {
+    const { manager, random } = this.#options
+    return manager.isOpen && random.chance(0.7) ? { currency: zloty.code } : {}
   }
 
   /**
@@ -321,18 +328,28 @@ export class SimShopper {
     return outcome.kind === 'done' ? outcome.value : null
   }
 
-  async #readQuotedCart(): Promise<CartView | null> {
+  async #readQuotedCart(choices: Choices): Promise<CartView | null> {
     const seen = await this.readCart()
-    return seen === null || seen.cart.items.length === 0 ? null : await this.quote(seen.cart)
+    return seen === null || seen.cart.items.length === 0 ? null : await this.quote(seen.cart, choices)
   }
 
   /**
    * Orders the same cart from two devices at once, with different keys and possibly at two home servers (P4).
    */
   async #orderTwice(user: UserId): Promise<void> {
-    const views = await Promise.all([this.#readQuotedCart(), this.#readQuotedCart()])
-    const placed = views.flatMap((cart) =>
-      cart === null ? [] : [this.orders.place(user, { key: this.#key(), hash: cart.hash }, this.model, cart)],
+    const choices = [this.#drawCurrency(), this.#drawCurrency()]
+    const views = await Promise.all(choices.map((one) => this.#readQuotedCart(one)))
+    const placed = views.flatMap((cart, index) =>
+      cart === null
+        ? []
+        : [
+            this.orders.place(
+              user,
+              { key: this.#key(), hash: cart.hash, ...choices[index] },
+              this.model,
+              cart,
+            ),
+          ],
     )
     await Promise.all(placed)
   }
@@ -346,11 +363,12 @@ export class SimShopper {
       if (this.user === null) await this.createGuest()
       if (this.user === null) continue
       await this.change(this.#anyAddition())
-      const cart = await this.#readQuotedCart()
+      const choices = this.#drawCurrency()
+      const cart = await this.#readQuotedCart(choices)
       if (cart === null) continue
       const order = await this.orders.place(
         this.user,
-        { key: this.#key(), hash: cart.hash },
+        { key: this.#key(), hash: cart.hash, ...choices },
         this.model,
         cart,
       )

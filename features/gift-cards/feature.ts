@@ -1,5 +1,6 @@
 import { defineFeature } from '#http/core/feature.ts'
 import { tagged } from '#http/core/routes/endpoint.ts'
+import { appendTo } from '#http/core/ui/assets/sources.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { cartsFeature } from '#http/shop/carts/feature.ts'
 import { catalogFeature } from '#http/shop/catalog/feature.ts'
@@ -14,7 +15,7 @@ import { giftCardTender } from './checkout.ts'
 import { importRoutes } from './import/routes.ts'
 import { giftCardMail } from './mail.ts'
 import { giftCardEventTypes } from './node/gift-card.ts'
-import { cardStyles, giftCardLinks, giftCardPages } from './storefront.ts'
+import { giftCardLinks, giftCardPages } from './storefront.ts'
 
 /** Gift cards and store credit. */
 export const giftCardsFeature = defineFeature({
@@ -37,7 +38,7 @@ export const giftCardsFeature = defineFeature({
       otherPaths: ['/admin/gift-card-settings'],
     },
   ],
-  assets: [cardStyles],
+  assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
   events: { subject: 'gift-card', types: giftCardEventTypes, fields: {}, serialize: () => ({}) },
   mails: [giftCardMail],
   fills: [...deliveryFields, giftCardTender, ...giftCardLinks, orderGiftCards],

@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { bestEffort, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { coreAssets, defineAsset } from '#http/core/ui/assets/sources.ts'
+import { coreAssets } from '#http/core/ui/assets/sources.ts'
 import { buttonLink, narrowView, paragraph, quietNotice, textLink } from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
@@ -25,8 +25,6 @@ import { giftCardsOf } from './service.ts'
 
 /** The path of the page that checks a card's balance. */
 export const balancePath = '/gift-card'
-/** The styles of a card. */
-export const cardStyles = defineAsset('gift-card.css', new URL('./storefront.css', import.meta.url))
 
 /** Returns the texts of a card, for its page and its e-mail. A text with a link is left out, as possible spam. */
 export function describeCard({ i18n, branding }: AppContext, card: GiftCard) {
@@ -58,7 +56,7 @@ function cardsView({ i18n }: AppContext, cards: Content, back: Html): View {
       <button class="print secondary" hidden>${i18n.t('order.print')}</button> ${back}
     </p>`
   const view = narrowView(i18n.t('giftCard.title'), content)
-  return { ...view, styles: [cardStyles], scripts: [coreAssets.printScript] }
+  return { ...view, scripts: [coreAssets.printScript] }
 }
 
 const balanceForm = shopperForm({

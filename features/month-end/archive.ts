@@ -105,7 +105,9 @@ async function* listEntries(
     const found = { count: 0, gross: 0 }
     for await (const invoice of listDated(shop, date, expected?.count ?? archivedDocumentsMax + 1)) {
       found.count += 1
-      found.gross += (invoice.kind === 'invoice' ? 1 : -1) * (invoice.books ?? invoice).total
+      // The month's sums leave out the sales of gift cards.
+      if (!invoice.exemption?.isVoucher)
+        found.gross += (invoice.kind === 'invoice' ? 1 : -1) * (invoice.books ?? invoice).total
       yield invoice
     }
     expected ??= found

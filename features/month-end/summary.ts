@@ -30,8 +30,9 @@ export function getCurrency({ node }: AppContext, code?: string | null): Currenc
 }
 
 /** Returns how many documents a month has. */
-export function countDocuments({ documents: { sales, refunds, reissues } }: MonthSummary): number {
-  return sales + refunds + reissues
+export function countDocuments({ documents }: MonthSummary): number {
+  const { sales, refunds, reissues, giftCards = 0 } = documents
+  return sales + refunds + reissues + giftCards
 }
 
 /**

@@ -35,7 +35,9 @@ const ofMonth = `${allOfMonth} AND invoice_totals.exemption != 'voucher'`
 const isUsed = 'HAVING max(net != 0 OR tax != 0 OR shipping_gross != 0)'
 
 const totalSql = `SELECT ${amounts} ${ofMonth} AND scope IN ('unnamed', 'sum')`
-const countsSql = `SELECT ${byKind('documents')} ${allOfMonth}`
+const countsSql = `SELECT ${byKind('documents')} ${ofMonth}`
+const cardCountSql = `SELECT sum(documents) AS giftCards ${allOfMonth} AND invoice_totals.exemption = 'voucher'
+  HAVING giftCards > 0`
 const rowsSql = `SELECT nullif(destination_country, '') AS destinationCountry, ${rate}, ${amounts} ${ofMonth}
   AND scope IN ('unnamed', 'sum')
   GROUP BY destination_country, tax_country, rate, exemption ${isUsed}
@@ -104,7 +106,10 @@ export const monthReport: Report<{ readonly month: string }, MonthSummary> = {
     return {
       month,
       ...(isYear && { year: request.month }),
-      documents: reader.one<MonthSummary['documents']>(countsSql, bounds)!,
+      documents: {
+        ...reader.one<MonthSummary['documents']>(countsSql, bounds)!,
+        ...reader.one<{ giftCards: number }>(cardCountSql, bounds),
+      },
       total,
       rows: reader.all<MonthSummary['rows'][number]>(rowsSql, bounds),
       taxes: reader.all<MonthSummary['taxes'][number]>(taxesSql, bounds),

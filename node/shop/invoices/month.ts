@@ -65,8 +65,11 @@ export const monthSummarySchema = z.object({
   month: text(),
   /** Set if the sums are those of this whole year. */
   year: text().optional(),
-  /** The numbers of documents that count as `sales`, `refunds` and `reissues`. */
-  documents: z.object({ sales: z.int(), refunds: z.int(), reissues: z.int() }),
+  /**
+   * The numbers of documents that count as `sales`, `refunds` and `reissues`. Those about the sale of `giftCards`
+   * count as none of them.
+   */
+  documents: z.object({ sales: z.int(), refunds: z.int(), reissues: z.int(), giftCards: z.int().optional() }),
   total: amountsSchema,
   /** By destination, tax country and combined rate. */
   rows: z.array(amountsSchema.extend({ destinationCountry: text().nullable(), ...rateShape })),

@@ -9,6 +9,7 @@ import type { Prepared } from '#node/shop/events/delivery/senders.ts'
 import { matchesTypeFilter, type FeedEvent } from '#node/shop/events/event.ts'
 import type { FeedRows } from '#node/shop/events/events-table.ts'
 import type { EventFeed } from '#node/shop/events/feed.ts'
+import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { isByStaff, isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -145,20 +146,22 @@ export class MailChannel implements Channel<MailResult> {
    *
    * E-mails about paid, shipped or staff-created orders are exempt. So are e-mails with an invoice or a
    * gift card, which require a payment or staff, and the receipts of withdrawals, which have limits of their own.
+   * An invoice does not exempt an order that gift cards have paid, because canceling that order is free.
    */
   admit(reader: string, event: FeedEvent, to: string): MailResult | null {
     const { settings, clock } = this.#context
     if (this.#findQueued(event)?.cause === 'purchase') return null
     const order = this.#findOrder(event)
     const isCopy = toAudience(reader) === 'merchant'
+    const hasType = (name: string) =>
+      (event.batch ?? [event]).some(({ type }) => matchesTypeFilter([name], type))
     const isExempt =
       order === null
         ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice', 'gift-card'], event.type)
         : isPaidOrShipped(order) ||
           isByStaff(order) ||
-          (event.batch ?? [event]).some(({ type }) =>
-            matchesTypeFilter(['invoice', 'order.payment-requested'], type),
-          )
+          hasType('order.payment-requested') ||
+          (hasType('invoice') && sumCardPayments(order) === 0)
     if (isExempt) {
       // The order is paid, shipped or otherwise known to be genuine, so stop counting its earlier e-mails
       // toward the rate limits. Otherwise real orders during a sale would use up the limits.

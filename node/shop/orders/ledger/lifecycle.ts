@@ -15,12 +15,12 @@ export function isByStaff({ history }: HasHistory): boolean {
 /**
  * Returns whether an order was paid at least in part, or has shipped. Until then its contact can't be
  * trusted, because anybody can place an unpaid order in any name. Gift cards count only once the order is
- * paid in full, because a part costs nothing: it returns to the card when the order expires.
+ * complete. Until then they cost nothing, because a cancellation or an expiry returns their share at once.
  */
 export function isPaidOrShipped(order: LedgerOrder): boolean {
   const cards = sumCardPayments(order)
   return (
-    (cards > 0 && replay(order).some(({ status }) => status === 'paid')) ||
+    (cards > 0 && replay(order).some(({ status }) => status === 'shipped')) ||
     getLedger(order).paid > cards ||
     listEvents(order).some(
       (event) => isShipment(event) || (event.kind === 'completed' && event.by !== 'system'),

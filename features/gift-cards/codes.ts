@@ -20,29 +20,31 @@ const revealAttemptsMax = 3
 const scryptAsync = promisify<string, string, number, object, Buffer>(scrypt)
 
 /**
- * Returns a typed code without its spaces and dashes, or null if it can't be a code. `code` also treats the letters
- * that look like digits as those digits. A code `isWeak` if it is short enough to be found by trying.
+ * Returns a typed code without its spaces and dashes, or null if it can't be a code. A code `isWeak` if it is short
+ * enough to be found by trying, and `last4` reveals at most a quarter of it. In any other `code`, the letters that
+ * look like digits count as those digits. A weak code has one spelling, so no guess can hide its ending.
  */
 export function parseCardCode(typed: string) {
   const plain = typed.replaceAll(/[\s\p{Pd}]/gu, '').toUpperCase()
   if (!/^[A-Z\d]{8,64}$/.test(plain)) return null
   const code = plain.replaceAll('O', '0').replaceAll(/[IL]/g, '1')
-  return { plain, code, isWeak: code.length < codeLength || !/\D/.test(code) }
+  const isWeak = code.length < codeLength || !/\D/.test(code)
+  return { plain, code: isWeak ? plain : code, isWeak, last4: plain.slice(-Math.min(4, plain.length >> 2)) }
 }
 
 /**
  * Returns what is stored of a code, or null if `typed` can't be a code. Case, spaces and dashes don't matter.
  * The hash has no key, so it stays valid with any cluster secret. A code that is short enough to be found by
- * trying gets a slow hash, and reveals at most a quarter of its characters in `last4`.
+ * trying gets a slow hash.
  */
 export async function digestCode(typed: string): Promise<CodeDigest | null> {
   const parsed = parseCardCode(typed)
   if (parsed === null) return null
-  const { plain, code, isWeak } = parsed
+  const { code, isWeak, last4 } = parsed
   const bytes = isWeak
     ? await scryptAsync(code, 'souk gift card', 32, scryptCost)
     : hash('sha256', `souk gift card ${code}`, 'buffer')
-  return { hash: bytes.toHex(), last4: plain.slice(-Math.min(4, plain.length >> 2)) }
+  return { hash: bytes.toHex(), last4 }
 }
 
 /** Returns the code that a seed gives with each key of the cluster secret, the newest key last. */

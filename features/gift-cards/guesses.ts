@@ -12,9 +12,10 @@ import { giftCardsOf } from './service.ts'
 /**
  * The most near misses in an hour, in the whole cluster. A near miss is a weak code that no card has, although
  * it ends like a card's code. Only such a guess could have succeeded, and a mistyped discount code rarely is
- * one. Once the shop has had `attacked` near misses, each IP address gets only one.
+ * one. Once the shop has had `attacked` near misses, each IP address gets only one. The limit for each
+ * `ending` bounds a guesser with many addresses, and stops only the cards that are being guessed at.
  */
-export const nearMissesMax = { address: 20, attacked: 200, shop: 1_000 }
+export const nearMissesMax = { address: 20, attacked: 200, ending: 50 }
 const wholeShop = '*'
 
 const getNearMisses = defineService(() => new WindowCounter(hourMs))
@@ -27,21 +28,23 @@ export type Lookup = { readonly hash?: string; readonly card: GiftCard | null }
  * share of them, so a guesser gains nothing by asking all nodes. Returns the function that undoes the count.
  * @throws `too-many-requests`
  */
-function countNearMiss({ shop, context }: AppRequest): () => void {
+function countNearMiss({ shop, context }: AppRequest, last4: string): () => void {
   const misses = getNearMisses(shop)
   const address = shop.clientIps.of(context)
   const toShare = (max: number): number => Math.ceil(max / shop.node.cluster.view().members.length)
   const isAttacked = misses.count(wholeShop) >= toShare(nearMissesMax.attacked)
   misses.requireBelow(address, isAttacked ? 1 : toShare(nearMissesMax.address))
-  misses.requireBelow(wholeShop, toShare(nearMissesMax.shop))
-  const keys = [address, wholeShop]
+  const ending = `…${last4}`
+  misses.requireBelow(ending, toShare(nearMissesMax.ending))
+  const keys = [address, ending, wholeShop]
   for (const key of keys) misses.increment(key)
   return () => keys.forEach((key) => misses.decrement(key))
 }
 
 async function lookUp(request: AppRequest, code: string): Promise<Lookup> {
   const giftCards = giftCardsOf(request.shop)
-  const uncount = parseCardCode(code)?.isWeak ? countNearMiss(request) : null
+  const parsed = parseCardCode(code)
+  const uncount = parsed?.isWeak ? countNearMiss(request, parsed.last4) : null
   let isNearMiss = false
   try {
     const digest = await digestCode(code)

@@ -6,7 +6,7 @@ import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
 import { describeBatch, diffValues, type Describe } from '#util/audit.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
-import type { OrderId } from '#util/ids.ts'
+import type { LogIndex, OrderId } from '#util/ids.ts'
 import { deliver, getForgetAt, getSpendable, issue, spend } from './cards.ts'
 import {
   batchMax,
@@ -25,12 +25,18 @@ const closedProblem = 'the gift card is closed'
 
 /** Returns the `apply` of a command about the card `id`, which fails if there is no such card. */
 function withCard<Body extends { id: OrderId }, Value>(
-  apply: (rows: GiftCardRows, card: StoredCard, body: Body, at: string) => ApplyOutcome<Value>,
+  apply: (
+    rows: GiftCardRows,
+    card: StoredCard,
+    body: Body,
+    at: string,
+    index: LogIndex,
+  ) => ApplyOutcome<Value>,
 ) {
-  return (rows: GiftCardRows, body: Body, { atMs }: EntryPosition): ApplyOutcome<Value> => {
+  return (rows: GiftCardRows, body: Body, { atMs, index }: EntryPosition): ApplyOutcome<Value> => {
     const card = rows.giftCards.get(body.id)
     if (card === null) return failed('not-found', 'there is no such gift card')
-    return apply(rows, card, body, formatInstant(atMs))
+    return apply(rows, card, body, formatInstant(atMs), index)
   }
 }
 
@@ -130,7 +136,7 @@ export const moveBalance = command('gift-card.move', {
   level: 4,
   body: moveBody,
   result: movementSchema,
-  apply: withCard((rows, card, { id, currency = card.currency, ...fields }: MoveBody, at) => {
+  apply: withCard((rows, card, { id, currency = card.currency, ...fields }: MoveBody, at, index) => {
     const { giftCards } = rows
     const { reason, amount } = fields
     const known = giftCards.findMovement(id, fields.reference)
@@ -143,6 +149,7 @@ export const moveBalance = command('gift-card.move', {
       return failed('gift-card-changed', closedProblem, { balance })
     if (balance + amount < 0 || currency !== card.currency)
       return failed('gift-card-changed', 'the gift card can’t pay this amount', { balance })
+    if (amount > 0) rows.currency.keepOffered(currency, index)
     if (reason === 'spent') spend(rows, card, { ...fields, at })
     else giftCards.move({ ...card, isClosed: undefined }, { ...fields, at })
     return succeeded(giftCards.findMovement(id, fields.reference)!)

@@ -98,10 +98,22 @@ export class CurrencyTable {
 
   /** Records that amounts are stored in a currency, so that it is never deleted. */
   markUsed(code: string, index: LogIndex): void {
-    const further = this.findFurther(code)
-    if (further === null || further.isUsed) return
+    if (this.findFurther(code)?.isUsed !== true) this.#change(code, { isUsed: true }, index)
+  }
+
+  /**
+   * Switches a currency on again, because the shop owes goods in it. It is then no language's default, so only
+   * shoppers who choose it see it.
+   */
+  keepOffered(code: string, index: LogIndex): void {
+    if (this.findOffered(code) === null)
+      this.#change(code, { isEnabled: true, languages: [], revision: index }, index)
+  }
+
+  #change(code: string, fields: Partial<FurtherCurrency>, index: LogIndex): void {
+    if (this.findFurther(code) === null) return
     this.setFurther(
-      this.listFurther().map((one) => (one === further ? { ...one, isUsed: true } : one)),
+      this.listFurther().map((one) => (one.code === code ? { ...one, ...fields } : one)),
       index,
     )
   }

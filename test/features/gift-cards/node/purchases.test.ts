@@ -78,6 +78,39 @@ describe('an order of cards', () => {
     shop.run({ kind: 'gift-card.close', id: card!.id })
     expect(() => shop.run(switchOff)).not.toThrow()
   })
+
+  test('in a currency that is switched off switches it on whenever a card gets money', () => {
+    const shop = new CardShop()
+    const put = (isEnabled: boolean) =>
+      shop.run({ kind: 'currency.put', change: { ...zloty, isEnabled, languages: ['pl'] } })
+    const expectToSwitchOn = (giveMoney: () => unknown) => {
+      put(false)
+      giveMoney()
+      expect(shop.voter.shop.currency.findFurther('PLN')).toMatchObject({ isEnabled: true, languages: [] })
+    }
+    put(true)
+    const id = orderId(900)
+    shop.voter.place({ id, currency: 'PLN', lines: [intentLine('card', 1, 22_000)], tags: [tag('pln')] })
+    expectToSwitchOn(() => shop.change(id, 'paid'))
+    shop.run({ kind: 'gift-card.close', id: shop.listCards(id)[0]!.id })
+
+    const card = shop.issue(100, 'PLN')
+    const socks = orderId(901)
+    const terms = { availabilityIndex: shop.voter.index, giftCards: [{ hash: toHash(card), amount: 100 }] }
+    shop.voter.place({
+      id: socks,
+      currency: 'PLN',
+      lines: [intentLine('sock', 1, 4_499)],
+      tags: [tag('s')],
+      terms,
+    })
+    expectToSwitchOn(() => shop.change(socks, 'cancelled'))
+
+    shop.run({ kind: 'gift-card.move', id: card, reason: 'spent', amount: -100, reference: 'sale' })
+    expectToSwitchOn(() =>
+      shop.run({ kind: 'gift-card.move', id: card, reason: 'returned', amount: 100, reference: 'return' }),
+    )
+  })
 })
 
 describe('delivery', () => {

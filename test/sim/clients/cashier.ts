@@ -54,8 +54,18 @@ export class Cashier {
       const placed = this.#shoppers.flatMap(({ orders }) =>
         orders.all.flatMap(({ record }) => (record !== null && wasPlaced(record) ? [record] : [])),
       )
+      await this.#refundToCards(placed)
       if (placed.length > 0) await this.#handle(random.pick(placed), shouldContinue)
     }
+  }
+
+  /** Refunds a cent of an order that gift cards have paid. Drawn transitions seldom reach one of those. */
+  async #refundToCards(placed: readonly OrderRecord[]): Promise<void> {
+    const order = placed.find(
+      ({ id, history }) =>
+        history.some(({ giftCards }) => giftCards) && !this.#sent.some((sent) => sent.order === id),
+    )
+    if (order !== undefined) await this.send(order.id, { to: 'refunded', amount: 1 })
   }
 
   /** Sends a few transitions in a row, so that histories grow long enough for refunds in parts. */

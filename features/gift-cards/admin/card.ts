@@ -42,8 +42,8 @@ const path = `${listPath}/:id`
 export const cardHref = (id: string): string => `${listPath}/${id}`
 
 /** Returns what staff call a card. */
-export const nameCard = ({ last4 = '' }: Pick<GiftCard, 'last4'>): string =>
-  t('Gift card …{last4}', { last4 })
+export const nameCard = ({ last4 }: Pick<GiftCard, 'last4'>): string =>
+  last4 === undefined ? t('Gift card') : t('Gift card …{last4}', { last4 })
 
 const statusLabels = { active: msg('Active'), frozen: msg('card|Frozen'), closed: msg('card|Closed') }
 
@@ -92,10 +92,15 @@ async function movementsHtml({ shop, context }: AdminVisit, { id, currency }: Gi
   return section(t('Movements'), [table('list amounts', heads, rows), nextPageLink(cardHref(id), {}, next)])
 }
 
-function factsHtml({ shop }: AdminVisit, { balance, currency, recipient, sendAt }: GiftCard): Html {
+/** Renders a card's facts. If store credit can't be mailed, those who may give it see its code until its first use. */
+async function factsHtml({ shop, staff }: AdminVisit, card: GiftCard): Promise<Html> {
+  const { id, origin, balance, currency, recipient, sendAt } = card
+  const isUnsent = origin === 'credited' && !shop.node.mail.isConfigured()
+  const code = isUnsent && hasPermission(staff, 'payments:write') ? await revealCode(shop, id) : null
   return untitledSection(
     factList('facts', [
       [t('card|Balance'), shop.i18n.money(balance, currency)],
+      code !== null && [t('Code to hand over'), code],
       recipient !== undefined && [t('Email'), recipient.email],
       sendAt !== undefined && [t('To be sent on'), shop.branding.admin.day(sendAt)],
     ]),
@@ -150,6 +155,7 @@ const editor = new Editor({
   async layout(fields, visit) {
     const { card } = visit.stored
     const canWrite = hasPermission(visit.staff, 'gift-cards:write')
+    const facts = await factsHtml(visit, card)
     const movements = await movementsHtml(visit, card)
     return {
       title: nameCard(card),
@@ -157,7 +163,7 @@ const editor = new Editor({
       buttons: '',
       body: (form, message) =>
         html`${breadcrumb(listPath, t('Gift cards'))}
-        ${pageHead(html`${nameCard(card)} ${statusBadge(card)}`)} ${message} ${factsHtml(visit, card)}
+        ${pageHead(html`${nameCard(card)} ${statusBadge(card)}`)} ${message} ${facts}
         ${canWrite && card.status !== 'closed' ? actionsHtml(card) : ''} ${movements} ${canWrite ? form : ''}`,
     }
   },

@@ -42,9 +42,10 @@ export const orderGiftCards = orderCards.fill({
     const giftCards = giftCardsOf(shop)
     if (!giftCards.hasAny()) return ''
     const isPurchase = isCardPurchase(order)
-    const bought = isPurchase ? await bestEffort(giftCards.list({ order: order.id, limit: 100 })) : null
     const used = listEventsOf(order, 'paid', 'refunded').flatMap((event) => event.giftCards ?? [])
-    const cards = indexBy([...(bought?.items ?? []), ...used], 'id')
+    const mayHaveIssued = isPurchase || used.length > 0
+    const issued = mayHaveIssued ? await bestEffort(giftCards.list({ order: order.id, limit: 100 })) : null
+    const cards = indexBy([...used, ...(issued?.items ?? [])], 'id')
     const links = Array.from(cards.values(), (card) => textLink(cardHref(card.id), nameCard(card)))
     const canPay = !isPurchase && getAmountDue(order) > 0 && hasPermission(staff, 'payments:write')
     if (links.length === 0 && !canPay) return ''

@@ -102,6 +102,8 @@ function readCard(shop: AppContext, table: Table, row: Row, columns: Columns): F
       line,
       'a card needs its whole code, of 8 to 64 letters and digits, or an email address',
     )
+  if (code === undefined && !shop.node.mail.isConfigured())
+    throw new LineError(line, 'this card needs a new code by email, so set up email first')
   const identity = JSON.stringify(read('id') ? [read('id')] : [email?.toLowerCase(), read('code').slice(-4)])
   // Staff can read a reference, so it must not be derived from a code.
   const reference = `import-${code === undefined ? hash('sha256', identity).slice(0, 32) : randomUUID()}`

@@ -14,7 +14,7 @@ import { dryRunQuery } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { factList, introText, paragraph, submitButton, warningNotice } from '#http/core/ui/components.ts'
+import { factList, introText, paragraph, submitButton } from '#http/core/ui/components.ts'
 import { untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import {
   handleTableUpload,
@@ -75,15 +75,7 @@ async function respond(visit: AdminVisit, table: Table, preview: TablePreview): 
     created.length > 0
       ? preview.confirmForm(submitButton(t('Import gift cards')))
       : paragraph(t('There is nothing to import.'))
-  const isUnsent = counts.mailed > 0 && !shop.node.mail.isConfigured()
-  const warning = isUnsent ? warningNotice(t('No SMTP server is set up, so the shop sends no emails.')) : ''
-  return toView(
-    untitledSection(facts),
-    warning,
-    preview.notices(ignored),
-    confirmation,
-    preview.choicesForm(false),
-  )
+  return toView(untitledSection(facts), preview.notices(ignored), confirmation, preview.choicesForm(false))
 }
 
 /** The routes that import gift cards. */

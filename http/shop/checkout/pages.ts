@@ -245,18 +245,26 @@ async function invalidLineView(checkout: Checkout, error: SoukError): Promise<Vi
 
 /**
  * Returns the payments by the gift cards that the form showed. The form has no hash of a code, so those come from
- * the shopper's cookie.
- * @throws `gift-card-changed` if a card is no longer there, unless the form has been submitted before
+ * the shopper's cookie. Returns null if a card is no longer there.
  */
-async function readCardPayments(checkout: Checkout): Promise<CardPayment[] | undefined> {
-  const { shop, cart, key, typed } = checkout
+async function readCardPayments(checkout: Checkout): Promise<CardPayment[] | undefined | null> {
+  const { cart, typed } = checkout
   const shown = readShown(typed)?.cards
   if (shown === undefined) return undefined
   const cards = indexBy((await planEnteredCards(checkout, cart, 0)).cards, 'id')
-  if (shown.every(([id]) => cards.has(id)))
-    return shown.map(([id, amount]) => ({ hash: cards.get(id)!.hash, amount }))
+  if (!shown.every(([id]) => cards.has(id))) return null
+  return shown.map(([id, amount]) => ({ hash: cards.get(id)!.hash, amount }))
+}
+
+/**
+ * Returns the order that this form has already placed, and that has taken its gift cards out of the cookie.
+ * @throws `key-reused` if that order has another contact; `cart-changed` or `gift-card-changed` if there is none
+ */
+async function findRepeated({ shop, cart, key }: Checkout, hash: string, contact: Contact) {
   const earlier = await findOrderByKey({ shop, user: cart.user, key })
-  throw new SoukError(earlier === null ? 'gift-card-changed' : 'key-reused', 'a gift card is gone')
+  if (earlier?.number && isDeepStrictEqual(earlier.contact, contact)) return earlier
+  const cause = isForCart(hash, cart) ? 'gift-card-changed' : 'cart-changed'
+  throw new SoukError(earlier === null ? cause : 'key-reused', 'a gift card is gone')
 }
 
 /** Returns the Set-Cookie values that follow an order. Items that stay in the cart keep their choices. */
@@ -289,7 +297,10 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
       'form',
     )
     const giftCards = await readCardPayments(checkout)
-    const placed = await placeOrder({ shop, context, user, key }, { ...body, giftCards }, checkout.cart)
+    const placed =
+      giftCards === null
+        ? await findRepeated(checkout, hash, contact)
+        : await placeOrder({ shop, context, user, key }, { ...body, giftCards }, checkout.cart)
     for (const { report } of checkoutOrders.list(shop)) report(checkout, { typed, contact })
     if (typed['save'] === 'true' && typed['to'] === newAddress && !isGuest(user))
       await saveAddress(checkout, contact)

@@ -6,7 +6,16 @@ import { asAdmin, fetchFrom, type TestNode, followLink } from '#test/fixtures/sh
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
-import { callAdmin, euros, issue, order, readBalance, startCardShop, toWords } from './card-shop.ts'
+import {
+  callAdmin,
+  euros,
+  issue,
+  order,
+  readBalance,
+  startCardShop,
+  toWords,
+  switchMailOn,
+} from './card-shop.ts'
 
 const pay = (app: TestNode, id: string, amount: number) =>
   callAdmin(app, `orders/${id}/payments`, { reference: 'bank', amount: euros(amount) })
@@ -111,6 +120,51 @@ describe('an order’s page', () => {
     expect(mail.text).not.toContain('€150.00')
   })
 
+  test('after an exchange, staff and the shopper read that the rest goes back to the card', async () => {
+    const { app } = await startCardShop()
+    const clerk = await AdminClient.at(app)
+    const card = await issue(app, 5_000)
+    const { id, token } = await order(app, { BOOK: 1 }, [card.code])
+    await callAdmin(app, `orders/${id}/shipments`, { reference: 'parcel' })
+    const exchange = { returns: [{ line: 0, quantity: 1 }], lines: [{ sku: 'MUG', quantity: 1 }] }
+    const headers = { ...asAdmin, 'idempotency-key': 'exchange' }
+    await fetchFrom(app, `/api/admin/orders/${id}/exchanges`, { headers, json: exchange })
+    const remark = 'What a gift card has paid is refunded to that card.'
+    const readPage = async () => toWords(await fetchFrom(app, `/orders/${id}`, { token }))
+    expect(await readPage()).toContain(remark)
+    expect((await readMails(app)).at(-1)!.text).toContain(remark)
+    expect(toWords(await clerk.get(`/admin/orders/${id}`))).toContain('gets €8.00. Refund €8.00')
+    await clerk.post(`/admin/orders/${id}`, { status: 'refunded', key: 'r', amount: '8.00', toCards: 'true' })
+    expect(await readBalance(app, card.id)).toBe(3_110)
+    expect(await readPage()).not.toContain(remark)
+  })
+
+  test('staff get the code of store credit only while the shop can’t mail it', async () => {
+    const shop = await startCardShop()
+    const { app } = shop
+    const clerk = await AdminClient.at(app)
+    const { id } = await order(app, { JACKET: 1 })
+    await pay(app, id, 15_000)
+    const { summary, confirm } = await draftRefund(clerk, id, { 'quantity-0': '1', isStoreCredit: 'true' })
+    expect(summary).toContain('hand over the code')
+    await confirm()
+    const [path] = /\/admin\/gift-cards\/\w+/.exec((await clerk.get(`/admin/orders/${id}`)).text)!
+    const code = /Code to hand over (\S+)/.exec(toWords(await clerk.get(path)))![1]!
+    expect((await lookUp(app, code)).json['balance']).toMatchObject(euros(15_000))
+    await switchMailOn(shop)
+    expect((await clerk.get(path)).text).not.toContain(code)
+  })
+
+  test('a charged-back purchase says that its credit was taken off the card', async () => {
+    const { app } = await startCardShop()
+    const { id } = await order(app, { CARD: 1 })
+    await pay(app, id, 5_000)
+    await callAdmin(app, `orders/${id}/chargebacks`, { reference: 'back', amount: euros(5_000) })
+    const page = toWords(await (await AdminClient.at(app)).get(`/admin/orders/${id}`))
+    expect(page).toContain('Taken off the gift cards')
+    expect(page).not.toMatch(/Rounding|names no item/)
+  })
+
   test('staff pay what is due with a card, and refund a credit to it with one button', async () => {
     const { app } = await startCardShop()
     const clerk = await AdminClient.at(app)
@@ -157,6 +211,8 @@ test('month-end’s debt equals the balances, and a card’s purchase is in no s
     { balance: euros(15_000) },
     { balance: euros(3_110) },
   ])
+  expect(json['documents']).toEqual({ sales: 2, refunds: 2, reissues: 0, giftCards: 1 })
+  expect((await callAdmin(app, 'month-end/documents')).text).toContain('INV-000001.pdf')
   expect(json['total']).toMatchObject({ gross: euros(1_890) })
   expect(JSON.stringify([json['rows'], json['taxes']])).not.toContain('voucher')
   expect((await callAdmin(app, 'month-end/export?table=gift-cards')).text).toContain(
@@ -180,7 +236,10 @@ describe('imports', () => {
   ].join('\r\n')
 
   test('open cards keep their codes or get new ones by e-mail, and a repeated import adds nothing', async () => {
-    const { app } = await startCardShop()
+    const shop = await startCardShop()
+    const { app } = shop
+    expect((await send(app, 'gift-cards/import', file)).text).toMatch(/line 3: .*set up email first/)
+    await switchMailOn(shop)
     const counts = { created: 2, mailed: 1, unchanged: 0, skipped: 2, ignoredColumns: ['Initial Balance'] }
     for (const query of ['?dryRun', ''])
       expect((await send(app, `gift-cards/import${query}`, file)).json).toEqual(counts)
@@ -195,6 +254,8 @@ describe('imports', () => {
   test.each([
     ['XXXX-XXXX-XXXX-1234,5', 'needs its whole code'],
     ['1.23457E+15,5', 'needs its whole code'],
+    ['"OTHER-CODE-1\tOTHER-CODE-2",5', 'needs its whole code'],
+    ['"OTHER-CODE-1\nOTHER-CODE-2",5', 'needs its whole code'],
     ['GOOD-CODE-1,6', 'also in line 2'],
     ['OTHER-CODE-1,-5', 'not an amount'],
     ['OTHER-CODE-1,$5', 'currency'],

@@ -1,11 +1,20 @@
 /** A German shop that sells gift cards, for tests through HTTP. Shipping costs 6.90, and is free from 100.00. */
 
 import { randomUUID } from 'node:crypto'
+import { expect } from 'vitest'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
 import { exportingSettings } from '#test/fixtures/invoices.ts'
-import { asAdmin, fetchFrom, guest, startShop, type ShopOptions, type TestNode } from '#test/fixtures/shop.ts'
+import {
+  asAdmin,
+  fetchFrom,
+  guest,
+  startShop,
+  type ShopOptions,
+  type TestNode,
+  type TestShop,
+} from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 
 export const euros = (amount: number) => ({ amount, currency: 'EUR' })
@@ -62,6 +71,13 @@ export async function startCardShop(options: ShopOptions = {}) {
     if (status !== 200) throw new Error(text)
   }
   return shop
+}
+
+/** Gives the shop a mail server, and returns the e-mails that it gets. */
+export async function switchMailOn({ app, cluster }: TestShop) {
+  cluster.network.hasSmtp = () => true
+  await expect.poll(() => app.node.mail.isConfigured()).toBe(true)
+  return cluster.network.mailServer.mails
 }
 
 /** Issues a card as a till does. */

@@ -3,9 +3,11 @@
 import { describe, expect, test } from 'vitest'
 import { nearMissesMax } from '#features/gift-cards/guesses.ts'
 import { giftCardsModule } from '#features/gift-cards/node/module.ts'
+import { mailSetting } from '#node/shop/mail/mail.ts'
 import { putCode } from '#test/fixtures/checkout.ts'
 import { zloty } from '#test/fixtures/currencies.ts'
 import { setLanguages } from '#test/fixtures/languages.ts'
+import { withGateway } from '#test/fixtures/paypal/connection.ts'
 import { fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
@@ -22,6 +24,7 @@ import {
   readBalance,
   startCardShop,
   toWords,
+  switchMailOn,
 } from './card-shop.ts'
 
 const codePattern = /\b(?:[\dA-Z]{4}-){3}[\dA-Z]{4}\b/
@@ -93,7 +96,7 @@ describe('buying', () => {
 
 describe('paying', () => {
   test('a card in the field for codes pays a whole order, which names the card', async () => {
-    const { app } = await startCardShop()
+    const { app } = await startCardShop(withGateway())
     const { id, code } = await issue(app, 5_000)
     const shopper = await openCheckout(app, { BOOK: 1 })
     const name = `Gift card …${code.slice(-4)}`
@@ -105,9 +108,15 @@ describe('paying', () => {
     await shopper.post('/checkout', form)
     expect(toWords(shopper)).toMatch(new RegExp(`Thank you.*Paid: ${name} €26.90`))
     expect((await readMails(app))[0]!.text).toMatch(new RegExp(`${name}\\W+€26.90`))
+    expect((await readMails(app))[0]!.text).toMatch(/Payment method:\s+Gift card/)
     expect(shopper.cookie('souk_gift_cards')).toBeUndefined()
 
-    expect(toWords(await shopper.post('/checkout', form))).toContain('already')
+    const { path } = shopper
+    await shopper.post('/checkout', form)
+    expect(shopper.path).toBe(path)
+    expect(toWords(await shopper.post('/checkout', { ...form, city: 'Bonn' }))).toContain('already placed')
+    const otherTab = await shopper.post('/checkout', { ...form, key: crypto.randomUUID() })
+    expect(toWords(otherTab)).toContain('Your cart has changed')
     expect(await readBalance(app, id)).toBe(2_310)
   })
 
@@ -192,6 +201,25 @@ describe('paying', () => {
     expect(mail!.text).not.toContain('Cheap pills')
   })
 
+  test('orders that a card pays in full, and that are canceled, can’t be used to send spam', async () => {
+    const shop = await startCardShop()
+    const { app } = shop
+    const mails = await switchMailOn(shop)
+    await app.node.settings.update(mailSetting, (value) => ({ ...value, unverifiedPerAddressMax: 2 }))
+    const { code } = await issue(app, 5_000)
+    for (let count = 0; count < 4; count += 1) {
+      const { id, token } = await order(app, { BOOK: 1 }, [code], { note: 'Cheap pills' })
+      expect((await fetchFrom(app, `/api/orders/${id}/cancel`, { token, method: 'POST' })).status).toBe(200)
+    }
+    const { id } = await order(app, { BOOK: 1 }, [code])
+    await callAdmin(app, `orders/${id}/shipments`, { reference: 'parcel' })
+    await expect.poll(() => mails.some(({ subject }) => subject.includes('on the way'))).toBe(true)
+    await expect.poll(async () => (await app.node.mail.status()).queues[0]!.state.waiting).toBe(0)
+    const mailedOrders = new Set(mails.flatMap(({ subject }) => /S-00000[1-4]/.exec(subject) ?? []))
+    expect(mailedOrders.size).toBe(2)
+    expect(JSON.stringify(await readMails(app))).not.toContain('Cheap pills')
+  })
+
   test('a shop without cards offers no field for them', async () => {
     const { app } = await startCardShop()
     expect((await openCheckout(app, { BOOK: 1 })).text).not.toContain('name="code"')
@@ -227,5 +255,26 @@ describe('guessing', () => {
     expect((await checkBalance(app, '55555599')).status).toBe(429)
     expect((await checkBalance(app, long.code)).status).toBe(200)
     expect((await checkBalance(app, '55555599', '192.0.2.2')).status).toBe(200)
+  })
+
+  test('guesses from many addresses stop only the short codes with their ending', async () => {
+    const { app } = await startCardShop()
+    await putCode(app.node, 'WELCOME10')
+    const endings = Array.from({ length: nearMissesMax.attacked / nearMissesMax.ending }, (_, at) => 10 + at)
+    for (const ending of [...endings, 99]) await issue(app, 100, { code: `555555${ending}` })
+    const long = await issue(app, 100)
+    for (const ending of endings)
+      for (let count = 0; count < nearMissesMax.ending; count += 1)
+        expect(
+          (await checkBalance(app, `${100_000 + count}${ending}`, `10.0.${ending}.${count}`)).status,
+        ).toBe(404)
+    expect((await checkBalance(app, '55555510')).status).toBe(429)
+    expect((await checkBalance(app, '55555599')).status).toBe(200)
+
+    const shopper = await openCheckout(app, { BOOK: 1 })
+    await apply(shopper, '11111199')
+    expect((await apply(shopper, '55555599')).text).toContain('Too many wrong codes')
+    await apply(shopper, 'WELCOME10')
+    expect(toWords(await apply(shopper, long.code))).toMatch(/WELCOME10 applied.*Amount due €23.90/)
   })
 })

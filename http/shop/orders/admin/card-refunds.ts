@@ -5,7 +5,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { hidden, paragraph, secondaryButton, submitButton } from '#http/core/ui/components.ts'
 import { disclosure } from '#http/core/ui/forms/fields.ts'
 import { formatAmount } from '#http/core/ui/forms/numbers.ts'
-import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listCardRows, offersStoreCredit, previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
 import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
@@ -13,10 +13,14 @@ import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
 import { stepForm } from './components.ts'
 
-/** What staff confirm by choosing store credit. */
-export const storeCreditLabel = msg(
-  'The customer has agreed to store credit, which is emailed as a gift card.',
-)
+/** Returns what staff confirm by choosing store credit. */
+export function describeStoreCredit({ node }: AppContext): string {
+  return node.mail.isConfigured()
+    ? t('The customer has agreed to store credit, which is emailed as a gift card.')
+    : t(
+        'The customer has agreed to store credit. The shop sends no emails, so hand over the code from the new gift card’s page.',
+      )
+}
 
 /** Renders what a refund gives to each card, and the `manual` rest that staff must send themselves. */
 export function cardSharesHtml(
@@ -44,7 +48,7 @@ export async function withCardRefunds(shop: AppContext, order: OrderRecord, due:
   const label = t('Refund {amount}', { amount: shop.i18n.money(due, order.currency) })
   const shares = cardSharesHtml(shop, order, giftCards)
   if (money === 0 && due > 0) return await html`${shares} ${form('', submitButton(label))}`
-  const credit = form('true', paragraph(t(storeCreditLabel)), secondaryButton(label))
+  const credit = form('true', paragraph(describeStoreCredit(shop)), secondaryButton(label))
   const offer =
     due > 0 && offersStoreCredit(shop, order) ? disclosure(t('Refund as store credit'), credit) : ''
   return await html`${cardSharesHtml(shop, order, giftCards, isPaidAtGateway(order) ? 0 : money)}

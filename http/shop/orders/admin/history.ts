@@ -13,6 +13,7 @@ import {
   type EventKind,
   type HistoryEvent,
 } from '#node/shop/orders/ledger/events.ts'
+import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import { isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
@@ -70,7 +71,8 @@ const labels: { [Kind in EventKind]: readonly [label: string, sign?: number] } =
 function describeEvent(order: OrderRecord, shown: HistoryEvent): string {
   const { kind, by, name } = shown
   if (kind === 'expired' && order.paymentMethod === 'on-delivery') return t('Expired without confirmation')
-  if (kind === 'credited' && by === 'system') return t('Rounding')
+  if (kind === 'credited' && by === 'system')
+    return isCardPurchase(order) ? t('Taken off the gift cards') : t('Rounding')
   if (kind === 'completed' && by === 'system')
     return hasShipment(order)
       ? t('Completed, with nothing left to ship')

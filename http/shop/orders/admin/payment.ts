@@ -361,7 +361,7 @@ export function paymentCard(
   const expiry =
     deadline === null
       ? ''
-      : t('Without one, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })
+      : t('Unless it is paid, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })
   const forms = canChange(staff, 'paid')
     ? [formsHtml(shop, order, failed, record, isNext), correctionsHtml(shop, order, failed)]
     : ''

@@ -49,7 +49,7 @@ import type { AdminOrder } from '#http/shop/orders/slots.ts'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
-import { sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import { sumCardPayments, sumCards, isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { getExpectedLedger, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
@@ -59,7 +59,7 @@ import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
 import { sum, sumBy } from '#util/lists.ts'
-import { cardSharesHtml, storeCreditLabel } from './card-refunds.ts'
+import { cardSharesHtml, describeStoreCredit } from './card-refunds.ts'
 import {
   describeFailure,
   formatOrderNumber,
@@ -116,7 +116,7 @@ export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
  * links to the form that assigns the amount to items.
  */
 export function unassignedNotice({ shop: { i18n }, staff }: AdminVisit, { order }: AdminOrder): Html | '' {
-  const amount = isCreditable(order) ? sumUnassigned(order) : 0
+  const amount = isCreditable(order) && !isCardPurchase(order) ? sumUnassigned(order) : 0
   if (amount <= 0) return ''
   const assignLink = textLink(`${refundHref(order)}?assign=true`, t('Say what it was for'))
   return html`<p class="muted">
@@ -357,7 +357,7 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
           hx-swap="outerMorph"
         >
           ${choicesHtml(shop, order, state)} ${manualField(order, typed, refundable)}
-          ${storeCredit ? untitledSection(flagBox(typed, 'isStoreCredit', t(storeCreditLabel))) : ''}
+          ${storeCredit ? untitledSection(flagBox(typed, 'isStoreCredit', describeStoreCredit(shop))) : ''}
         </div>
         <section id="summary" class="box">
           <h2>${t('Summary')}</h2>

@@ -4,6 +4,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { paragraph, table, type Block } from '#http/core/ui/mail/content.ts'
 import { listOrderFields } from '#http/shop/orders/metadata.ts'
+import { withCardRemark } from '#http/shop/orders/payment/gift-cards.ts'
 import { formatCredited } from '#http/shop/orders/storefront/components.ts'
 import { listEvents, getLatest } from '#node/shop/orders/ledger/events.ts'
 import { hasLostOffset } from '#node/shop/orders/ledger/exchanges.ts'
@@ -19,7 +20,8 @@ import { nextSteps, orderSummary } from './blocks.ts'
 export function refundDue(i18n: I18n, order: OrderRecord): Block[] {
   const { balance } = getLedger(order)
   if (balance >= 0 || hasHold(order, 'disputed')) return []
-  return paragraph(i18n.t('mail.refundDue', { amount: i18n.money(-balance, order.currency) }))
+  const amount = i18n.money(-balance, order.currency)
+  return paragraph(withCardRemark(i18n, order, i18n.t('mail.refundDue', { amount })))
 }
 
 /**
@@ -53,7 +55,11 @@ export function earlierBalances(i18n: I18n, earlier: readonly OrderRecord[]): Bl
     const { balance } = getExpectedLedger(order)
     if (balance === 0 || hasHold(order, 'disputed')) return []
     const values = { number: order.number!, amount: i18n.money(Math.abs(balance), order.currency) }
-    return paragraph(i18n.t(balance > 0 ? 'mail.due.text' : 'mail.refundDueFor', values))
+    return paragraph(
+      balance > 0
+        ? i18n.t('mail.due.text', values)
+        : withCardRemark(i18n, order, i18n.t('mail.refundDueFor', values)),
+    )
   })
 }
 

@@ -7,7 +7,8 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { listPayments } from '#node/shop/orders/ledger/ledger.ts'
+import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
+import { listPayments, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
@@ -43,6 +44,8 @@ export function namePayButton(i18n: I18n, gateway: GatewayDefinition): string {
  * store which gateway its shopper chose.
  */
 export function nameMethod(shop: AppContext, order: OrderRecord, method: PaymentMethod): string {
+  const { paid, balance } = getLedger(order)
+  if (paid > 0 && paid === sumCardPayments(order) && balance <= 0) return shop.i18n.t('giftCard.title')
   if (method !== 'online') return shop.i18n.t(`pay.method.${method}`)
   const payments = listPayments(order)
   const all = shop.node.gateways.list()

@@ -4,7 +4,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { findTender, giftCardTenders } from '#http/shop/carts/gift-cards.ts'
 import { listExchanges, listRelated, splitRefund } from '#node/shop/orders/ledger/exchanges.ts'
-import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
+import { isCardPurchase, listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 
@@ -14,6 +14,13 @@ export function listCardRows(i18n: I18n, { currency }: OrderRecord, shares: read
     label: i18n.t(isStoreCredit ? 'giftCard.storeCredit' : 'giftCard.named', { last4 }),
     value: i18n.money(amount, currency),
   }))
+}
+
+/** Completes the `promise` of a refund, if gift cards still have a share in the order. */
+export function withCardRemark(i18n: I18n, order: OrderRecord, promise: string): string {
+  return listCardShares([order]).some(({ amount }) => amount > 0)
+    ? `${promise} ${i18n.t('giftCard.back')}`
+    : promise
 }
 
 /**

@@ -19,6 +19,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect, getUncollectable } from '#node/shop/orders/shipments/collection.ts'
 import { namePayButton } from './brands.ts'
 import { listOtherMethods } from './choice.ts'
+import { withCardRemark } from './gift-cards.ts'
 import { type HowToPay, createPaymentPath, findPaymentUrl, findWayToPay, listWaysToPay } from './provider.ts'
 import { createTransferQr, listTransferFacts } from './transfer.ts'
 
@@ -129,7 +130,7 @@ export function paymentNotice(
 ): Html | '' {
   const { i18n } = shop
   const { payment } = order
-  if (payment === 'refund-due') return quietNotice(i18n.t('pay.back'))
+  if (payment === 'refund-due') return quietNotice(withCardRemark(i18n, order, i18n.t('pay.back')))
   if (payment === 'paid' && isAwaited) return notice(i18n.t('pay.arrived'))
   if (order.isShopperActionNeeded === true) return actionNotice(shop, order)
   if (order.isPaymentProcessing === true) return notice(i18n.t('pay.processing'))

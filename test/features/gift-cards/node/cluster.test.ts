@@ -20,23 +20,25 @@ async function issue(cluster: SimulatedCluster, amount: number, hasCode = true) 
   return (await cluster.run(cardsOf(cluster).issue({ origin: 'sold', cards })))[0]!.id
 }
 
-/** Orders a lamp for 10.00 with the card. */
-async function orderLamp(cluster: SimulatedCluster, card = hash) {
+/** Orders a lamp with the card. It costs 10.00, unless it is given another `price`. */
+async function orderLamp(cluster: SimulatedCluster, { card = hash, price = 1_000 } = {}) {
   const customer = new Customer(cluster, 1)
+  if (price !== 1_000) await customer.setPrice('LAMP', price)
   await customer.add()
-  return (await customer.place('key', { giftCards: [{ hash: card, amount: 1_000 }] })).order
+  return (await customer.place('key', { giftCards: [{ hash: card, amount: price }] })).order
 }
 
 test('16 shoppers who order with one card as the primary dies spend it once', async () => {
   const cluster = await stockedCluster(1, { hasOwnVoters: true, nodeConfig: { orderWaitMs: 20_000 } })
-  const id = await issue(cluster, 5_550)
+  const id = await issue(cluster, 10_000)
   const customers = Array.from({ length: 16 }, () => new Customer(cluster, 1))
+  await customers[0]!.setPrice('LAMP', 1_890)
   for (const customer of customers) await customer.add()
   const primary = cluster.primary!
-  const orders = customers.map((one) => one.order('key', { giftCards: [{ hash, amount: 1_000 }] }))
+  const orders = customers.map((one) => one.order('key', { giftCards: [{ hash, amount: 1_890 }] }))
   await cluster.waitFor(
     'the first order is stored',
-    () => primary.stores.shop.giftCards.get(id)!.balance < 5_550,
+    () => primary.stores.shop.giftCards.get(id)!.balance < 10_000,
   )
   primary.kill()
   const outcomes = (await cluster.run(Promise.all(orders))).map(({ order }) => order.reason ?? order.status)
@@ -69,18 +71,20 @@ test('after a restore, orders that an older card pays are held until the review 
   const original = await stockedCluster(1)
   const id = await issue(original, 5_000)
   const file = await original.run(takeBackup(original.primary!))
-  await orderLamp(original)
+  await orderLamp(original, { price: 2_690 })
   const cluster = await restoredCluster(file, { nodes: 1 })
-  expect(await orderLamp(cluster)).toMatchObject({ status: 'paid', holds: ['restored'] })
-  const correction = { id, reason: 'corrected', amount: -1_000, reference: 'lost order' } as const
-  expect(await cluster.run(cardsOf(cluster).move(correction))).toMatchObject({ balance: 3_000 })
+  expect(await orderLamp(cluster, { price: 1_890 })).toMatchObject({ status: 'paid', holds: ['restored'] })
+  const correction = { id, reason: 'corrected', amount: -2_690, reference: 'lost order' } as const
+  expect(await cluster.run(cardsOf(cluster).move(correction))).toMatchObject({ balance: 420 })
 
   const code = { hash: toHash(id), last4: 'CD' }
-  const cards = [{ reference: 'new', amount: 1_000, currency: 'USD', code }]
+  const cards = [{ reference: 'new', amount: 1_890, currency: 'USD', code }]
   await cluster.run(cardsOf(cluster).issue({ origin: 'sold', cards }))
-  expect(await orderLamp(cluster, code.hash)).not.toHaveProperty('holds')
+  expect(await orderLamp(cluster, { card: code.hash, price: 1_890 })).not.toHaveProperty('holds')
   await cluster.run(cluster.primary!.api.review.finish({ issueDocuments: false, notify: false }))
-  expect(await orderLamp(cluster)).not.toHaveProperty('holds')
+  const later = await orderLamp(cluster, { price: 420 })
+  expect(later.status).toBe('paid')
+  expect(later).not.toHaveProperty('holds')
 })
 
 test('a code is the same at each call, is in no row, outlasts the cluster secret, and is forgotten', async () => {
@@ -115,6 +119,7 @@ test('a code is the same at each call, is in no row, outlasts the cluster secret
 test('a code’s spelling does not matter, and a short code shows fewer of its characters', async () => {
   expect(await digestCode(' 7m2k–qx9d o4rt-hv5b')).toEqual(await digestCode('7M2KQX9D04RTHV5B'))
   expect(await digestCode('SUMMER42')).toMatchObject({ last4: '42' })
+  expect((await digestCode('555555OI'))!.hash).not.toBe((await digestCode('55555501'))!.hash)
   expect(await digestCode('SHORT')).toBeNull()
 })
 

@@ -34,9 +34,10 @@ import {
   withEntry,
 } from '#node/shop/orders/ledger/state-machine.ts'
 import { splitMetadata } from '#node/shop/orders/metadata.ts'
-import { omitPersonalData, type OrderItems, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { insert, reportChange } from '#node/shop/orders/placing/insert.ts'
 import { toCustomer } from '#node/shop/orders/placing/pricing.ts'
 import { withAwaited } from '#node/shop/orders/shipments/returns.ts'

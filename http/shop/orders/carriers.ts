@@ -1,5 +1,5 @@
-import { trackingLengthMax, type Tracking } from '#node/shop/orders/order.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
+import { trackingLengthMax, type Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { ByName } from '#util/objects.ts'
 import { normalizeUnicode } from '#util/unicode.ts'

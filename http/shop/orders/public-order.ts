@@ -6,8 +6,9 @@
  */
 
 import { omitOfferedTexts } from '#node/shop/orders/offered-texts.ts'
-import type { HistoryEntry, Hold, OrderItems, OrderRecord, Tracking } from '#node/shop/orders/order.ts'
+import type { HistoryEntry, Hold, OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
+import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import { toTracking } from './carriers.ts'
 
 /**

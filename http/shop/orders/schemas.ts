@@ -24,11 +24,10 @@ import {
   refusalReasonSchema,
   unpaidLimitSchema,
   referenceLengthMax,
-  trackingLengthMax,
-  trackingNumbersMax,
   cardPaymentsMax,
 } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
+import { trackingLengthMax, trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
 import { lowQuantityMax } from '#node/shop/stock/stock.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
 import { parseOrderId, type OrderId } from '#util/ids.ts'

@@ -5,8 +5,8 @@ import { getCurrent } from './ledger/current.ts'
 import { getPublishedName, getRevision } from './ledger/history.ts'
 import { listDocuments } from './ledger/invoicing.ts'
 import { getLedger } from './ledger/ledger.ts'
-import { pickPersonalData } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
+import { pickPersonalData } from './personal-data.ts'
 
 /**
  * Records an order's current state for the audit log, and returns a function that describes what has changed

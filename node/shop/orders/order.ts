@@ -1,6 +1,5 @@
 import { z } from 'zod'
-import { lineMetadataSchema, orderDetailFields, orderDetailsSchema } from '#crdt/order-details.ts'
-import type { OrderIntent } from '#crdt/types.ts'
+import { lineMetadataSchema, orderDetailsSchema } from '#crdt/order-details.ts'
 import { userEvent } from '#node/core/cluster/user-events.ts'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { sellingCurrencySchema } from '#node/shop/currency/conversion.ts'
@@ -20,28 +19,7 @@ import {
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
 import { paymentMethodSchema } from './payment-methods.ts'
-
-/** The most tracking numbers of one shipment. */
-export const trackingNumbersMax = 20
-/**
- * The maximum length of a tracking link, and of a tracking number, because staff may enter a link as the
- * number.
- */
-export const trackingLengthMax = 500
-/** A shipment's tracking. `carrier` is free text; the pages recognize some names. */
-export const trackingSchema = z.object({
-  carrier: text().max(100).optional(),
-  tracking: text().max(trackingLengthMax).optional(),
-  /** The link that staff have given for `tracking`. */
-  url: text().max(trackingLengthMax).optional(),
-  /** The tracking numbers of further boxes in the same shipment. */
-  additionalTracking: z
-    .array(text().max(trackingLengthMax))
-    .max(trackingNumbersMax - 1)
-    .optional(),
-})
-/** The carrier and tracking numbers of a shipment. */
-export type Tracking = z.infer<typeof trackingSchema>
+import { trackingSchema } from './shipments/tracking.ts'
 
 export const orderStatusSchema = z.enum([
   'pending',
@@ -475,35 +453,6 @@ export const orderUpdateSchema = z.object({
 })
 /** An order's latest status. Every node fetches these from the voters, to update its carts. */
 export type OrderUpdate = z.infer<typeof orderUpdateSchema>
-
-/**
- * The order fields with personal data. They are stored separately and kept out of command results and
- * digests, so that they can be erased.
- */
-const personalFields = [
-  ...orderDetailFields,
-  'lineMetadata',
-  'editedMetadata',
-  'tracking',
-  'erasure',
-] as const
-/** The fields of an order that an erasure deletes. */
-export type PersonalData = Pick<OrderRecord, (typeof personalFields)[number]>
-
-/** Returns only the personal fields that are set. */
-export function pickPersonalData(data: PersonalData): PersonalData {
-  const personal: { [field: string]: unknown } = {}
-  for (const field of personalFields) if (data[field] !== undefined) personal[field] = data[field]
-  return personal
-}
-
-/** Returns an order or intent without its personal fields. */
-export function omitPersonalData<Order extends OrderRecord | OrderIntent>(order: Order): Order {
-  const core: { [field: string]: unknown } = {}
-  for (const field of Object.keys(order))
-    if (!(personalFields as readonly string[]).includes(field)) core[field] = order[field as keyof Order]
-  return core as Order
-}
 
 /** Emitted when one of the user's orders changes. */
 export const orderEvent = userEvent<OrderRecord>('order')

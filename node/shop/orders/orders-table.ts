@@ -19,14 +19,8 @@ import { getRevision } from './ledger/history.ts'
 import { isInReview, putInReview } from './ledger/holds.ts'
 import { hasOffer, omitOfferedTexts } from './offered-texts.ts'
 import { formatOrderNumber } from './order-number.ts'
-import {
-  pickPersonalData,
-  omitPersonalData,
-  type HistoryEntry,
-  type OrderPayment,
-  type OrderRecord,
-  type OrderUpdate,
-} from './order.ts'
+import type { HistoryEntry, OrderPayment, OrderRecord, OrderUpdate } from './order.ts'
+import { pickPersonalData, omitPersonalData } from './personal-data.ts'
 import type { OutboxTable } from './placing/outbox-table.ts'
 import type { UnpaidTable } from './placing/unpaid-table.ts'
 import { addToHour } from './reads/order-hours.ts'

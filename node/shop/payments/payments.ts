@@ -1,6 +1,6 @@
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
-import { omitPersonalData } from '#node/shop/orders/order.ts'
 import type { Purchase } from '#node/shop/orders/payment-methods.ts'
+import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { ignoreExpected, SoukError, isSoukError } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
 import { ascending, sumBy } from '#util/lists.ts'

@@ -31,7 +31,7 @@ import {
   isSale,
 } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline, isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
-import type { Hold, OrderRecord, OrderStatus, Tracking } from '#node/shop/orders/order.ts'
+import type { Hold, OrderRecord, OrderStatus } from '#node/shop/orders/order.ts'
 import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
 import {
   hasParcel,
@@ -44,6 +44,7 @@ import {
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
+import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import { isSoukError } from '#util/errors.ts'
 import { type FieldError, invalidRequest } from '#util/field-errors.ts'
 import type { OrderId } from '#util/ids.ts'

@@ -31,7 +31,7 @@ import { getCurrentSku, isReadyToShip } from '#http/shop/orders/shipping/ready.t
 import { isInReview, hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale, getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import { canReopen, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
-import { trackingLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import {
   countUnshipped,
@@ -52,6 +52,7 @@ import {
   type LineUnits,
   type Shipment,
 } from '#node/shop/orders/shipments/shipments.ts'
+import { trackingLengthMax } from '#node/shop/orders/shipments/tracking.ts'
 import { sum } from '#util/lists.ts'
 import { orderHref, stepForm, trackingHtml, unitsInput } from './components.ts'
 import { carrierField, carrierList, suggestCarrier } from './ship.ts'

@@ -17,13 +17,14 @@ import { formatRevision } from '#http/shop/orders/serializers.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
-import { trackingLengthMax, trackingNumbersMax, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import {
   listAllShipments,
   listShipments,
   listTrackingNumbers,
 } from '#node/shop/orders/shipments/shipments.ts'
+import { trackingLengthMax, trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import { isSoukError } from '#util/errors.ts'
 import { isCleanText } from '#util/ids.ts'

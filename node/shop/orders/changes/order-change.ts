@@ -8,9 +8,9 @@ import {
   orderStepSchema,
   referenceLengthMax,
   releasableHoldSchema,
-  trackingSchema,
   type HistoryEntry,
 } from '#node/shop/orders/order.ts'
+import { trackingSchema } from '#node/shop/orders/shipments/tracking.ts'
 import {
   nonNegativeInt,
   optionalTrue,

@@ -5,8 +5,9 @@
 
 import { findErasure } from '#node/shop/orders/erased-customer.ts'
 import { omitOfferedTexts } from '#node/shop/orders/offered-texts.ts'
-import { isClosed, omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderHead, OrderRows } from '#node/shop/orders/orders-table.ts'
+import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { isErased } from '#node/shop/orders/placing/insert.ts'
 import type { LogIndex } from '#util/ids.ts'
 

@@ -7,13 +7,8 @@ import {
   type Plan,
   type Rejection,
 } from '#node/shop/orders/changes/order-change.ts'
-import {
-  omitPersonalData,
-  type OrderItems,
-  type OrderRecord,
-  type OrderStatus,
-  type HistoryEntry,
-} from '#node/shop/orders/order.ts'
+import type { OrderItems, OrderRecord, OrderStatus, HistoryEntry } from '#node/shop/orders/order.ts'
+import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { listAwaitedReturns, planReturn, withAwaited } from '#node/shop/orders/shipments/returns.ts'
 import { checkReturn, planShipment } from '#node/shop/orders/shipments/shipment-rules.ts'
 import { hasShipment, sumByLine } from '#node/shop/orders/shipments/shipments.ts'

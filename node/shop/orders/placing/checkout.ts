@@ -20,8 +20,9 @@ import {
   hashContents,
 } from '#node/shop/carts/pricing.ts'
 import type { RoutedOrderRequest } from '#node/shop/orders/messages.ts'
-import { pickPersonalData, type OrderRecord, type PersonalData } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { pickPersonalData, type PersonalData } from '#node/shop/orders/personal-data.ts'
 import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import { SoukError, assert } from '#util/errors.ts'
 import { compiled, omitUndefined } from '#util/id-schemas.ts'

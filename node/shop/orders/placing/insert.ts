@@ -8,8 +8,9 @@ import { getPublishedName, getRevision } from '#node/shop/orders/ledger/history.
 import { putInReview } from '#node/shop/orders/ledger/holds.ts'
 import { findImpliedStatus } from '#node/shop/orders/ledger/ledger.ts'
 import { hasOffer } from '#node/shop/orders/offered-texts.ts'
-import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { pickPersonalData, omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import type { LogIndex, Tag, UserId } from '#util/ids.ts'
 
 /**

@@ -5,8 +5,9 @@
  */
 
 import type { OrderIntent } from '#crdt/types.ts'
-import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { indexBy } from '#util/lists.ts'
 

@@ -16,8 +16,9 @@ import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
 import { issueDocuments, listDocuments, listDueDocuments } from '#node/shop/orders/ledger/invoicing.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
-import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import type { OrderId } from '#util/ids.ts'
 
 /** Reports an order that has left the review. */

@@ -16,7 +16,7 @@ import { getLatest } from '#node/shop/orders/ledger/events.ts'
 import { hasHold, isInReview, describeHolds } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countReturnable } from '#node/shop/orders/ledger/units.ts'
-import type { OrderRecord, Tracking } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { withValues } from '#util/message.ts'
 import { countUnshipped, hasParcel } from './fulfillment.ts'
 import {
@@ -29,6 +29,7 @@ import {
   toLineUnits,
   type Shipment,
 } from './shipments.ts'
+import type { Tracking } from './tracking.ts'
 
 /**
  * Returns the number of the shipment whose tracking a change corrects, or undefined for a new shipment. For a

@@ -1,7 +1,8 @@
 /** Derives an order's shipments from its history. */
 
 import { findLatest, listEvents, type HistoryEvent } from '#node/shop/orders/ledger/events.ts'
-import type { OrderRecord, Tracking } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { Tracking } from './tracking.ts'
 
 type Order = Pick<OrderRecord, 'lines' | 'history' | 'tracking'>
 /** Units of the order's line with the index `line`. */

@@ -1,4 +1,5 @@
-import { omitPersonalData, type OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { RunningDigest } from '#util/digest.ts'
 import type { Digest } from '#util/ids.ts'
 

@@ -6,14 +6,13 @@
 import type { Context } from 'hono'
 import { z } from 'zod'
 import { actingAs, currentActor } from '#http/core/auth/actor.ts'
-import { type AppContext, defineService } from '#http/core/context.ts'
+import type { AppContext } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import { inLanguage, listLanguages } from '#http/core/languages.ts'
 import { check } from '#http/core/routes/input.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { getAdminLanguage } from '#http/core/ui/i18n/admin.ts'
-import { toDay } from '#http/core/ui/i18n/days.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import { readFields } from '#http/shop/carts/fields.ts'
 import { withVendorAttributes } from '#http/shop/catalog/attributes.ts'
@@ -32,7 +31,6 @@ import { invalidField } from '#util/field-errors.ts'
 import { type Handle, isGuest, type UserId, type VariantId } from '#util/ids.ts'
 import { findImageNames } from '#util/image.ts'
 import type { Metadata } from '#util/metadata.ts'
-import { trackValue } from '#util/read-set.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import { noPrimary } from '#util/timing.ts'
 import { callApi } from './api.ts'
@@ -42,11 +40,6 @@ import { type ExtensionRecords, requireRecords, type Row } from './records.ts'
 import { runInScope, runOutsideScope, type Scope } from './scope.ts'
 import { translateForShopper } from './texts.ts'
 import { createTokens } from './tokens.ts'
-
-/**
- * Every time zone's offset is a multiple of 15 minutes, so the local date can change only at such a boundary.
- */
-const quarterHourMs = 900_000
 
 /**
  * Large writes from a public route cost more: each this many characters count as one additional write against
@@ -60,17 +53,6 @@ const chargedLength = 1_024
 const chargedPerMail = 40
 /** Validates an id or handle from an extension, which may pass on unchecked request input of any type. */
 const keySchema = z.string().default('')
-
-const getToday = defineService(({ node, branding }) => {
-  let known = { key: '', day: '' }
-  return trackValue(() => {
-    const startMs = Math.floor(node.clusterTime.calendarMs() / quarterHourMs) * quarterHourMs
-    const { timeZone } = branding.i18n
-    const key = `${startMs} ${timeZone}`
-    if (key !== known.key) known = { key, day: toDay(new Date(startMs).toISOString(), timeZone) }
-    return known.day
-  })
-})
 
 /**
  * Freezes a record and its fields, because all requests share the same object. One level is enough: the only
@@ -214,7 +196,7 @@ export function createShop(shop: AppContext, name: string, staffLocale?: string)
     locale: staffLocale ?? shop.i18n.locale,
     isCopy: shop.node.isCopy(),
     get today() {
-      return getToday(shop)()
+      return shop.node.orders.today()
     },
     t: (text, values) =>
       staffLocale === undefined

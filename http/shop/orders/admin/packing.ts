@@ -13,6 +13,7 @@ import { parseProducts, toProductQuery } from '#http/shop/catalog/actions.ts'
 import { toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
 import { lineMetadataHtml, orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { findVariant, getCurrentSku, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
 import { scannedReturns } from '#http/shop/orders/slots.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
@@ -181,8 +182,12 @@ async function submit(visit: AdminVisit): Promise<View | Response> {
   const { tracking: code, ...packed } = typed
   if (code && (await isItemCode(shop, code))) {
     const error = t('{code} is an item, and no label. Take it out, and scan the slip again.', { code })
-    const state = { typed: packed, optional: '' }
-    return { ...(await orderView(visit, await shop.node.orders.get(id), state, error)), status: 400 }
+    const found = await shop.node.orders.get(id)
+    const isCurrent = typed['revision'] === formatRevision(shop, found.order)
+    return {
+      ...(await orderView(visit, found, { typed: isCurrent ? packed : {}, optional: '' }, error)),
+      status: 400,
+    }
   }
   const failure = await submitOrderForm(visit, id, typed)
   const found = await shop.node.orders.get(id)

@@ -7,12 +7,20 @@ import { Temporal } from '#util/temporal.ts'
 
 type Context = Pick<Core<OrderRows>, 'shop' | 'clusterTime'>
 
+const quarterHourMs = 900_000
+/** The latest result of `readToday`. In every time zone, a day begins at a full quarter of an hour. */
+let known = { key: '', day: '' }
+
 /** Returns today as `YYYY-MM-DD`. No command may call this, because runtimes differ in their time zone rules. */
 export function readToday({ shop, clusterTime }: Context): string {
-  return Temporal.Instant.fromEpochMilliseconds(Math.floor(clusterTime.calendarMs()))
-    .toZonedDateTimeISO(shop.pricing.settings().value.timeZone)
-    .toPlainDate()
-    .toString()
+  const startMs = Math.floor(clusterTime.calendarMs() / quarterHourMs) * quarterHourMs
+  const { timeZone } = shop.pricing.settings().value
+  const key = `${startMs} ${timeZone}`
+  if (key !== known.key) {
+    const start = Temporal.Instant.fromEpochMilliseconds(startMs).toZonedDateTimeISO(timeZone)
+    known = { key, day: start.toPlainDate().toString() }
+  }
+  return known.day
 }
 
 /**

@@ -130,6 +130,20 @@ test('a packer makes a pickup ready, is told what is due, and records it as coll
   expect(await list('open=shipped-unpaid')).toEqual([id])
 })
 
+test('an item in place of the label keeps the packed units, unless the order has changed', async () => {
+  const { app, place, ready } = await start()
+  const parcel = await place('Post')
+  const clerk = await AdminClient.at(app)
+  const { text } = await clerk.get(`/admin/orders/pack?order=${parcel.number}`)
+  const scan = async () => {
+    const fields = { ...readFormFields(text, 'shipped'), 'ship-0': '1', tracking: 'LAMP' }
+    return readFormFields((await clerk.post(`/admin/orders/${parcel.id}/pack`, fields)).text, 'shipped')
+  }
+  expect(await scan()).toMatchObject({ 'ship-0': '1', tracking: '' })
+  await ready(parcel, 1)
+  expect(await scan()).toMatchObject({ 'ship-0': '0' })
+})
+
 test('the packing page has no form for an order that awaits its payment', async () => {
   const { app } = await start()
   const { number } = await order(app, { shippingMethod: 'Post' })

@@ -15,6 +15,7 @@ import { seller, transfer } from '#test/http/shop/invoices/documents.ts'
 import { SoftwarePasskey, hire, password, readToken } from '#test/http/staff.ts'
 import { dayMs, minuteMs } from '#util/durations.ts'
 import { call, finishMail, importCsv, open, privateReads, shop, stripe, type Shop } from './client.ts'
+import { deliverAndTakeBack } from './delivery.ts'
 import { addLanguages, sellInFrench } from './languages.ts'
 import {
   awaitReturns,
@@ -350,10 +351,11 @@ export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
   await describeProducts()
   await runPromotions()
   await sellGiftCards()
+  await deliverAndTakeBack()
   await sellInZloty()
   // Earlier orders keep the language that was the shop's own at their placement.
   const brand = await call('GET admin/shop')
-  for (const locale of ['it', brand['locale']]) await call('PUT admin/shop', { ...brand, locale })
+  for (const locale of ['it', brand['locale']]) await call('PUT admin/shop', { ...(brand as object), locale })
   // The audit log needs more entries to fill a row of `audit_ranges`.
   const { connections } = february.app.host.stores
   const entries = connections.shop.numbers('SELECT count(*) FROM audit_log')[0]!

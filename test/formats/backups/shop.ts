@@ -354,7 +354,7 @@ export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
   await deliverAndTakeBack()
   await sellInZloty()
   // Earlier orders keep the language that was the shop's own at their placement.
-  const brand: Readonly<Record<string, unknown>> = await call('GET admin/shop')
+  const brand = await call('GET admin/shop')
   for (const locale of ['it', brand['locale']]) await call('PUT admin/shop', { ...(brand as object), locale })
   // The audit log needs more entries to fill a row of `audit_ranges`.
   const { connections } = february.app.host.stores

@@ -104,26 +104,41 @@ type Normalize = (name: string) => string
 const normalizedLists = new WeakMap<Normalize, WeakMap<readonly string[], ReadonlySet<string>>>()
 
 /**
- * Returns a function that tests whether a collection's filter matches `product`. It does not check the
- * product's status.
+ * Returns a function that finds the `products` that a collection's filter matches, as a set that has the bit
+ * `1n << index` for each. It does not check their status. It indexes the products by their names, so a filter
+ * costs one lookup for each name that it lists.
  */
-export function createFilterTest(
-  product: Product,
+export function createFilterIndex(
+  products: readonly (Product | null)[],
   fold: Normalize = normalize,
-): (filter: ScopeFilter) => boolean {
+): (filter: ScopeFilter) => bigint {
   const lists = normalizedLists.getOrInsertComputed(fold, () => new WeakMap())
   const toSet = (names: readonly string[]) => new Set(names.map(fold))
-  const allows = (wanted: readonly string[], names: ReadonlySet<string>): boolean =>
-    wanted.length === 0 || !lists.getOrInsertComputed(wanted, toSet).isDisjointFrom(names)
-  const categories = toSet([product.category])
-  const vendors = toSet([product.vendor])
-  const tags = toSet(product.tags)
-  const amounts = [...new Set(product.variants.map(({ price }) => price.amount))]
-  return (filter) =>
-    allows(filter.categories, categories) &&
-    allows(filter.vendors, vendors) &&
-    allows(filter.tags, tags) &&
-    amounts.some((amount) => amount >= (filter.minPrice ?? 0) && amount <= (filter.maxPrice ?? Infinity))
+  const group = <Key>(listKeys: (product: Product) => Iterable<Key>): Map<Key, bigint> => {
+    const groups = new Map<Key, bigint>()
+    for (const [index, product] of products.entries())
+      for (const key of product ? listKeys(product) : [])
+        groups.set(key, (groups.get(key) ?? 0n) | (1n << BigInt(index)))
+    return groups
+  }
+  const byCategory = group(({ category }) => [fold(category)])
+  const byVendor = group(({ vendor }) => [fold(vendor)])
+  const byTag = group(({ tags }) => tags.map(fold))
+  const byPrice = group(({ variants }) => variants.map(({ price }) => price.amount))
+  const findNamed = (wanted: readonly string[], groups: ReadonlyMap<string, bigint>): bigint => {
+    // An empty list allows every product, and -1 has every bit.
+    let found = wanted.length === 0 ? -1n : 0n
+    for (const name of lists.getOrInsertComputed(wanted, toSet)) found |= groups.get(name) ?? 0n
+    return found
+  }
+  return ({ categories, vendors, tags, minPrice, maxPrice }) => {
+    const named = findNamed(categories, byCategory) & findNamed(vendors, byVendor) & findNamed(tags, byTag)
+    if (named === 0n) return named
+    let priced = 0n
+    for (const [amount, members] of byPrice)
+      if (amount >= (minPrice ?? 0) && amount <= (maxPrice ?? Infinity)) priced |= members
+    return named & priced
+  }
 }
 
 /**

@@ -11,7 +11,7 @@ import {
   type Collection,
   requireFound,
   collectionRecords,
-  createFilterTest,
+  createFilterIndex,
   type CollectionSummary,
 } from './collection.ts'
 
@@ -43,8 +43,10 @@ export class CollectionService {
    */
   listShowing(product: Product): CollectionSummary[] {
     const chosen = new Set(this.#records.listIdsWithProduct(collectionRecords, product.handle))
-    const matches = createFilterTest(product)
-    return this.published.filter(({ handle, filter }) => (filter ? matches(filter) : chosen.has(handle)))
+    const findMatches = createFilterIndex([product])
+    return this.published.filter(({ handle, filter }) =>
+      filter ? findMatches(filter) !== 0n : chosen.has(handle),
+    )
   }
 
   find(handle: string | undefined): Collection | null {

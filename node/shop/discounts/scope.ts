@@ -8,7 +8,7 @@ import type { CatalogRows } from '#node/shop/catalog/rows.ts'
 import { findFormerPrice } from '#node/shop/catalog/variant.ts'
 import {
   collectionRecords,
-  createFilterTest,
+  createFilterIndex,
   type CollectionSummary,
 } from '#node/shop/collections/collection.ts'
 import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
@@ -44,11 +44,9 @@ function normalizeSettled(name: string): string {
 
 /** What decides whether a discount covers a line. */
 type Item = {
-  readonly handle: Handle
+  /** The product with only the line's variant. */
+  readonly product: Product
   readonly isReduced: boolean
-  readonly matches: ReturnType<typeof createFilterTest>
-  /** The handles of the collections that have chosen the product, once they have been read. */
-  chosenBy?: ReadonlySet<string>
 }
 
 /** Returns an item for each line, or null if the line's variant was deleted. */
@@ -65,12 +63,11 @@ function readItems(
     if (!product || variant === undefined) return null
     const regular = findFormerPrice(variant) ?? variant.price
     return {
-      handle: product.handle,
+      // A collection with a price filter lists a product if any variant is in the range, but a discount
+      // covers only the variants in that range.
+      product: { ...product, variants: [variant] },
       isReduced:
         (unitPrice ?? convertPrice(variant.price.amount, currency)) < convertPrice(regular.amount, currency),
-      // Test the collections against this variant alone. A collection with a price filter lists a product if
-      // any variant is in the range, but the discount covers only the variants in that range.
-      matches: createFilterTest({ ...product, variants: [variant] }, normalizeSettled),
     }
   })
 }
@@ -78,25 +75,36 @@ function readItems(
 /** The filters of the collections that have been read, by handle. Null means that a collection has none. */
 export type FilterCache = Map<string, CollectionSummary['filter']>
 
-/** Returns the items that are in a collection, as a set that has the bit `1n << index` for each. */
-function findMembers(
-  { records }: ScopeRows,
-  handle: string,
-  items: readonly (Item | null)[],
-  filters: FilterCache,
-): bigint {
-  const { kind } = collectionRecords
-  const filter = filters.getOrInsertComputed(
-    handle,
-    () => (JSON.parse(records.getJson(kind, handle) ?? 'null') as CollectionSummary | null)?.filter ?? null,
-  )
-  const isMember = (item: Item): boolean => {
-    if (filter) return item.matches(filter)
-    item.chosenBy ??= new Set(records.listNaming(kind, toProductId(records, item.handle)).map(({ id }) => id))
-    return item.chosenBy.has(handle)
+/** Returns, by the handle of each collection that has chosen any of the products, the set of those. */
+function groupByChoice({ records }: ScopeRows, products: readonly (Product | null)[]): Map<string, bigint> {
+  const groups = new Map<string, bigint>()
+  for (const [index, product] of products.entries()) {
+    if (product === null) continue
+    for (const { id } of records.listNaming(collectionRecords.kind, toProductId(records, product.handle)))
+      groups.set(id, (groups.get(id) ?? 0n) | (1n << BigInt(index)))
   }
-  const digits = items.map((item) => (item !== null && isMember(item) ? '1' : '0'))
-  return BigInt(`0b0${digits.reverse().join('')}`)
+  return groups
+}
+
+/**
+ * Returns a function that finds the items that are in a collection, as a set that has the bit `1n << index`
+ * for each. It reads each collection once.
+ */
+function createMemberFinder(rows: ScopeRows, items: readonly (Item | null)[], filters: FilterCache) {
+  const products = items.map((item) => item && item.product)
+  const found = new Map<string, bigint>()
+  let findMatches: ReturnType<typeof createFilterIndex> | undefined
+  let chosen: ReadonlyMap<string, bigint> | undefined
+  const readFilter = (handle: string): CollectionSummary['filter'] => {
+    const json = rows.records.getJson(collectionRecords.kind, handle)
+    return json ? ((JSON.parse(json) as CollectionSummary).filter ?? null) : null
+  }
+  const find = (handle: string): bigint => {
+    const filter = filters.getOrInsertComputed(handle, readFilter)
+    if (filter) return (findMatches ??= createFilterIndex(products, normalizeSettled))(filter)
+    return (chosen ??= groupByChoice(rows, products)).get(handle) ?? 0n
+  }
+  return (handle: string): bigint => found.getOrInsertComputed(handle, find)
 }
 
 type Limits = Pick<AppliedDiscount, 'collections' | 'excludesReduced'>
@@ -119,8 +127,8 @@ export type Scope<Line> = {
 
 /**
  * Creates the scope of some lines, which is valid until the rows change. It reads each product and each
- * collection once, and tests each line against each collection once, however many discounts list that
- * collection. The lines' prices are in `currency`. Scopes of the same rows can share their `filters`.
+ * collection once, however many discounts list that collection. The lines' prices are in `currency`. Scopes
+ * of the same rows can share their `filters`.
  */
 export function createScope<Line extends ScopeLine>(
   rows: ScopeRows,
@@ -129,15 +137,13 @@ export function createScope<Line extends ScopeLine>(
   filters: FilterCache = new Map(),
 ): Scope<Line> {
   let read: readonly (Item | null)[] | undefined
-  const membersByCollection = new Map<string, bigint>()
+  let findMembers: ((handle: string) => bigint) | undefined
   const listCovered = ({ collections, excludesReduced }: Limits): readonly Line[] => {
     if (collections === undefined && excludesReduced !== true) return lines
     const items = (read ??= readItems(rows, lines, currency))
     let members = 0n
-    for (const handle of collections ?? [])
-      members |= membersByCollection.getOrInsertComputed(handle, () =>
-        findMembers(rows, handle, items, filters),
-      )
+    findMembers ??= createMemberFinder(rows, items, filters)
+    for (const handle of collections ?? []) members |= findMembers(handle)
     const digits = members.toString(2)
     return lines.filter((_line, index) => {
       const item = items[index]

@@ -274,9 +274,7 @@ export class SimShopper {
       hash: random.chance(0.8) ? quoted.hash : '*',
       ...choices,
     }
-    // The till's cards are in the shop's own currency, so only a few orders in złoty try them.
-    if (choices.currency === undefined || random.chance(0.1))
-      request.giftCards = await this.#options.till?.drawPayments(quoted.total)
+    request.giftCards = await this.#drawCards(quoted, choices)
     if (random.chance(0.3)) request.note = `for ${this.name}`
     // Only accounts give an e-mail address: erasing a guest's order would also erase the guest.
     if (this.isAccount) request.contact = { ...choices.contact, email: `${request.key}@${this.name}.test` }
@@ -292,6 +290,13 @@ export class SimShopper {
         if (item.variant === variant && random.chance(0.8))
           await this.change({ kind: 'remove', variant, metadata: item.metadata })
     return order
+  }
+
+  async #drawCards(cart: CartView | null, { currency }: Choices): Promise<OrderRequest['giftCards']> {
+    const { random, till } = this.#options
+    // The till's cards are in the shop's own currency, so only a few orders in złoty try them.
+    if (cart === null || (currency !== undefined && !random.chance(0.1))) return undefined
+    return await till?.drawPayments(cart.total)
   }
 
   #drawChoices(): Choices {
@@ -339,13 +344,14 @@ export class SimShopper {
   async #orderTwice(user: UserId): Promise<void> {
     const choices = [this.#drawCurrency(), this.#drawCurrency()]
     const views = await Promise.all(choices.map((one) => this.#readQuotedCart(one)))
+    const cards = await Promise.all(views.map((cart, index) => this.#drawCards(cart, choices[index]!)))
     const placed = views.flatMap((cart, index) =>
       cart === null
         ? []
         : [
             this.orders.place(
               user,
-              { key: this.#key(), hash: cart.hash, ...choices[index] },
+              { key: this.#key(), hash: cart.hash, ...choices[index], giftCards: cards[index] },
               this.model,
               cart,
             ),

@@ -68,7 +68,7 @@ export class Till {
   /** Returns the cards with which a shopper pays a total, if any. Half of the balances are outdated. */
   async drawPayments(total: number): Promise<CardPayment[] | undefined> {
     const random = this.#random
-    if (!random.chance(0.5)) return undefined
+    if (!random.chance(0.8)) return undefined
     const payments: CardPayment[] = []
     let left = total
     for (const card of this.#cards.slice(-1 - random.below(2))) {

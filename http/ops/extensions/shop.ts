@@ -182,11 +182,6 @@ export async function findShopper({ node }: AppContext, user: UserId | undefined
   }
 }
 
-function findProduct({ node }: AppContext, handle: unknown): StoredProduct | null {
-  const product = node.catalog.product(check(keySchema, handle, 'handle') as Handle)
-  return product?.status === 'active' ? product : null
-}
-
 /** Returns the shop for the extension `name`. Pass `staffLocale` for a page of the admin. */
 export function createShop(shop: AppContext, name: string, staffLocale?: string): Shop {
   const { records, catalog } = shop.node
@@ -206,8 +201,8 @@ export function createShop(shop: AppContext, name: string, staffLocale?: string)
     richText: (value) => template`<div class="description">${safeDescription(value) as string}</div>`,
     image: (src, alt, size = 'card') => template`${productImage(src, alt, size) as string}`,
     product(handle) {
-      const product = findProduct(shop, handle)
-      return product && toProduct(shop, product)
+      const product = catalog.product(check(keySchema, handle, 'handle') as Handle)
+      return product?.status === 'active' ? toProduct(shop, product) : null
     },
     find(list, id) {
       const found = records.find(requireRecords(list).typed, check(keySchema, id, 'id'))
@@ -245,15 +240,6 @@ export function createPricedShop(shop: AppContext, name: string, prices?: ShownP
     )
   }
   return Object.assign(createShop(shop, name), { money })
-}
-
-/** Like `createPricedShop`, for a slot of the storefront. Its products include the tax that pages add. */
-export function createSlotShop(shop: AppContext, name: string, prices: ShownPrices): Shop {
-  const product: Shop['product'] = (handle) => {
-    const found = findProduct(shop, handle)
-    return found && toProduct(shop, toShownProduct(shop, found), prices)
-  }
-  return Object.assign(createPricedShop(shop, name, prices), { product })
 }
 
 /**

@@ -27,7 +27,7 @@ import { trackValue } from '#util/read-set.ts'
 import { parse, textSchema, toHtml } from './content.ts'
 import { functionSchema, permissionSchema, withDeadline } from './routes.ts'
 import { runInScope, type Scope } from './scope.ts'
-import { createShop, createSlotShop, type ShownPrices, toLines, toOrder, toProduct } from './shop.ts'
+import { createPricedShop, createShop, type ShownPrices, toLines, toOrder, toProduct } from './shop.ts'
 
 /** How long a page waits for the HTML that an extension inserts into it (a "part"). */
 const partTimeoutMs = 500
@@ -99,7 +99,7 @@ export class PartGuard {
       const prices: ShownPrices = new Map()
       try {
         return runInScope(this.#scope, () =>
-          render(createSlotShop(shop, this.#scope.name, prices), shop, prices),
+          render(createPricedShop(shop, this.#scope.name, prices), shop, prices),
         )
       } catch (error) {
         this.#report(shop, error)
@@ -221,7 +221,7 @@ const adapters: Adapters = {
         const translated = items.map((item) => ({ ...item, title: translateItemTitle(app, item) }))
         const lines = toLines(app, name, translated)
         const prices = new Map(lines.map(({ unitPrice }, index) => [unitPrice, items[index]!.unitPrice]))
-        return guard.wait(app, () => own(createSlotShop(app, name, prices), { lines }))
+        return guard.wait(app, () => own(createPricedShop(app, name, prices), { lines }))
       },
     }),
   order: (own, guard, name) =>

@@ -73,12 +73,12 @@ test('a slot formats a product’s price as its page does, although tax is added
   const { app } = await start((souk) =>
     souk.fill({
       product: (shop, { variants }) => `Only ${shop.money(variants[0]!.price)}!`,
-      footer: (shop) => `Try it for ${shop.money(shop.product('shirt')!.variants[0]!.price)}!`,
+      footer: (shop) => `${shop.money(shop.product('shirt')!.variants[0]!.price)} plus tax!`,
     }),
   )
   await app.node.quotes.configure({ ...exportingSettings, pricesIncludeTax: false })
-  expect((await fetchFrom(app, '/products')).text).toContain('Try it for $58.31!')
-  expect((await fetchFrom(app, '/products?currency=PLN')).text).toMatch(/Try it for PLN\s257\.03!/)
+  expect((await fetchFrom(app, '/products')).text).toContain('$49.00 plus tax!')
+  expect((await fetchFrom(app, '/products?currency=PLN')).text).toMatch(/PLN\s215\.99 plus tax!/)
   expect((await fetchFrom(app, '/products/shirt?currency=PLN')).text).toMatch(
     /class="price"[^]*?PLN\s257\.03[^]*Only PLN\s257\.03!/,
   )

@@ -183,6 +183,7 @@ function toChange(
   return change
 }
 
+/** Returns who makes a change, and the revision that the request's `If-Match` expects. */
 export function readAuthorship({ shop, context, staff }: AdminRequest): Pick<OrderChange, 'by' | 'revision'> {
   return { by: staff.name, ...omitUndefined({ revision: parseRevision(shop, readIfMatch(context)) }) }
 }

@@ -91,7 +91,7 @@ function expectSums({ shop }: TestStateMachine, documents: readonly Invoice[], m
   const own = documents.filter((document) => toMonth(document) === month)
   const fields = ['sales', 'refunds', 'reissues', 'net', 'tax', 'gross'] as const
   const reported = sumByKey([
-    ...Object.entries(counts).map<[unknown[], number]>(([column, count]) => [[column], count]),
+    ...Object.entries(counts).map<[unknown[], number]>(([column, count = 0]) => [[column], count]),
     ...rows.flatMap((row) =>
       fields.map<[unknown[], number]>((field) => [
         [row.destinationCountry, row.taxCountry, row.rate, row.exemption, field],

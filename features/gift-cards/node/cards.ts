@@ -61,7 +61,7 @@ export function issue(
   const card = giftCards.move(empty, { ...movement, amount, reason: origin, order })
   if ((card.sendAt ?? card.last4) === undefined) deliver(rows, card, movement.at)
   rows.currency.markUsed(card.currency, index)
-  rows.currency.keepOffered(card.currency, index)
+  rows.currency.markOwed(card.currency, index)
   if (settings.get(usedSettingName) === null)
     settings.put({ name: usedSettingName, revision: index, json: 'true' })
 }

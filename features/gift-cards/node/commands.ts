@@ -149,7 +149,7 @@ export const moveBalance = command('gift-card.move', {
       return failed('gift-card-changed', closedProblem, { balance })
     if (balance + amount < 0 || currency !== card.currency)
       return failed('gift-card-changed', 'the gift card can’t pay this amount', { balance })
-    if (amount > 0) rows.currency.keepOffered(currency, index)
+    if (amount > 0) rows.currency.markOwed(currency, index)
     if (reason === 'spent') spend(rows, card, { ...fields, at })
     else giftCards.move({ ...card, isClosed: undefined }, { ...fields, at })
     return succeeded(giftCards.findMovement(id, fields.reference)!)

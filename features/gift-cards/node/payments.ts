@@ -67,7 +67,7 @@ function book(rows: GiftCardRows, order: OrderRecord, { atMs, index }: EntryPosi
     }
     const returned = card === null ? 0 : countReturnable(rows, card, amount)
     if (card !== null) rows.giftCards.move(card, { ...movement, amount: returned, reason: 'returned' })
-    rows.currency.keepOffered(currency, index)
+    rows.currency.markOwed(currency, index)
     if (returned === amount) continue
     const recipient = contact?.email ? { email: contact.email } : undefined
     const credit = { origin: 'credited', order: order.id, currency, locale, recipient } as const

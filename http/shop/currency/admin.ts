@@ -161,18 +161,22 @@ export const currencyPages = [
   }),
 ]
 
-/** The dashboard's task to check the rates that have not been entered for `rateAgeDaysMax` days. */
-export const oldRatesTask = dashboardTasks.fill({
+/** The dashboard's tasks: rates that have not been entered for `rateAgeDaysMax` days, and currencies owed. */
+export const currencyTasks = dashboardTasks.fill({
   permission: 'settings:write',
   render({ shop: { node } }) {
     const limitMs = node.clusterTime.calendarMs() - rateAgeDaysMax * dayMs
-    const { length: count } = node.currency
-      .listFurther()
-      .filter((one) => one.isEnabled && Date.parse(getRatesSetAt(one)) < limitMs)
-    const text = t(
+    const all = node.currency.listFurther()
+    const { length: old } = all.filter((one) => one.isEnabled && Date.parse(getRatesSetAt(one)) < limitMs)
+    const { length: owed } = all.filter(({ isOwed }) => isOwed)
+    const oldText = t(
       '{count, plural, one {currency has} other {currencies have}} a rate older than {days} days',
-      { count, days: rateAgeDaysMax },
+      { count: old, days: rateAgeDaysMax },
     )
-    return taskLink(path, count, text)
+    const owedText = t(
+      '{count, plural, one {currency is} other {currencies are}} switched off, but needed for gift cards',
+      { count: owed },
+    )
+    return html`${taskLink(path, old, oldText)}${taskLink(path, owed, owedText)}`
   },
 })

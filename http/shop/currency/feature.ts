@@ -5,7 +5,7 @@ import { catalogFeature } from '#http/shop/catalog/feature.ts'
 import { dashboardFeature } from '#http/shop/dashboard/feature.ts'
 import { paymentsFeature } from '#http/shop/payments/feature.ts'
 import { currencyRoutes } from './admin-api.ts'
-import { currencyPages, oldRatesTask } from './admin.ts'
+import { currencyPages, currencyTasks } from './admin.ts'
 import { currencyListRoute, currencySwitch } from './storefront.ts'
 
 /** The currencies in which the shop sells. */
@@ -13,5 +13,5 @@ export const currencyFeature = defineFeature({
   needs: [catalogFeature, dashboardFeature, paymentsFeature],
   routes: [tagged('catalog', [currencyListRoute]), currencyRoutes, currencyPages],
   menu: [{ section: 'settings', position: 55, href: '/admin/currencies', label: msg('Currencies') }],
-  fills: [currencySwitch, oldRatesTask],
+  fills: [currencySwitch, currencyTasks],
 })

@@ -121,6 +121,7 @@ export const putCurrency = command('currency.put', {
       ...fields,
       setAt: { rate: getSetAt('rate'), bookRate: getSetAt('bookRate') },
       pastRules: before === null ? [] : addPastRule(before, fields, at),
+      isOwed: change.isEnabled === undefined ? before?.isOwed : undefined,
       revision: index,
     }
     const errors = [...findErrors(rows, changed), ...(isConfirmed ? [] : findJumps(fields, before))]

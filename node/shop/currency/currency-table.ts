@@ -101,13 +101,9 @@ export class CurrencyTable {
     if (this.findFurther(code)?.isUsed !== true) this.#change(code, { isUsed: true }, index)
   }
 
-  /**
-   * Switches a currency on again, because the shop owes goods in it. It is then no language's default, so only
-   * shoppers who choose it see it.
-   */
-  keepOffered(code: string, index: LogIndex): void {
-    if (this.findOffered(code) === null)
-      this.#change(code, { isEnabled: true, languages: [], revision: index }, index)
+  /** Records that the shop owes goods in a currency. If it is switched off, the dashboard then asks staff. */
+  markOwed(code: string, index: LogIndex): void {
+    if (this.findOffered(code) === null) this.#change(code, { isOwed: true }, index)
   }
 
   #change(code: string, fields: Partial<FurtherCurrency>, index: LogIndex): void {

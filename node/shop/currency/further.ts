@@ -36,6 +36,8 @@ export type FurtherCurrency = Currency &
     readonly pastRules: readonly PastRule[]
     /** Set once anything is stored in this currency, such as an order. It can then not be deleted. */
     readonly isUsed?: true | undefined
+    /** Set if a gift card has got money in it while it was switched off, until staff next set `isEnabled`. */
+    readonly isOwed?: true | undefined
     /** The log index of the last change by staff. */
     readonly revision: number
   }

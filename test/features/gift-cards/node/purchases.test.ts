@@ -79,19 +79,23 @@ describe('an order of cards', () => {
     expect(() => shop.run(switchOff)).not.toThrow()
   })
 
-  test('in a currency that is switched off switches it on whenever a card gets money', () => {
+  test('in a currency that is switched off marks it as owed whenever a card gets money, until staff decide', () => {
     const shop = new CardShop()
     const put = (isEnabled: boolean) =>
       shop.run({ kind: 'currency.put', change: { ...zloty, isEnabled, languages: ['pl'] } })
-    const expectToSwitchOn = (giveMoney: () => unknown) => {
+    const read = () => shop.voter.shop.currency.findFurther('PLN')!
+    const expectOwed = (giveMoney: () => unknown) => {
       put(false)
+      expect(read().isOwed).toBeUndefined()
       giveMoney()
-      expect(shop.voter.shop.currency.findFurther('PLN')).toMatchObject({ isEnabled: true, languages: [] })
+      expect(read()).toMatchObject({ isEnabled: false, isOwed: true })
+      put(true)
+      expect(read().isOwed).toBeUndefined()
     }
     put(true)
     const id = orderId(900)
     shop.voter.place({ id, currency: 'PLN', lines: [intentLine('card', 1, 22_000)], tags: [tag('pln')] })
-    expectToSwitchOn(() => shop.change(id, 'paid'))
+    expectOwed(() => shop.change(id, 'paid'))
     shop.run({ kind: 'gift-card.close', id: shop.listCards(id)[0]!.id })
 
     const card = shop.issue(100, 'PLN')
@@ -104,10 +108,10 @@ describe('an order of cards', () => {
       tags: [tag('s')],
       terms,
     })
-    expectToSwitchOn(() => shop.change(socks, 'cancelled'))
+    expectOwed(() => shop.change(socks, 'cancelled'))
 
     shop.run({ kind: 'gift-card.move', id: card, reason: 'spent', amount: -100, reference: 'sale' })
-    expectToSwitchOn(() =>
+    expectOwed(() =>
       shop.run({ kind: 'gift-card.move', id: card, reason: 'returned', amount: 100, reference: 'return' }),
     )
   })

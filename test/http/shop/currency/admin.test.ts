@@ -86,6 +86,16 @@ test('the API sets rates within a fifth, and never a bank account', async () => 
   })
 })
 
+test('the dashboard asks for a currency that is switched off, but owed', async () => {
+  const { app } = await startShop()
+  await app.node.currency.put({ ...zloty, isEnabled: false })
+  const admin = await AdminClient.at(app)
+  expect((await admin.get('/admin')).text).not.toContain('needed for gift cards')
+  const stored = app.node.currency.findFurther('PLN')!
+  vi.spyOn(app.node.currency, 'listFurther').mockReturnValue([{ ...stored, isOwed: true }])
+  expect((await admin.get('/admin')).text).toContain('is switched off, but needed for gift cards')
+})
+
 test('the dashboard asks for a rate that is older than 35 days', async () => {
   const { app } = await startShop()
   await app.node.currency.put(zloty)

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
-import { failed, formatInstant, succeeded } from '#node/core/log/outcome.ts'
+import { parseInstant, failed, formatInstant, succeeded } from '#node/core/log/outcome.ts'
 import { updateHold } from '#node/shop/orders/changes/marks.ts'
 import { isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import { findShippedAt, listShipments } from '#node/shop/orders/shipments/shipments.ts'
@@ -8,9 +8,9 @@ import { named } from '#util/audit.ts'
 import { dayMs, hourMs } from '#util/durations.ts'
 import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
-import { countUnnamed, findPeriodEndMs, listUnsettled } from './returns.ts'
+import { countUnrequested, findPeriodEndMs, listUnsettled } from './returns.ts'
 import { linkedMax, statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
-import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
+import type { WithdrawalRows } from './withdrawals-table.ts'
 
 /**
  * The maximum number of receipts (confirmation e-mails) of each kind that one e-mail address gets in 24
@@ -29,20 +29,20 @@ const hourlyShortReceiptsMax = 20
  */
 export const periodDaysSchema = z.int().min(0).max(365)
 
-type Link = Pick<WithdrawalRow, 'order' | 'orderNumber' | 'isLate'>
+type Link = Pick<Withdrawal, 'order' | 'isLate'>
 
 /**
- * Returns the columns that link a withdrawal to an order, including whether the withdrawal is late. The
+ * Returns the fields that link a withdrawal to an order, including whether the withdrawal is late. The
  * withdrawal period is that of the last shipment.
  */
 function linkOrder(rows: WithdrawalRows, id: OrderId | null, receivedAtMs: number, periodDays: number): Link {
   const order = id === null ? null : rows.orders.get(id)
   if (order === null || order.number === null || rows.withdrawals.listOfOrder(order.id).length >= linkedMax)
-    return { order: null, orderNumber: null, isLate: 0 }
+    return { order: null, isLate: false }
   const at = findShippedAt(order)
   const isLate =
     at !== null && receivedAtMs > findPeriodEndMs(order, listShipments(order).at(-1) ?? { at }, periodDays)
-  return { order: order.id, orderNumber: order.number, isLate: Number(isLate) }
+  return { order: { id: order.id, number: order.number }, isLate }
 }
 
 /**
@@ -67,8 +67,8 @@ export function limitReceipt(
  * otherwise. Marks the order if each of those withdrawals names items, because it is then still to be paid.
  * A return holds nothing, because it names only units that have shipped.
  */
-function holdWithdrawn(rows: WithdrawalRows, id: OrderId | null, index: LogIndex): void {
-  if (id === null) return
+function holdWithdrawn(rows: WithdrawalRows, id: OrderId | undefined, index: LogIndex): void {
+  if (id === undefined) return
   const listOpen = (order: OrderId) =>
     rows.withdrawals.listOfOrder(order).filter((one) => one.resolvedAt === null && !one.return)
   updateHold(rows, id, 'withdrawn', (order) => listOpen(order).length > 0, index)
@@ -109,38 +109,27 @@ export const receiveWithdrawal = command('withdrawal.receive', {
       account !== null &&
       accounts.get(account) !== null &&
       withdrawals.countOfAccount(account) < linkedMax
-    const matched = link.order === null ? null : rows.orders.get(link.order)
-    const isVerified = matched !== null && isPaidOrShipped(matched)
-    withdrawals.insert({
-      id,
-      receivedAtMs,
-      statement: JSON.stringify(statement),
-      emailKey,
-      account: isOfAccount ? account : null,
-      ...link,
-      receipt: limitReceipt(rows, isVerified ? 'full' : 'short', emailKey, receivedAtMs),
-      resolvedAtMs: null,
-      request: null,
-    })
-    holdWithdrawn(rows, link.order, index)
-    return succeeded({ receivedAt: formatInstant(receivedAtMs) })
+    const isVerified = link.order !== null && isPaidOrShipped(rows.orders.read(link.order.id))
+    const receipt = limitReceipt(rows, isVerified ? 'full' : 'short', emailKey, receivedAtMs)
+    const receivedAt = formatInstant(receivedAtMs)
+    const withdrawal = { id, receivedAt, statement, ...link, receipt, resolvedAt: null }
+    withdrawals.insert(withdrawal, emailKey, isOfAccount ? account : null)
+    holdWithdrawn(rows, link.order?.id, index)
+    return succeeded({ receivedAt })
   },
 })
 
 /**
- * Returns a resolved return's row without the reply of staff. Returns null if the return has no unsettled units,
- * or if they were credited or named by another return since.
+ * Returns a resolved return as it was before staff declined it. Returns null if it can't be reopened: all its
+ * units are settled, or the others have since been credited or requested in another return.
  */
-function reopenReturn({ withdrawals, orders }: WithdrawalRows, row: WithdrawalRow): WithdrawalRow | null {
-  const { statement, return: request } = withdrawals.get(row.id)!
-  const unnamed = countUnnamed(orders.read(row.order!), withdrawals.listOfOrder(row.order!))
-  const left = listUnsettled(request!.items)
-  if (left.length === 0 || left.some(({ line, quantity }) => quantity > unnamed[line]!)) return null
-  return {
-    ...row,
-    statement: statement ? JSON.stringify({ ...statement, reply: undefined }) : null,
-    request: JSON.stringify({ items: request!.items }),
-  }
+function reopenReturn({ withdrawals, orders }: WithdrawalRows, resolved: Withdrawal): Withdrawal | null {
+  const { statement, order } = resolved
+  const { items } = resolved.return!
+  const free = countUnrequested(orders.read(order!.id), withdrawals.listOfOrder(order!.id))
+  const left = listUnsettled(items)
+  if (left.length === 0 || left.some(({ line, quantity }) => quantity > free[line]!)) return null
+  return { ...resolved, statement: statement && { ...statement, reply: undefined }, return: { items } }
 }
 
 /** Resolves or reopens a withdrawal, or assigns its order. Absent fields stay as they are. */
@@ -153,31 +142,30 @@ export const updateWithdrawal = command('withdrawal.update', {
     periodDays: periodDaysSchema,
   }),
   apply(rows: WithdrawalRows, { id, isResolved, order, periodDays }, { atMs, index }) {
-    const before = rows.withdrawals.getRow(id)
+    const before = rows.withdrawals.get(id)
     if (before === null) return failed('not-found', 'there is no such withdrawal')
-    const isReturn = before.request !== null
-    let after =
-      isReturn && isResolved === false && before.resolvedAtMs !== null ? reopenReturn(rows, before) : before
+    const isReturn = before.return !== undefined
+    const isToggled = isResolved !== undefined && isResolved !== (before.resolvedAt !== null)
+    let after = isReturn && isToggled && !isResolved ? reopenReturn(rows, before) : before
     if (after === null)
       return failed('conflict', 'the units of this return are settled, or in another return')
-    if (order !== undefined && order !== before.order) {
+    if (order !== undefined && order !== (before.order?.id ?? null)) {
       if (isReturn) return failed('conflict', 'a return can’t be assigned to another order')
-      after = { ...after, ...linkOrder(rows, order, before.receivedAtMs, periodDays) }
-      if (after.order !== order)
+      after = { ...after, ...linkOrder(rows, order, parseInstant(before.receivedAt), periodDays) }
+      if (order !== null && after.order === null)
         return failed(
           'conflict',
           'the withdrawal can’t be assigned to this order, which was never placed or has too many withdrawals',
         )
     }
-    if (isResolved !== undefined && isResolved !== (before.resolvedAtMs !== null))
-      after = { ...after, resolvedAtMs: isResolved ? Math.floor(atMs) : null }
+    if (isToggled) after = { ...after, resolvedAt: isResolved ? formatInstant(atMs) : null }
     if (after !== before) rows.withdrawals.update(after)
     // Update the hold on both the old and the new order.
     //
     // Both orders then change at the same log index. Other nodes fetch changed orders in pages by log index,
     // so they may miss one of the two. That is harmless: they use those pages only to update carts, and a
     // hold affects no cart.
-    for (const linked of new Set(isReturn ? [] : [before.order, after.order]))
+    for (const linked of new Set(isReturn ? [] : [before.order?.id, after.order?.id]))
       holdWithdrawn(rows, linked, index)
     return succeeded(null)
   },

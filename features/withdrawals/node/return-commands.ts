@@ -1,12 +1,18 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
-import { failed, succeeded } from '#node/core/log/outcome.ts'
+import { formatInstant, failed, succeeded } from '#node/core/log/outcome.ts'
 import { named } from '#util/audit.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { limitReceipt, periodDaysSchema } from './commands.ts'
 import { countOffered } from './returns.ts'
-import { linkedMax, requestedItemSchema, statementSchema, withdrawalIdSchema } from './withdrawal.ts'
+import {
+  linkedMax,
+  requestedItemSchema,
+  statementSchema,
+  withdrawalIdSchema,
+  type Withdrawal,
+} from './withdrawal.ts'
 import type { WithdrawalRows } from './withdrawals-table.ts'
 
 /**
@@ -40,19 +46,17 @@ export const requestReturn = command('withdrawal.request-return', {
       const { sku, title } = order.lines[item.line]!
       return { ...item, sku, title, credits: [] }
     })
-    withdrawals.insert({
+    const withdrawal = {
       id,
-      receivedAtMs: Math.floor(atMs),
-      statement: JSON.stringify(statement),
-      emailKey,
-      account: null,
-      order: order.id,
-      orderNumber: order.number,
-      isLate: 0,
+      receivedAt: formatInstant(atMs),
+      statement,
+      order: { id: order.id, number: order.number! },
+      isLate: false,
       receipt: limitReceipt(rows, 'full', emailKey, atMs),
-      resolvedAtMs: null,
-      request: JSON.stringify({ items: stored }),
-    })
+      resolvedAt: null,
+      return: { items: stored },
+    }
+    withdrawals.insert(withdrawal, emailKey, null)
     return succeeded(null)
   },
 })
@@ -67,13 +71,13 @@ export const declineReturn = command('withdrawal.decline', {
     if (found.return?.isDeclined) return succeeded(null)
     if (!found.return || found.resolvedAt !== null)
       return failed('conflict', 'only an open return can be declined')
-    const row = {
-      ...withdrawals.getRow(id)!,
-      statement: found.statement ? JSON.stringify({ ...found.statement, reply }) : null,
-      request: JSON.stringify({ ...found.return, isDeclined: true }),
-      resolvedAtMs: Math.floor(atMs),
+    const declined: Withdrawal = {
+      ...found,
+      statement: found.statement && { ...found.statement, reply },
+      return: { ...found.return, isDeclined: true },
+      resolvedAt: formatInstant(atMs),
     }
-    withdrawals.update(row, 'withdrawal.declined')
+    withdrawals.update(declined, 'withdrawal.declined')
     return succeeded(null)
   },
   audit: (_rows, { id }) => named('withdrawal.updated', id),

@@ -1,6 +1,7 @@
-/** The rules of returns: which units a customer can name, and which request a credit settles. */
+/** The rules of returns: which units a customer can return, and which return a refund or an exchange settles. */
 
 import type { z } from 'zod'
+import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
 import { getLatest, listEvents } from '#node/shop/orders/ledger/events.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
@@ -28,8 +29,7 @@ export function findPeriodEndMs(
   const [start, deliveryDays = 0] = isPickup(order)
     ? [collectedAt]
     : [at, order.quote?.shippingMethod?.deliveryDays?.max]
-  // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
-  return Date.parse(start) + (deliveryDays + 1 + days) * dayMs
+  return parseInstant(start) + (deliveryDays + 1 + days) * dayMs
 }
 
 /** Returns the items with the units that no credit has settled yet, without those that have none. */
@@ -44,15 +44,15 @@ function countKept(order: OrderRecord): number[] {
   return countReturnable(order).map((units) => (isSale(order.status) ? units : 0))
 }
 
-/** Returns how many units of each line the customer has, and no open return among `withdrawals` names. */
-export function countUnnamed(order: OrderRecord, withdrawals: readonly Withdrawal[]): number[] {
+/** Returns how many units of each line the customer has, less those in the open returns among `withdrawals`. */
+export function countUnrequested(order: OrderRecord, withdrawals: readonly Withdrawal[]): number[] {
   const open = withdrawals.flatMap((one) => (one.resolvedAt === null ? listUnsettled(one.return?.items) : []))
-  const named = sumByLine(order, open)
-  return countKept(order).map((units, line) => units - named[line]!)
+  const requested = sumByLine(order, open)
+  return countKept(order).map((units, line) => units - requested[line]!)
 }
 
 /**
- * Returns how many units of each line a new return can name at `nowMs`, if the merchant offers returns for
+ * Returns how many units of each line a new return can include at `nowMs`, if the merchant offers returns for
  * `days`. `withdrawals` are those of the order.
  */
 export function countOffered(
@@ -67,13 +67,13 @@ export function countOffered(
     order,
     shipments.flatMap(({ endMs, lines }) => (nowMs <= endMs ? lines : [])),
   )
-  // A return from after the last period that has ended can only have named units that are still in time.
+  // `recent` has the units of the shipments whose period is still running. A return that was requested after the
+  // other shipments' periods had ended must have been for such units, so subtract it.
   const endedMs = shipments.findLast(({ endMs }) => endMs < nowMs)?.endMs
   for (const one of withdrawals)
-    // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
-    if (endedMs && Date.parse(one.receivedAt) > endedMs && one.return && !one.return.isDeclined)
+    if (endedMs && parseInstant(one.receivedAt) > endedMs && one.return && !one.return.isDeclined)
       for (const { line, quantity } of one.return.items) recent[line] = Math.max(0, recent[line]! - quantity)
-  return countUnnamed(order, withdrawals).map((units, line) =>
+  return countUnrequested(order, withdrawals).map((units, line) =>
     isOffered && order.lines[line]!.requiresShipping !== false ? Math.min(units, recent[line]!) : 0,
   )
 }
@@ -114,9 +114,8 @@ export function settleReturns(
       }
       return { ...item, credits }
     })
-    const row = table.getRow(one.id)!
-    const request = JSON.stringify({ items })
-    const resolvedAtMs = listUnsettled(items).length === 0 ? Math.floor(atMs) : null
-    if (request !== row.request) table.update({ ...row, request, resolvedAtMs })
+    const resolvedAt = listUnsettled(items).length === 0 ? formatInstant(atMs) : null
+    if (JSON.stringify(items) !== JSON.stringify(one.return!.items))
+      table.update({ ...one, return: { items }, resolvedAt })
   }
 }

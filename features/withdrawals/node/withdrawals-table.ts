@@ -1,5 +1,5 @@
-import { formatInstant } from '#node/core/log/outcome.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { parseInstant, formatInstant } from '#node/core/log/outcome.ts'
+import type { Connection, Value } from '#node/core/sqlite/connection.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { SoukError } from '#util/errors.ts'
@@ -16,15 +16,11 @@ import {
 /** The tables of `shop.db` that withdrawal commands read and write. */
 export type WithdrawalRows = OrderRows & { readonly withdrawals: WithdrawalTable }
 
-/** A row of `withdrawals`. `statement`, `emailKey` and `account` are personal data, and null once erased. */
-export type WithdrawalRow = {
+/** The columns of `withdrawals` that make up a `Withdrawal`. `statement` is null once it was erased. */
+type WithdrawalRow = {
   readonly id: string
   readonly receivedAtMs: number
   readonly statement: string | null
-  /** The statement's address, from `toComparableEmail`. */
-  readonly emailKey: string | null
-  /** The account that submitted the withdrawal. It is stored only if the withdrawal matched no order. */
-  readonly account: UserId | null
   readonly order: OrderId | null
   readonly orderNumber: string | null
   readonly isLate: number
@@ -34,9 +30,8 @@ export type WithdrawalRow = {
   readonly request: string | null
 }
 
-const select = `SELECT id, received_at_ms AS receivedAtMs, statement, email_key AS emailKey, account, "order",
-  order_number AS orderNumber, is_late AS isLate, receipt, resolved_at_ms AS resolvedAtMs, request
-  FROM withdrawals`
+const select = `SELECT id, received_at_ms AS receivedAtMs, statement, "order", order_number AS orderNumber,
+  is_late AS isLate, receipt, resolved_at_ms AS resolvedAtMs, request FROM withdrawals`
 const pageSql = {
   any: `${select} WHERE number < ? ORDER BY number DESC LIMIT ?`,
   open: `${select} INDEXED BY open_withdrawals WHERE resolved_at_ms IS NULL AND number < ?
@@ -59,6 +54,18 @@ function toWithdrawal(row: WithdrawalRow): Withdrawal {
   }
 }
 
+/** Returns the values of the columns that can change: the order, the resolution, the statement and the return. */
+function listChangeable({ order, isLate, resolvedAt, statement, return: request }: Withdrawal): Value[] {
+  return [
+    order?.id ?? null,
+    order?.number ?? null,
+    Number(isLate),
+    resolvedAt === null ? null : parseInstant(resolvedAt),
+    statement ? JSON.stringify(statement) : null,
+    request ? JSON.stringify(request) : null,
+  ]
+}
+
 /**
  * The `withdrawals` table. When an order's contact is erased, a SQL trigger erases the statements of its
  * withdrawals too.
@@ -72,42 +79,38 @@ export class WithdrawalTable {
     this.#appendEvent = appendEvent
   }
 
-  getRow(id: string): WithdrawalRow | null {
-    return this.#connection.one<WithdrawalRow>(`${select} WHERE id = ?`, id) ?? null
-  }
-
   get(id: string): Withdrawal | null {
-    const row = this.getRow(id)
-    return row === null ? null : toWithdrawal(row)
+    const row = this.#connection.one<WithdrawalRow>(`${select} WHERE id = ?`, id)
+    return row === undefined ? null : toWithdrawal(row)
   }
 
-  /** Stores a new withdrawal, and publishes `withdrawal.received`. */
-  insert(row: WithdrawalRow): void {
+  /**
+   * Stores a new withdrawal, and publishes `withdrawal.received`. An erasure finds it by the other parameters.
+   * @param emailKey The statement's address, from `toComparableEmail`.
+   * @param account The account that submitted it, if it matched no order.
+   */
+  insert(withdrawal: Withdrawal, emailKey: string, account: UserId | null): void {
+    const { id, receivedAt, receipt } = withdrawal
+    const sql = `INSERT INTO withdrawals (id, received_at_ms, receipt, email_key, account,
+      "order", order_number, is_late, resolved_at_ms, statement, request) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
     this.#connection.run(
-      `INSERT INTO withdrawals (id, received_at_ms, statement, email_key, account, "order", order_number,
-        is_late, receipt, request)
-        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-      row.id,
-      row.receivedAtMs,
-      row.statement,
-      row.emailKey,
-      row.account,
-      row.order,
-      row.orderNumber,
-      row.isLate,
-      row.receipt,
-      row.request,
+      sql,
+      id,
+      parseInstant(receivedAt),
+      receipt,
+      emailKey,
+      account,
+      ...listChangeable(withdrawal),
     )
-    this.#appendEvent('withdrawal.received', row.id)
+    this.#appendEvent('withdrawal.received', id)
   }
 
   /** Stores a changed withdrawal, and publishes `event`. */
-  update(row: WithdrawalRow, event: (typeof withdrawalEventTypes)[number] = 'withdrawal.updated'): void {
-    const { id, order, orderNumber, isLate, resolvedAtMs, statement, request } = row
+  update(withdrawal: Withdrawal, event: (typeof withdrawalEventTypes)[number] = 'withdrawal.updated'): void {
     const sql = `UPDATE withdrawals SET "order" = ?, order_number = ?, is_late = ?, resolved_at_ms = ?,
       statement = ?, request = ? WHERE id = ?`
-    this.#connection.run(sql, order, orderNumber, isLate, resolvedAtMs, statement, request, id)
-    this.#appendEvent(event, id)
+    this.#connection.run(sql, ...listChangeable(withdrawal), withdrawal.id)
+    this.#appendEvent(event, withdrawal.id)
   }
 
   /** Returns all withdrawals of an order, newest first. */

@@ -16,7 +16,7 @@ import { changeHeaders, requestObject } from '#http/core/routes/request-schemas.
 import { createItemsSchema, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { hidden, itemList } from '#http/core/ui/components.ts'
-import { disclosure, field, section } from '#http/core/ui/forms/fields.ts'
+import { blankForm, disclosure, field, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, confirmButton } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -87,7 +87,7 @@ export function notesCard(
   }
   const form = buttonForm(path, t('Save note'), 'secondary', [
     hidden({ key: randomUUID() }),
-    field({ typed: {}, optional: '' }, input),
+    field(blankForm, input),
   ])
   return section(t('Notes'), [
     items.length === 0 ? '' : itemList(items, 'notes'),

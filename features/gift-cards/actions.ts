@@ -5,16 +5,33 @@ import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
+import { msg } from '#http/core/ui/i18n/admin.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { parseOrderId } from '#util/ids.ts'
 import { digestCode } from './codes.ts'
+import type { IssueBody } from './node/commands.ts'
 import { batchMax, cardQuerySchema, type GiftCard } from './node/gift-card.ts'
 import { giftCardsOf } from './service.ts'
 
 /** A card to issue. */
-export type NewCard = Parameters<ReturnType<typeof giftCardsOf>['issue']>[0]['cards'][number]
+export type NewCard = IssueBody['cards'][number]
+type SoldCard = Omit<NewCard, 'code'> & {
+  readonly email?: string | undefined
+  readonly code?: string | undefined
+}
+
+/** The labels of the reasons for which a balance changes, except for `revoked`. */
+export const reasonLabels = {
+  sold: msg('card|Sold'),
+  imported: msg('card|Imported'),
+  credited: msg('Store credit'),
+  spent: msg('card|Spent'),
+  returned: msg('card|Returned'),
+  corrected: msg('card|Corrected'),
+  closed: msg('card|Closed'),
+}
 
 /** The query of a page of cards or movements. */
 export const cardsQuery = z.object({
@@ -42,15 +59,17 @@ export async function requireCard(shop: AppContext, code: string): Promise<{ car
 }
 
 /**
- * Issues a card that was paid for outside the storefront, once per reference. `code` is that of a printed card.
+ * Issues a card that was paid for outside the storefront, once per reference. `code` is that of a printed
+ * card. Without it, the card gets a new code, which is sent to `email`.
  * @throws `invalid-request`, `key-reused`, `conflict`, `no-primary`, `outcome-unknown`
  */
-export async function issueCard(shop: AppContext, by: string, card: NewCard, code?: string) {
+export async function issueCard(shop: AppContext, by: string, { email, code, ...fields }: SoldCard) {
   if (!shop.node.settings.read(giftCardSetting).value.isMultiPurpose)
     throw new SoukError('conflict', 'to sell gift cards, first confirm in their settings how they are taxed')
   const digest = code === undefined ? undefined : await digestCode(code)
   if (digest === null) throw invalidField('code', 'a code has 8 to 64 letters and digits')
-  const [issued] = await giftCardsOf(shop).issue({ origin: 'sold', by, cards: [{ ...card, code: digest }] })
+  const card = { ...fields, code: digest, recipient: email === undefined ? undefined : { email } }
+  const [issued] = await giftCardsOf(shop).issue({ origin: 'sold', by, cards: [card] })
   if (issued!.outcome !== 'conflict') return issued!.id
   throw new SoukError('key-reused', 'another gift card has this reference or this code')
 }

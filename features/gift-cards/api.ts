@@ -52,7 +52,8 @@ const movementResponse = responseObject('GiftCardMovement', {
 const balanceResponse = cardResponse.pick({ last4: true, status: true, currency: true, balance: true })
 
 const codeBody = requestObject('GiftCardCode', { code: cardCodeField })
-const positiveMoney = createMoneyCodec(priceBody.extend({ amount: priceBody.shape.amount.min(1) }))
+const positivePrice = priceBody.extend({ amount: priceBody.shape.amount.min(1) })
+const positiveMoney = createMoneyCodec(positivePrice)
 const movementFields = {
   reference: referenceBody.describe('Your own id, such as a receipt’s number. It makes retries idempotent'),
   amount: positiveMoney,
@@ -123,19 +124,19 @@ export const adminGiftCardRoutes = [
     summary: 'Issue a gift card that was paid for elsewhere, such as at a till',
     body: requestObject('NewGiftCard', {
       ...movementFields,
-      amount: priceBody.extend({ amount: priceBody.shape.amount.min(1) }),
+      // The amount names the card's currency, so only the handler can convert it.
+      amount: positivePrice,
       email: emailField.optional().describe('Where to send the new code'),
       code: cardCodeField.optional().describe('The code of a printed card. By default Souk makes one'),
     }),
     responses: { 200: cardWithCodeResponse },
-    handler: async ({ shop, staff, body: { amount: money, email, code, ...rest } }) => {
+    handler: async ({ shop, staff, body: { amount: money, ...rest } }) => {
       const currency = shop.node.currency.findOffered(money.currency) ?? shop.node.currency.own()
       const { amount } = inCurrency(currency, () =>
         check(z.object({ amount: positiveMoney }), { amount: money }, 'body'),
       )
       const card = { ...rest, amount, currency: currency.code }
-      const recipient = email === undefined ? undefined : { email }
-      return await serializeWithCode(shop, await issueCard(shop, staff.name, { ...card, recipient }, code))
+      return await serializeWithCode(shop, await issueCard(shop, staff.name, card))
     },
   }),
   administrator('finances:read').post(`${path}/lookup`, {

@@ -11,15 +11,16 @@ import { productInputs } from '#http/shop/catalog/slots.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { dayMs } from '#util/durations.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
+import { deliveryKeys } from './node/gift-card.ts'
 
 const daySchema = z.iso.date()
 
 function declare(
-  name: 'to' | 'message' | 'day',
+  name: keyof typeof deliveryKeys,
   control: Partial<Field>,
   isValid: (value: string, i18n: I18n) => boolean,
 ): DeclaredField {
-  const key = `giftCard.${name}` as const
+  const key = deliveryKeys[name]
   return {
     key,
     isRequired: false,

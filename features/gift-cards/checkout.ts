@@ -17,7 +17,7 @@ import { allocate, type GiftCard } from './node/gift-card.ts'
 import { giftCardsOf } from './service.ts'
 
 const cookieName = 'souk_gift_cards'
-/** It is short, because a computer may be shared. */
+/** How long the cookie lasts. That is short, because a computer may be shared. */
 const savedSeconds = 3_600
 
 /** The cookie repeats what was last known of each card, so that an order can wait for a primary. */
@@ -44,8 +44,9 @@ function findRefusal({ node }: AppContext, cart: CartView, card: Entered | null)
 }
 
 /**
- * Returns the least amount from `rest` on that every gateway charges which would charge the whole `total`. A
- * gateway only says whether it takes an amount, so this is a binary search.
+ * Returns the least that must be left to pay after the cards, so that no gateway drops out because of its
+ * minimum charge. The result is between `rest` and `total`. A gateway only says whether it takes an amount, so
+ * this is a binary search.
  */
 function findRestMin({ node }: AppContext, { currency }: CartView, total: number, rest: number): number {
   const count = (amount: number): number => node.gateways.listOffered({ total: amount, currency }).length
@@ -123,7 +124,7 @@ export const giftCardTender = giftCardTenders.fill({
     const kept = readCookie(request).filter((card) => toRemovalStep(card) !== step)
     const cards = await refresh(request.shop, kept)
     const error = code === undefined ? null : await enter(request, cart, cards, code)
-    // The cards wait for the goods that are ordered after the cart's new gift cards.
+    // A gift card can't buy gift cards. Keep the entered cards in the cookie, for the next order of goods.
     const isIdle = cards.length === 0 || request.shop.node.quotes.buysGiftCards(cart)
     return {
       cards: isIdle ? [] : planPayments(request.shop, cart, total, cards),

@@ -20,9 +20,12 @@ const revealAttemptsMax = 3
 const scryptAsync = promisify<string, string, number, object, Buffer>(scrypt)
 
 /**
- * Returns a typed code without its spaces and dashes, or null if it can't be a code. A code `isWeak` if it is short
- * enough to be found by trying, and `last4` reveals at most a quarter of it. In any other `code`, the letters that
- * look like digits count as those digits. A weak code has one spelling, so no guess can hide its ending.
+ * Parses a typed code, or returns null if it can't be a code.
+ * - `plain` is the text in upper case, without spaces and dashes.
+ * - `isWeak` is set if the code is short or has only digits, so that it could be found by trying.
+ * - `code` is what gets hashed. O counts as 0, and I and L as 1, except in a weak code: a guesser could otherwise
+ *   respell its ending, and so evade the limit of guesses for that ending.
+ * - `last4` is the ending that is stored and shown. It is at most a quarter of the code.
  */
 export function parseCardCode(typed: string) {
   const plain = typed.replaceAll(/[\s\p{Pd}]/gu, '').toUpperCase()

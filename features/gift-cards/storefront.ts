@@ -11,10 +11,8 @@ import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.t
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
 import { hasLink } from '#http/shop/carts/fields.ts'
-import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
-import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { shopperOrderNotices } from '#http/shop/orders/slots.ts'
-import { mayChange, openOrder, orderPath, withoutReferrer } from '#http/shop/orders/storefront/access.ts'
+import { forCustomer, mayChange, orderPath, type OrderAccess } from '#http/shop/orders/storefront/access.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { SoukError } from '#util/errors.ts'
@@ -84,28 +82,24 @@ const balanceForm = shopperForm({
 })
 
 /** Shows the cards that an order has bought, so that its buyer can hand them over. */
-async function showPurchase(visit: Visit): Promise<Response> {
-  const access = await openOrder(visit)
-  if (access === null || !mayChange(access) || !isCardPurchase(access.found.order))
-    return seeOther(visit.shop, `/orders/${pathOrder(visit.context)}`)
+async function showPurchase({ shop }: Visit, access: OrderAccess): Promise<View | Response> {
   const { order } = access.found
-  const { items } = await giftCardsOf(visit.shop).list({ order: order.id, limit: 100 })
-  return await renderInOrderLanguage(visit, order, async ({ shop }) => {
-    // A replaced card belongs to whoever got its new code, so the buyer doesn't see it.
-    const own = items.filter(({ isReplaced }) => !isReplaced)
-    const cards = await Promise.all(
-      own.map(async (card) => cardHtml(shop, card, await revealCode(shop, card.id))),
-    )
-    const back = textLink(orderPath(access), shop.i18n.t('order.titleNumber', { number: order.number ?? '' }))
-    return withoutReferrer(access, cardsView(shop, cards, back))
-  })
+  if (!isCardPurchase(order)) return seeOther(shop, `/orders/${order.id}`)
+  const { items } = await giftCardsOf(shop).list({ order: order.id, limit: 100 })
+  // A replaced card belongs to whoever got its new code, so the buyer doesn't see it.
+  const own = items.filter(({ isReplaced }) => !isReplaced)
+  const cards = await Promise.all(
+    own.map(async (card) => cardHtml(shop, card, await revealCode(shop, card.id))),
+  )
+  const back = textLink(orderPath(access), shop.i18n.t('order.titleNumber', { number: order.number ?? '' }))
+  return cardsView(shop, cards, back)
 }
 
 /** The page that checks a balance, and the page with the cards of an order. */
 export const giftCardPages = [
   visitors.get(balancePath, { cost: costs.local }, (visit) => balanceForm.show(visit)),
   visitors.post(balancePath, { cost: costs.remote }, balanceForm.submit),
-  visitors.get('/orders/:id/gift-cards', { cost: costs.orderList }, showPurchase),
+  visitors.get('/orders/:id/gift-cards', { cost: costs.orderList }, forCustomer(showPurchase)),
 ]
 
 /** The links to those pages. The page of a purchase also leads to the goods that have stayed in the cart. */

@@ -1,5 +1,6 @@
 /** What the shop owes to the holders of its gift cards, and how that has changed in a period. */
 
+import { reasonLabels } from '#features/gift-cards/actions.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -9,13 +10,7 @@ import { mapValues } from '#util/objects.ts'
 /** The amounts of a debt, with their labels. Each but the last is signed, and the last is their sum. */
 export const debtLabels = {
   opening: msg('card|Opening'),
-  sold: msg('card|Sold'),
-  imported: msg('card|Imported'),
-  credited: msg('Store credit'),
-  spent: msg('card|Spent'),
-  returned: msg('card|Returned'),
-  corrected: msg('card|Corrected'),
-  closed: msg('card|Closed'),
+  ...reasonLabels,
   closing: msg('card|Closing'),
 }
 

@@ -6,7 +6,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { buttonLink, hidden, notice, paragraph, quietNotice } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
-import { field, type Choice } from '#http/core/ui/forms/fields.ts'
+import { blankForm, field, type Choice } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -69,7 +69,7 @@ function methodMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
   const hint = t('The customer is told how to pay. If the parcel has a label, check the amount to collect.')
   const content = [
     hidden({ revision: formatRevision(shop, order) }),
-    field({ typed: {}, optional: '' }, { name: 'paymentMethod', label: t('Payment method'), choices, hint }),
+    field(blankForm, { name: 'paymentMethod', label: t('Payment method'), choices, hint }),
   ]
   return actionMenu(t('Change payment method'), [
     buttonForm(`${orderHref(order.id)}/payment-method`, t('Save changes'), 'secondary', content),

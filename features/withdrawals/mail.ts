@@ -9,7 +9,7 @@ import {
   type MailRule,
 } from '#http/core/ui/mail/content.ts'
 import { orderLink } from '#http/shop/orders/mail/blocks.ts'
-import { getOrderLinks } from '#http/shop/orders/order-links.ts'
+import { isLinkable, getOrderLinks } from '#http/shop/orders/order-links.ts'
 import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { withdrawalsModule } from './node/module.ts'
@@ -20,17 +20,25 @@ import { listReceiptFacts } from './storefront.ts'
 
 type Rule = MailRule<ShopEvent<typeof withdrawalsModule>>
 
-function receiptPanel(shop: AppContext, withdrawal: Withdrawal, statement: Statement): Block {
-  const facts = listReceiptFacts(shop, { ...withdrawal, statement })
+function factsTable(facts: readonly (readonly [label: string, value: string])[]): Block[] {
   const rows = facts.map(([label, value]) => ({ label, value }))
-  return { kind: 'panel', blocks: table('facts', rows) }
+  return table('facts', rows)
+}
+
+function receiptPanel(shop: AppContext, withdrawal: Withdrawal, statement: Statement): Block {
+  return { kind: 'panel', blocks: factsTable(listReceiptFacts(shop, { ...withdrawal, statement })) }
 }
 
 /**
- * Returns the e-mail that confirms a withdrawal to the consumer. It reveals nothing about the order, because
- * the sender's identity is not verified.
+ * Returns the e-mail that confirms a withdrawal to the consumer. Unless it is about a return, it reveals
+ * nothing about the order, because the sender's identity is not verified.
  */
-function describeReceipt(shop: AppContext, withdrawal: Withdrawal, typed: Statement): Content {
+function describeReceipt(
+  shop: AppContext,
+  withdrawal: Withdrawal,
+  typed: Statement,
+): Content | Promise<MailDraft> {
+  if (withdrawal.return) return draftReturn(shop, withdrawal)
   const { i18n } = shop
   const isFull = withdrawal.receipt === 'full'
   // Repeat the typed text only if the e-mail address matches a paid or shipped order. Anybody can enter any
@@ -93,28 +101,12 @@ async function draftReturn(shop: AppContext, withdrawal: Withdrawal): Promise<Ma
   const { order } = await shop.node.orders.get(withdrawal.order!.id)
   const state = getReturnState(withdrawal)
   const title = i18n.t(`withdraw.return.${state}`)
-  const rows = describeItems(shop, order, listShown(withdrawal)).map(([label, value]) => ({
-    label,
-    value,
-  }))
-  const links = orderLink(shop, order, 'link')
-  const slip =
-    links.length === 0
-      ? []
-      : [
-          {
-            kind: 'button',
-            label: i18n.t('withdraw.slip'),
-            url: getOrderLinks(shop)
-              .url(order, undefined, i18n)
-              .replace('?', `/return?slip=${withdrawal.id}&`),
-          } as const,
-        ]
-  const instructions = [
-    ...paragraph(i18n.t('withdraw.sendTo')),
-    ...paragraph(getReturnAddress(shop)),
-    ...slip,
-  ]
+  const blocks = factsTable(describeItems(shop, order, listShown(withdrawal)))
+  if (state === 'requested') {
+    blocks.push(...paragraph(i18n.t('withdraw.sendTo')), ...paragraph(getReturnAddress(shop)))
+    const url = getOrderLinks(shop).url(order, undefined, i18n).replace('?', `/return?slip=${withdrawal.id}&`)
+    if (isLinkable(order)) blocks.push({ kind: 'button', label: i18n.t('withdraw.slip'), url })
+  }
   return {
     customer: order.contact?.email,
     subject: i18n.labeled(title, order.number!),
@@ -125,7 +117,7 @@ async function draftReturn(shop: AppContext, withdrawal: Withdrawal): Promise<Ma
         number: order.number!,
         time: formatZonedTime(i18n, withdrawal.receivedAt),
       }),
-    blocks: [...table('facts', rows), ...(state === 'requested' ? instructions : []), ...links],
+    blocks: [...blocks, ...orderLink(shop, order, 'link')],
   }
 }
 
@@ -136,11 +128,16 @@ const findLocale: Rule['findLocale'] = async ({ node }, { withdrawal }) =>
     ? (await node.orders.get(withdrawal.order.id)).order.locale
     : withdrawal?.statement?.locale
 
-function withStatement(describe: typeof describeReceipt): Rule['draft'] {
-  return (shop, { withdrawal }) => {
+/** Returns a draft that is skipped once the statement is erased, and beyond the limits on receipts. */
+function withStatement(
+  describe: (shop: AppContext, withdrawal: Withdrawal, statement: Statement) => Content | Promise<MailDraft>,
+): Rule['draft'] {
+  return async (shop, { withdrawal }) => {
     if (withdrawal?.statement === undefined || withdrawal.receipt === 'none') return null
-    if (withdrawal.return && describe === describeReceipt) return draftReturn(shop, withdrawal)
-    return { ...describe(shop, withdrawal, withdrawal.statement), customer: withdrawal.statement.email }
+    return {
+      customer: withdrawal.statement.email,
+      ...(await describe(shop, withdrawal, withdrawal.statement)),
+    }
   }
 }
 

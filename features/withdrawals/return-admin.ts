@@ -8,7 +8,14 @@ import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { buttonLink, factList, paragraph, secondaryButton, toolbar } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
-import { disclosure, field, section, type Content, type FormValues } from '#http/core/ui/forms/fields.ts'
+import {
+  blankForm,
+  disclosure,
+  field,
+  section,
+  type Content,
+  type FormValues,
+} from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
@@ -50,15 +57,12 @@ function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withd
     isReturn: 'true',
     shipping: `${isAll}`,
   }))
-  const message = field(
-    { typed: {}, optional: '' },
-    {
-      name: `message-${one.id}`,
-      label: t('Message to the customer'),
-      rows: 3,
-      lengthMax: statementLengthsMax.reply,
-    },
-  )
+  const message = field(blankForm, {
+    name: `message-${one.id}`,
+    label: t('Message to the customer'),
+    rows: 3,
+    lengthMax: statementLengthsMax.reply,
+  })
   const decline = html`<form method="post" action="/admin/withdrawals/${one.id}/decline">
     ${message} ${secondaryButton(t('Decline return'))}
   </form>`

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { check } from '#http/core/routes/input.ts'
-import { readForm, seeOther, visitors, type PageResult, type Visit } from '#http/core/routes/page.ts'
+import { readForm, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { coreAssets } from '#http/core/ui/assets/sources.ts'
@@ -21,16 +21,9 @@ import { field, fieldGroup, type Content, type FormValues } from '#http/core/ui/
 import { shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import { withProblemStatus } from '#http/core/ui/problem-view.ts'
 import { orderBarcode } from '#http/shop/orders/barcode.ts'
-import { renderInOrderLanguage, translateOrder } from '#http/shop/orders/language.ts'
-import { pathOrder } from '#http/shop/orders/schemas.ts'
-import {
-  mayChange,
-  openOrder,
-  orderPath,
-  withoutReferrer,
-  type OrderAccess,
-} from '#http/shop/orders/storefront/access.ts'
-import { hasErrorCode, isSoukError } from '#util/errors.ts'
+import { translateOrder } from '#http/shop/orders/language.ts'
+import { forCustomer, orderPath, type OrderAccess } from '#http/shop/orders/storefront/access.ts'
+import { hasErrorCode } from '#util/errors.ts'
 import { returnReasons, type Withdrawal } from './node/withdrawal.ts'
 import {
   describeItems,
@@ -68,15 +61,9 @@ export function orderReturnsHtml(shop: AppContext, access: OrderAccess, all: rea
 
 function toView({ i18n }: AppContext, access: OrderAccess, title: string, content: Content) {
   const back = textLink(orderPath(access), i18n.t('mail.viewOrder'))
-  return withoutReferrer(
-    access,
-    narrowView(
-      title,
-      html`${content}
-        <p class="no-print">${back}</p>`,
-      'narrow withdrawal',
-    ),
-  )
+  const body = html`${content}
+    <p class="no-print">${back}</p>`
+  return narrowView(title, body, 'narrow withdrawal')
 }
 
 function slipView(shop: AppContext, access: OrderAccess, one: Withdrawal) {
@@ -157,21 +144,8 @@ async function submit(visit: Visit, access: OrderAccess) {
     const slip = await submitReturn(visit, order, data, check(keyField, typed['key'], 'form'))
     return seeOther(shop, orderPath(access, '/return', { slip }))
   } catch (error) {
-    if (!isSoukError(error) || !hasErrorCode(error, 'conflict', 'invalid-request')) throw error
+    if (!hasErrorCode(error, 'conflict', 'invalid-request')) throw error
     return withProblemStatus(await formView(shop, access, typed, shop.i18n.t('withdraw.changed')), error)
-  }
-}
-
-/**
- * Lets only the order's shopper and the holder of a link from its e-mails use a page. The order's page tells
- * anybody else how to get in.
- */
-function forCustomer(respond: (visit: Visit, access: OrderAccess) => PageResult) {
-  return async (visit: Visit): Promise<Response> => {
-    const access = await openOrder(visit)
-    return access !== null && mayChange(access)
-      ? await renderInOrderLanguage(visit, access.found.order, (localized) => respond(localized, access))
-      : seeOther(visit.shop, `/orders/${pathOrder(visit.context)}`)
   }
 }
 

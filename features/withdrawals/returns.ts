@@ -32,7 +32,7 @@ function listSizes(shop: AppContext, { variant, isGift }: OrderRecord['lines'][n
   return findVariant(shop, variant).others.flatMap(({ id }) => (stock.isSoldOut(id) ? [] : id))
 }
 
-/** Returns what a new return can name. `withdrawals` are those of the order. */
+/** Returns the lines that can be returned, with their units and other sizes. `withdrawals` are those of the order. */
 export function listOffered(shop: AppContext, order: OrderRecord, withdrawals: readonly Withdrawal[]) {
   const { settings, clusterTime } = shop.node
   const { days } = settings.read(returnsSetting).value
@@ -42,7 +42,7 @@ export function listOffered(shop: AppContext, order: OrderRecord, withdrawals: r
   )
 }
 
-/** Returns the items to show with a return's state. Staff can have declined only those that are unsettled. */
+/** Returns the items to list under a return's state. Under “declined”, those are only the unsettled ones. */
 export function listShown({ return: request }: Withdrawal): RequestedItem[] {
   return request!.isDeclined ? listUnsettled(request!.items) : request!.items
 }
@@ -85,7 +85,7 @@ export async function submitReturn(
 ): Promise<string> {
   shop.attempts.count('withdrawalsPerHour', shop.clientIps.of(context))
   const id = `o${hash('sha256', JSON.stringify([order.id, key, items])).slice(0, 32)}`
-  // Check the sizes only once, because one may sell out before a retry.
+  // Answer a retry before checking the sizes, because one may have sold out since the first request.
   if ((await listOfOrder(shop, order)).some((one) => one.id === id)) return id
   for (const [index, { line, exchangeFor }] of items.entries())
     if (exchangeFor && order.lines[line] && !listSizes(shop, order.lines[line]).includes(exchangeFor))

@@ -48,7 +48,7 @@ const keptSchema = z.object({
 const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
 function view(title: string, content: Html): View {
-  return { ...narrowView(title, content, 'narrow withdrawal') }
+  return narrowView(title, content, 'narrow withdrawal')
 }
 
 type Sources = Pick<AppContext, 'i18n' | 'node' | 'branding'>

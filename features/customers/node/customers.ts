@@ -104,7 +104,7 @@ export class CustomerService {
    * @throws `not-found`, or `conflict` if the order or account has too many notes
    */
   async addNote(note: Omit<Note, 'id' | 'at'>, command?: CommandId): Promise<number> {
-    return await this.#log.propose(addNote, command ?? this.#log.freshCommandId(), note)
+    return await this.#log.propose(addNote, command, note)
   }
 
   /**
@@ -122,7 +122,7 @@ export class CustomerService {
    */
   async requestVerification(user: UserId, client: string, locale?: string, id?: CommandId): Promise<void> {
     const body = { user, client, locale, isVerification: true } as const
-    await this.#log.propose(recordPasswordReset, id ?? this.#log.freshCommandId(), body)
+    await this.#log.propose(recordPasswordReset, id, body)
   }
 
   /**

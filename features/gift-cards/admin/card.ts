@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { pathCard, cardsQuery } from '#features/gift-cards/actions.ts'
+import { reasonLabels, pathCard, cardsQuery } from '#features/gift-cards/actions.ts'
 import { revealCode } from '#features/gift-cards/codes.ts'
 import { type GiftCard, type Movement } from '#features/gift-cards/node/gift-card.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
@@ -50,17 +50,10 @@ const statusLabels = { active: msg('Active'), frozen: msg('card|Frozen'), closed
 /** Renders a card's status. */
 export const statusBadge = ({ status }: GiftCard): Html => badge(t(statusLabels[status]), status)
 
-/** The labels of the reasons for which a balance changes. */
-const reasonLabels = {
-  sold: msg('card|Sold'),
-  imported: msg('card|Imported'),
-  credited: msg('Store credit'),
-  spent: msg('card|Spent'),
-  returned: msg('card|Returned'),
-  corrected: msg('card|Corrected'),
-  closed: msg('card|Closed'),
+const movementLabels: Record<Movement['reason'], string> = {
+  ...reasonLabels,
   revoked: msg('card|Purchase reversed'),
-} satisfies Record<Movement['reason'], string>
+}
 
 /** Returns the input for the reason of a movement. */
 export const noteInput = (input: InputTypes) => input.text(t('Note'), { lengthMax: 500 })
@@ -82,7 +75,7 @@ async function movementsHtml({ shop, context }: AdminVisit, { id, currency }: Gi
   const { items, next } = await giftCardsOf(shop).listMovements({ ...page, card: id })
   const rows = items.map(({ at, by, reason, order, reference, note, amount, balance }) => [
     withDetail(
-      order === undefined ? t(reasonLabels[reason]) : textLink(orderHref(order), t(reasonLabels[reason])),
+      order === undefined ? t(movementLabels[reason]) : textLink(orderHref(order), t(movementLabels[reason])),
       [branding.admin.time(at), by, note ?? reference].filter(Boolean).join(' · '),
     ),
     formatSignedMoney(i18n, amount, currency),
@@ -92,7 +85,10 @@ async function movementsHtml({ shop, context }: AdminVisit, { id, currency }: Gi
   return section(t('Movements'), [table('list amounts', heads, rows), nextPageLink(cardHref(id), {}, next)])
 }
 
-/** Renders a card's facts. If store credit can't be mailed, those who may give it see its code until its first use. */
+/**
+ * Renders a card's facts. If the shop sends no e-mails, they include the code of unused store credit, so that
+ * staff who may refund can hand it over.
+ */
 async function factsHtml({ shop, staff }: AdminVisit, card: GiftCard): Promise<Html> {
   const { id, origin, balance, currency, recipient, sendAt } = card
   const isUnsent = origin === 'credited' && !shop.node.mail.isConfigured()

@@ -97,10 +97,9 @@ const issuePages = editPages({
       note: noteInput(input).default(undefined),
     }
   },
-  save: ({ key, amount: typed, email, ...rest }, { shop, staff }) => {
+  save: ({ key, amount: typed, ...rest }, { shop, staff }) => {
     const amount = parseAmount(shop, typed, rest.currency)
-    const recipient = email === undefined ? undefined : { email }
-    return issueCard(shop, staff.name, { ...rest, amount, recipient, reference: toReference(key) })
+    return issueCard(shop, staff.name, { ...rest, amount, reference: toReference(key) })
   },
   next: (id, visit) => seeCode(visit, id),
   layout: (fields) => ({

@@ -11,7 +11,7 @@ import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { hidden, itemList, textLink } from '#http/core/ui/components.ts'
-import { field, section } from '#http/core/ui/forms/fields.ts'
+import { blankForm, field, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -27,10 +27,7 @@ import { indexBy } from '#util/lists.ts'
 import { cardHref, nameCard } from './card.ts'
 
 function payForm(order: OrderId): Html {
-  const code = field(
-    { typed: {}, optional: '' },
-    { name: 'code', label: t('Gift card code'), lengthMax: 100 },
-  )
+  const code = field(blankForm, { name: 'code', label: t('Gift card code'), lengthMax: 100 })
   const fields = [hidden({ key: randomUUID() }), code]
   return buttonForm(`${orderHref(order)}/gift-card`, t('Pay with gift card'), 'secondary', fields)
 }

@@ -9,7 +9,7 @@ import type { CardQuery, giftCardEventTypes, Movement, MovementQuery, StoredCard
 /** The tables of `shop.db` that the commands of gift cards read and write. */
 export type GiftCardRows = OrderRows & { readonly giftCards: GiftCardTable }
 
-/** What the cause of a movement has to say about it. */
+/** A movement without the fields that the table fills in. */
 export type NewMovement = Omit<Movement, 'number' | 'card' | 'currency' | 'balance'>
 
 /** The balance has a column of its own, so that a payment rewrites neither the JSON nor most indexes. */

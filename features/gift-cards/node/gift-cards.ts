@@ -180,8 +180,7 @@ export class GiftCardService {
    * @throws `not-found`, `conflict` if the card is closed
    */
   async replace(body: ReplaceBody, command?: CommandId): Promise<void> {
-    const { log } = this.#context
-    await log.propose(replaceCode, command ?? log.freshCommandId(), body)
+    await this.#context.log.propose(replaceCode, command, body)
   }
 
   /**
@@ -189,8 +188,7 @@ export class GiftCardService {
    * @throws `not-found`, `precondition-failed`, `conflict`, `gift-card-changed`
    */
   async pay(body: PayBody, command?: CommandId): Promise<OrderRecord> {
-    const { log } = this.#context
-    return await log.propose(payOrder, command ?? log.freshCommandId(), body)
+    return await this.#context.log.propose(payOrder, command, body)
   }
 
   /** Returns the seed of a card's code, which is absent before its first code. Null if none can be shown. */

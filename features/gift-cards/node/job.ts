@@ -1,4 +1,4 @@
-/** The primary's work on cards that nobody asks for. */
+/** The primary's background job for cards that have something due. */
 
 import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'

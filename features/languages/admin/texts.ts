@@ -37,6 +37,7 @@ import {
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import {
+  blankForm,
   checkbox,
   type Choice,
   type Content,
@@ -188,7 +189,7 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
     method="post"
     action="${path}${toQueryString({ ...filter, cursor })}"
   >
-    ${texts.map((text) => textHtml(page, submitted ?? { typed: {}, optional: '' }, text))}
+    ${texts.map((text) => textHtml(page, submitted ?? blankForm, text))}
     <div class="toolbar"><button class="needs-write">${t('Save')}</button> ${next && forward}</div>
   </form>`
   const title = nameLanguage(locale)

@@ -5,7 +5,7 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
 import { isFurther } from '#node/shop/currency/conversion.ts'
-import { watchOrder } from '#node/shop/orders/audit.ts'
+import { auditOrder, watchOrder } from '#node/shop/orders/audit.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { reject, checkRevision } from '#node/shop/orders/changes/outcome.ts'
@@ -337,7 +337,7 @@ export const requestPayment = command('order.request-payment', {
     orders.appendEvent(order, 'payment-requested')
     return succeeded(null)
   },
-  audit: (rows, { order }) => watchOrder(rows, order, 'payment-requested'),
+  audit: auditOrder('payment-requested'),
 })
 
 /**
@@ -380,5 +380,5 @@ export const setPaymentMethod = command('order.set-payment-method', {
     return outcome
   },
   ...resultByReference,
-  audit: (rows, { order }) => watchOrder(rows, order),
+  audit: auditOrder(),
 })

@@ -110,6 +110,6 @@ export class StaffOrderService {
    * @throws `conflict`, `not-found`, `no-primary`
    */
   async requestPayment(order: OrderId, command?: CommandId): Promise<void> {
-    await this.#log.propose(requestPayment, command ?? this.#log.freshCommandId(), { order })
+    await this.#log.propose(requestPayment, command, { order })
   }
 }

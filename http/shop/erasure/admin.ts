@@ -13,7 +13,7 @@ import {
   textLink,
   warningNotice,
 } from '#http/core/ui/components.ts'
-import { field } from '#http/core/ui/forms/fields.ts'
+import { blankForm, field } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -33,10 +33,7 @@ function searchView(message: Html | '' = ''): View {
   const intro = t(
     'Find a customer’s account and orders by email address. For a customer without one, enter the number of one of their orders. You can review everything before anything is erased.',
   )
-  const emailField = field(
-    { typed: {}, optional: '' },
-    { ...emailControl, label: t('Email or order number') },
-  )
+  const emailField = field(blankForm, { ...emailControl, label: t('Email or order number') })
   const body = html`${message}
     <p>${intro}</p>
     ${buttonForm(`${path}/preview`, t('Find'), '', emailField)}`

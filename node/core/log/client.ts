@@ -188,14 +188,15 @@ export class LogClient {
   }
 
   /**
-   * Commits a command exactly once per id, retrying across changes of primary, and returns its result. With
-   * `waitLocal`, a node that replicates the log also waits until it has applied the command.
+   * Commits a command exactly once per id, retrying across changes of primary, and returns its result. Without
+   * an `id`, it gets a random one. With `waitLocal`, a node that replicates the log also waits until it has
+   * applied the command.
    * @throws The command's own error; `no-primary` if it was not committed and never will be;
    * `outcome-unknown`; `overloaded`; `conflict` if the command is above the cluster's feature level.
    */
   async propose<Body extends object, Value>(
     command: CommandDefinition<never, Body, Value>,
-    id: CommandId,
+    id: CommandId | undefined,
     fields: NoInfer<Body>,
     options: ProposeOptions = {},
   ): Promise<Value> {
@@ -206,7 +207,7 @@ export class LogClient {
       // Copy the body through JSON, so that a command that runs on this node is identical to one that was
       // sent over the network.
       const body = this.#options.checks.parse(JSON.parse(JSON.stringify({ kind: command.kind, ...fields })))
-      const proposal = { id, actor: this.#options.currentActor(), body }
+      const proposal = { id: id ?? this.freshCommandId(), actor: this.#options.currentActor(), body }
       const { result, index } = await this.#proposeWithRetry(proposal, options.timeoutMs ?? proposeTimeoutMs)
       if (options.waitLocal === true) await this.#waitForLocalApply(index)
       if (!result.ok) throw new SoukError(result.code, result.message, result.data)

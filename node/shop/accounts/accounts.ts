@@ -286,7 +286,7 @@ export class UserService {
     // Commit a log entry even for an unknown e-mail address, with a made-up account id. Otherwise the
     // response time would reveal which addresses have an account.
     const user = account?.id ?? createAccountId(random.bytes(16))
-    await log.propose(recordPasswordReset, id ?? log.freshCommandId(), { user, client, locale })
+    await log.propose(recordPasswordReset, id, { user, client, locale })
   }
 
   /**

@@ -226,7 +226,7 @@ export class CatalogService {
       by,
       node: nodeConfig.node,
     }
-    const value = await log.propose(writeCatalog, id ?? log.freshCommandId(), body, {
+    const value = await log.propose(writeCatalog, id, body, {
       timeoutMs: changeTimeoutMs,
     })
     await this.#waitUntilApplied(options.ownVersion ?? value.version, localWaitMs)

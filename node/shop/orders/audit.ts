@@ -83,3 +83,8 @@ export function watchTransition(rows: OrderRows, body: TransitionBody): () => Au
       ]
     })
 }
+
+/** Returns the `audit` of a command that changes the `order` in its body. See `watchOrder`. */
+export function auditOrder(verb?: string) {
+  return (rows: OrderRows, { order }: { readonly order: OrderId }) => watchOrder(rows, order, verb)
+}

@@ -6,7 +6,7 @@ import { invoiceNumberLengthMax } from '#node/shop/invoices/invoice.ts'
 import { named } from '#util/audit.ts'
 import { emptySchema, optionalTrue, orderIdSchema, tagSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { watchOrder, watchTransition } from './audit.ts'
+import { auditOrder, watchTransition } from './audit.ts'
 import { applyTransition } from './changes/apply-change.ts'
 import { applyCollection } from './changes/apply-collection.ts'
 import { applyExpiry } from './changes/apply-expiry.ts'
@@ -119,7 +119,7 @@ export const correctOrder = command('order.correct', {
   body: correctionBody,
   apply: applyCorrection,
   ...resultByReference,
-  audit: (rows, { order }) => watchOrder(rows, order),
+  audit: auditOrder(),
 })
 
 /** Updates an order's metadata, without a history entry or an event. */
@@ -127,7 +127,7 @@ export const updateOrderMetadata = command('order.update-metadata', {
   level: 1,
   body: metadataBody,
   apply: applyMetadata,
-  audit: (rows, { order }) => watchOrder(rows, order),
+  audit: auditOrder(),
 })
 
 /** Deletes an order as spam. Repeating the command for the same order has no effect. */
@@ -135,7 +135,7 @@ export const deleteOrder = command('order.delete', {
   level: 1,
   body: deletionBody,
   apply: applyDeletion,
-  audit: (rows, { order }) => watchOrder(rows, order, 'deleted'),
+  audit: auditOrder('deleted'),
 })
 
 /** Marks orders as being packed. A shopper can then only ask to cancel them. */
@@ -147,7 +147,7 @@ export const collectOrder = command('order.collect', {
   body: transitionBody.pick({ order: true, by: true, revision: true }),
   apply: applyCollection,
   ...resultByReference,
-  audit: (rows, { order }) => watchOrder(rows, order, 'collected'),
+  audit: auditOrder('collected'),
 })
 
 /** Confirms an order that is paid on delivery, so that it does not expire. */
@@ -155,7 +155,7 @@ export const confirmOrder = command('order.confirm', {
   level: 1,
   body: z.object({ order: orderIdSchema }),
   apply: applyConfirmation,
-  audit: (rows, { order }) => watchOrder(rows, order, 'confirmed'),
+  audit: auditOrder('confirmed'),
 })
 
 /** Ends a hold of an order. */
@@ -163,7 +163,7 @@ export const releaseHold = command('order.release-hold', {
   level: 1,
   body: holdBody,
   apply: applyHoldRelease,
-  audit: (rows, { order }) => watchOrder(rows, order, 'released'),
+  audit: auditOrder('released'),
 })
 
 /** Cancels an order if it is still unpaid after its deadline. */
@@ -181,7 +181,7 @@ export const invoiceOrder = command('order.invoice', {
   level: 1,
   body: z.object({ order: orderIdSchema, shopName: text().min(1).max(200) }),
   apply: (rows: OrderRows, { order, shopName }, position) => applyInvoice(rows, order, shopName, position),
-  audit: (rows, { order }) => watchOrder(rows, order, 'invoiced'),
+  audit: auditOrder('invoiced'),
 })
 
 /**
@@ -192,7 +192,7 @@ export const reissueOrderInvoice = command('order.reissue-invoice', {
   level: 1,
   body: z.object({ order: orderIdSchema, invoice: text().max(invoiceNumberLengthMax) }),
   apply: applyReissue,
-  audit: (rows, { order }) => watchOrder(rows, order, 'invoiced'),
+  audit: auditOrder('invoiced'),
 })
 
 /** Releases one order from the review that follows a restore or recovery, after staff have checked it. */
@@ -201,7 +201,7 @@ export const releaseOrder = command('order.release', {
   body: releaseBody,
   apply: applyRelease,
   ...resultByReference,
-  audit: (rows, { order }) => watchOrder(rows, order, 'released'),
+  audit: auditOrder('released'),
 })
 
 /** Ends the review of orders after a restore or recovery, if no order is left to review. */

@@ -319,7 +319,7 @@ export class OrderService {
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
     const { log } = this.#context
     const body = { order: id, ...change }
-    return await this.#addContact(await log.propose(transitionOrder, command ?? log.freshCommandId(), body))
+    return await this.#addContact(await log.propose(transitionOrder, command, body))
   }
 
   /**

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { failed, succeeded } from '#node/core/module.ts'
-import { watchOrder } from '#node/shop/orders/audit.ts'
+import { auditOrder } from '#node/shop/orders/audit.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
 import { referenceLengthMax } from '#node/shop/orders/order.ts'
@@ -87,7 +87,7 @@ export const requestRefund = command('payment.refund', {
     .extend({ reference: text().min(1).max(referenceLengthMax) }),
   apply: applyRefundRequest,
   ...resultByReference,
-  audit: (rows, { order }) => watchOrder(rows, order),
+  audit: auditOrder(),
 })
 
 /**
@@ -112,7 +112,7 @@ export const withdrawRefunds = command('payment.refund-withdraw', {
     removed: z.array(gatewayIdSchema).max(100).optional(),
   }),
   apply: applyRefundWithdrawal,
-  audit: (rows, { order }) => watchOrder(rows, order, 'refund-withdrawn'),
+  audit: auditOrder('refund-withdrawn'),
 })
 
 /** Records the states of a payment's disputes. */

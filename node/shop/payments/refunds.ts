@@ -84,7 +84,7 @@ export class RefundService {
     }
     if (isManual && !has('refund-requested')) return await this.#orders.change(id, change, command)
     const body = { ...fields, order: id, reference }
-    const after = await log.propose(requestRefund, command ?? log.freshCommandId(), body)
+    const after = await log.propose(requestRefund, command, body)
     return withContact(after, (await this.#orders.get(id).catch(ignoreExpected))?.order ?? {})
   }
 

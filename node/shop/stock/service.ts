@@ -207,8 +207,7 @@ export class StockService {
    */
   async update(changes: readonly StockChange[], command?: CommandId): Promise<(StockLevel | null)[]> {
     const { log } = this.#context
-    const id = command ?? log.freshCommandId()
-    return await log.propose(updateStock, id, { changes: [...changes] }, { waitLocal: true })
+    return await log.propose(updateStock, command, { changes: [...changes] }, { waitLocal: true })
   }
 
   /**
@@ -234,7 +233,7 @@ export class StockService {
       node: nodeConfig.node,
       ...(copiesImages && { copiesImages }),
     }
-    const result = await log.propose(importProducts, command ?? log.freshCommandId(), body, {
+    const result = await log.propose(importProducts, command, body, {
       timeoutMs: changeTimeoutMs,
     })
     await this.#catalog.waitForVersion(ownVersion ?? result.version)

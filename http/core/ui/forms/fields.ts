@@ -28,6 +28,9 @@ export type FormState = {
   readonly optional: string
 }
 
+/** The state of a form that has no values yet, and doesn't mark its optional fields. */
+export const blankForm: FormState = { typed: {}, optional: '' }
+
 /** The definition of a form field. */
 export type Field = {
   readonly name: string

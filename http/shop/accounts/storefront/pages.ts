@@ -17,7 +17,7 @@ import {
   textLink,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
-import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
+import { blankForm, type Content, type FormValues } from '#http/core/ui/forms/fields.ts'
 import type { Inputs } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
 import { shopperForm, unchecked, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
@@ -119,7 +119,7 @@ function authPages(kind: 'login' | 'register'): Page[] {
 async function accountView({ shop, shopper }: CustomerVisit, message: Content): Promise<View> {
   const { i18n } = shop
   const password = (name: string, label: MessageKey, create = currentPassword): Content =>
-    create(createInputs(shop), i18n, label).definition.render({ typed: {}, optional: '' }, name)
+    create(createInputs(shop), i18n, label).definition.render(blankForm, name)
   const [profile, saved] = await Promise.all([loadProfile(shop, shopper), savedAddresses(shop, shopper)])
   const { email = '' } = profile
   const body = html`<form class="account-header chips" method="post" action="/logout">

@@ -11,7 +11,6 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/adm
 import { parseJson, check, checkQuery } from '#http/core/routes/input.ts'
 import { bestEffort, readForm } from '#http/core/routes/page.ts'
 import { flagSchema } from '#http/core/routes/request-schemas.ts'
-import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { alert, hidden, itemList, paragraph, table, textLink, withDetail } from '#http/core/ui/components.ts'
 import { checkable, section, toChecked, type Content } from '#http/core/ui/forms/fields.ts'
 import {
@@ -38,7 +37,7 @@ import {
   type TrackingResult,
 } from '#http/shop/orders/shipping/tracking-file.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { formatCustomer, formatOrderNumber, orderLink, statusBadge } from './components.ts'
+import { ordersSubpage, formatCustomer, formatOrderNumber, orderLink, statusBadge } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
 import { carrierField, carrierList } from './ship.ts'
 
@@ -46,15 +45,6 @@ import { carrierField, carrierList } from './ship.ts'
 export const carrierPath = '/admin/orders/carrier'
 const addressesPath = '/admin/orders/addresses'
 const markQuery = reportQuery.pick({ decimalMark: true }).extend({ customs: flagSchema.optional() })
-
-function toView(title: string, ...content: Content[]): View {
-  return {
-    title,
-    body: html`${breadcrumb('/admin/orders', t('Orders'))}
-      <h1>${title}</h1>
-      ${content}`,
-  }
-}
 
 /** Renders the download's form. It preselects the customs data if one of the `orders` needs them. */
 function downloadForm(
@@ -100,7 +90,7 @@ async function carrierView(shop: AppContext, message: Content = '', carrier = ''
     ${checkable('checkbox', 'hasLeft', ['true', hasLeftLabel], false)}
     <p><button>${t('Show preview')}</button></p>
   </form>`
-  return toView(
+  return ordersSubpage(
     t('Carrier files'),
     message,
     section(
@@ -167,7 +157,7 @@ async function previewView({ shop, staff }: AdminVisit, file: Table, preview: Ta
     <p><button>${t('{count, plural, one {Update # order} other {Update # orders}}', { count })}</button></p>
   </form>`
   const lacksCarrier = rows.some((row) => row.carrier + row.url === '')
-  return toView(
+  return ordersSubpage(
     t('Preview of tracking numbers'),
     warning,
     preview.notices(ignored),
@@ -203,7 +193,7 @@ async function confirm({ shop, context, staff }: AdminVisit): Promise<View> {
   const done = html`<p class="notice done" role="status">
     ${t('{count, plural, one {# order} other {# orders}} updated.', { count })}
   </p>`
-  return toView(t('Imported tracking numbers'), done, warning, resultsTable(shop, results, true))
+  return ordersSubpage(t('Imported tracking numbers'), done, warning, resultsTable(shop, results, true))
 }
 
 const packer = adminPage('shipments:write')
@@ -238,7 +228,7 @@ export const carrierPages = [
     const contents = t('{count, plural, one {The file has # address.} other {The file has # addresses.}}', {
       count: orders.length,
     })
-    return toView(
+    return ordersSubpage(
       t('Addresses for the carrier'),
       alert(
         others === ''

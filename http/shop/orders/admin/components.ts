@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { describeError, relativeTime } from '#http/core/ui/admin-components.ts'
+import { breadcrumb, describeError, relativeTime } from '#http/core/ui/admin-components.ts'
 import { selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
 import { badge, notice, table, hidden, withDetail } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
@@ -15,7 +15,7 @@ import {
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
-import type { Html } from '#http/core/ui/layouts/layout.ts'
+import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatRelease } from '#http/shop/catalog/backorders.ts'
 import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
 import { parseRevision, formatRevision } from '#http/shop/orders/serializers.ts'
@@ -179,6 +179,14 @@ export function releaseWarning({ branding }: AppContext, releaseDate: string | u
   return html`<small class="error"
     >${t('Not released before {day}', { day: formatRelease(branding.admin, releaseDate) })}</small
   >`
+}
+
+/** Returns a page with a heading, and a link back to the list of orders. */
+export function ordersSubpage(title: string, ...content: Content[]): View {
+  const body = html`${breadcrumb('/admin/orders', t('Orders'))}
+    <h1>${title}</h1>
+    ${content}`
+  return { title, body }
 }
 
 /** Returns the path of an order's admin page. */

@@ -4,9 +4,8 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { paragraph, quietNotice, smallText, table, textLink } from '#http/core/ui/components.ts'
-import { checkable, type Content, type FormState } from '#http/core/ui/forms/fields.ts'
+import { blankForm, checkable, type Content, type FormState } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { parseProducts, toProductQuery } from '#http/shop/catalog/actions.ts'
@@ -20,6 +19,7 @@ import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { countUnshipped, hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import {
+  ordersSubpage,
   addressHtml,
   orderHref,
   orderLink,
@@ -70,47 +70,44 @@ function itemsTable(shop: AppContext, order: OrderRecord, state: FormState): Htm
 
 /** Renders the page. `order` is the number of the order whose items are to be scanned, if any. */
 function toView(message: string, isRefused: boolean, content: Content = '', order?: string | null): View {
-  const title = t('Scan and pack')
-  const body = html`${breadcrumb('/admin/orders', t('Orders'))}
-    <h1>${title}</h1>
-    <div class="packing">
-      <form action="${packingPath}">
-        <input
-          id="scan"
-          name="order"
-          data-order="${order}"
-          aria-label="${t('Scan or type a code')}"
-          placeholder="${t('Scan or type a code')}"
-          autocomplete="off"
-          autocapitalize="off"
-          autofocus
-        />
-        <p
-          id="scan-status"
-          class="notice ${isRefused ? 'refused' : ''}"
-          role="alert"
-          data-accepted="✓"
-          data-complete="${t('All items are packed. Scan the slip again.')}"
-          data-label="${t('Scan the label, or scan the slip again to ship without a tracking number.')}"
-          data-wrong="${t('is not to be packed for this order.')}"
-          data-surplus="${t('is complete. Take the extra unit out.')}"
-          data-shared="${t('is the code of several items. Scan the SKU, or enter the quantity.')}"
-          data-missing="${t('Items are missing. Scan them, or ship only the packed items.')}"
-          data-other-order="${t('is another order. Ship this one first, or set it aside.')}"
-        >
-          ${message}
-        </p>
-      </form>
-      ${content}
-    </div>`
-  return { title, body }
+  const body = html`<div class="packing">
+    <form action="${packingPath}">
+      <input
+        id="scan"
+        name="order"
+        data-order="${order}"
+        aria-label="${t('Scan or type a code')}"
+        placeholder="${t('Scan or type a code')}"
+        autocomplete="off"
+        autocapitalize="off"
+        autofocus
+      />
+      <p
+        id="scan-status"
+        class="notice ${isRefused ? 'refused' : ''}"
+        role="alert"
+        data-accepted="✓"
+        data-complete="${t('All items are packed. Scan the slip again.')}"
+        data-label="${t('Scan the label, or scan the slip again to ship without a tracking number.')}"
+        data-wrong="${t('is not to be packed for this order.')}"
+        data-surplus="${t('is complete. Take the extra unit out.')}"
+        data-shared="${t('is the code of several items. Scan the SKU, or enter the quantity.')}"
+        data-missing="${t('Items are missing. Scan them, or ship only the packed items.')}"
+        data-other-order="${t('is another order. Ship this one first, or set it aside.')}"
+      >
+        ${message}
+      </p>
+    </form>
+    ${content}
+  </div>`
+  return ordersSubpage(t('Scan and pack'), body)
 }
 
 /** Renders the page for an order. `error` says why its form was not saved. */
 async function orderView(
   visit: AdminVisit,
   { order, stale }: { readonly order: OrderRecord; readonly stale: boolean },
-  state: FormState = { typed: {}, optional: '' },
+  state: FormState = blankForm,
   error?: string,
 ): Promise<View> {
   const { shop } = visit
@@ -154,7 +151,7 @@ async function show(visit: AdminVisit): Promise<View> {
       saved ? t('{number} is done. Scan the next slip.', { number: saved }) : t('Scan a packing slip.'),
       false,
     )
-  // Accept any character for the hyphen, which moves between keyboard layouts.
+  // Accept any character for the hyphen in `S-000123`. With another keyboard layout, a scanner types `Sß000123`.
   const number = parseOrderNumber(typed.replace(/^s\D/i, ''))
   const found = number === null ? null : await shop.node.orders.list({ number, limit: 1 })
   const order = found?.items[0]

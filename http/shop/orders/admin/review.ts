@@ -10,7 +10,6 @@ import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { rowCheckbox, selectedIds, emptyState } from '#http/core/ui/admin-lists.ts'
 import { nextPageLink, table, textLink } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
@@ -25,7 +24,7 @@ import type { OrderPage } from '#node/shop/orders/requests.ts'
 import { reviewCountMax, type Review } from '#node/shop/orders/review/review-state.ts'
 import type { UnmatchedPayment } from '#node/shop/payments/payment.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
-import { formatOrderNumber, orderHref, orderCells, ordersTable } from './components.ts'
+import { ordersSubpage, formatOrderNumber, orderHref, orderCells, ordersTable } from './components.ts'
 import { releaseCheckboxes, reviewPath } from './holds.ts'
 import { emptySelectionView, noImplicitSubmit } from './selection.ts'
 
@@ -154,12 +153,11 @@ async function reviewView(visit: AdminVisit): Promise<View> {
     shop.node.orders.list({ review: true, oldest: true, limit: pageLength, cursor }),
     shop.node.gateways.status(),
   ])
-  const title = t('Review after a restore')
-  const body = html`${breadcrumb('/admin/orders', t('Orders'))}
-    <h1>${title}</h1>
-    ${review.isOpen ? reviewForm(visit, review, page) : emptyState(t('No review is open.'))}
-    ${paymentsHtml(visit, backlog?.unmatchedPayments ?? [])}`
-  return { title, body }
+  return ordersSubpage(
+    t('Review after a restore'),
+    review.isOpen ? reviewForm(visit, review, page) : emptyState(t('No review is open.')),
+    paymentsHtml(visit, backlog?.unmatchedPayments ?? []),
+  )
 }
 
 function readRelease(form: FormValues): Release {

@@ -32,7 +32,8 @@ const packedLines = Array.from(
 const lacksUnits = ({ input }) => Number(input.value) < Number(input.max)
 
 /**
- * Shows one of the messages that the page has brought along. Without `isAccepted`, it also sounds a buzzer.
+ * Shows the translated message in the `data-NAME` attribute of the status line, after its `subject`.
+ * Without `isAccepted`, it also sounds a buzzer.
  * @param {string} name
  */
 function report(name, subject = '', isAccepted = false) {

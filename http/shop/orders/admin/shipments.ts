@@ -15,6 +15,7 @@ import {
   warningNotice,
 } from '#http/core/ui/components.ts'
 import {
+  blankForm,
   disclosure,
   section,
   untitledSection,
@@ -165,7 +166,7 @@ export function parcelLeftCard(
   )
   if (order.number === null || !hasOthers || !canChange(staff, 'shipped')) return ''
   const isTyped = failed.typed['hasLeft'] === 'true'
-  const state = isTyped ? failed : { typed: {}, optional: '' }
+  const state = isTyped ? failed : blankForm
   const effect = canReopen(order)
     ? t('This reopens the order, and takes its items from stock again. What was refunded is then due.')
     : t('This takes the items from stock again. The order shows them as overshipped until you resolve that.')
@@ -229,7 +230,7 @@ export async function shipCard(
   const isTyped =
     failed.typed['status'] === 'shipped' &&
     (failed.typed['shipment'] ?? failed.typed['hasLeft']) === undefined
-  const state = isTyped ? failed : { typed: {}, optional: '' }
+  const state = isTyped ? failed : blankForm
   const isEarly = shop.node.payments.isAwaited(order)
   const unpaid =
     order.payment === undefined

@@ -108,7 +108,7 @@ export async function exportAddresses(
 ): Promise<Response> {
   const pack = async ({ items, next }: Pick<OrderPage, 'items' | 'next'>) => {
     const ready = items.filter(
-      (order) => needsLabel(shop, order) && (selected ?? !awaitsRelease(shop, order)),
+      (order) => needsLabel(shop, order) && (selected !== undefined || !awaitsRelease(shop, order)),
     )
     return { items: await shop.node.orders.pack(ready), next }
   }

@@ -117,7 +117,7 @@ export async function createPickList(shop: AppContext, selected?: OrderRecord[])
       (order) =>
         isReadyToShip(shop, order) &&
         listUnshippedLines(order).length > 0 &&
-        (selected ?? !awaitsRelease(shop, order)),
+        (selected !== undefined || !awaitsRelease(shop, order)),
     )
     const packed = new Set(await shop.node.orders.pack(ready))
     for (const order of page.items) {

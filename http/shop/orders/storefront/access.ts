@@ -1,11 +1,12 @@
 /** Who may open an order's pages: its shopper, or the holder of a signed link. */
 
 import { readLink } from '#http/core/routes/link-tokens.ts'
-import type { Visit } from '#http/core/routes/page.ts'
+import { seeOther, type Visit } from '#http/core/routes/page.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { requireOrder } from '#http/shop/orders/actions.ts'
+import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import {
   isCurrentLink,
   isLinkable,
@@ -90,4 +91,20 @@ export function orderPath({ found, link }: OrderAccess, page = '', query: FormVa
  */
 export function withoutReferrer({ link }: OrderAccess, view: View): View {
   return link === null ? view : { ...view, headers: { ...view.headers, 'Referrer-Policy': 'no-referrer' } }
+}
+
+/**
+ * Returns the handler of a page that only the order's shopper and the holder of a link from its e-mails may use.
+ * The page is in the order's language. Anybody else is sent to the order's page, which says how to get in.
+ */
+export function forCustomer(respond: (visit: Visit, access: OrderAccess) => Promise<View | Response>) {
+  return async (visit: Visit): Promise<Response> => {
+    const access = await openOrder(visit)
+    if (access === null || !mayChange(access))
+      return seeOther(visit.shop, `/orders/${pathOrder(visit.context)}`)
+    return await renderInOrderLanguage(visit, access.found.order, async (localized) => {
+      const result = await respond(localized, access)
+      return result instanceof Response ? result : withoutReferrer(access, result)
+    })
+  }
 }

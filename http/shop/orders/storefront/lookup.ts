@@ -7,7 +7,7 @@ import { keepResult, readResult } from '#http/core/routes/link-tokens.ts'
 import { visitors } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { finePrint } from '#http/core/ui/components.ts'
-import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { blankForm, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { renderInputs } from '#http/core/ui/forms/input.ts'
 import { InputTypes, createInputs } from '#http/core/ui/forms/inputs.ts'
 import { unchecked, shopperForm } from '#http/core/ui/forms/shopper-form.ts'
@@ -40,7 +40,7 @@ const lookupInputs = (input: InputTypes, i18n: I18n) => ({
  */
 export function lookupForm(
   shop: AppContext,
-  fields = renderInputs(lookupInputs(createInputs(shop), shop.i18n), { typed: {}, optional: '' }),
+  fields = renderInputs(lookupInputs(createInputs(shop), shop.i18n), blankForm),
   title = html`<h2>${shop.i18n.t('find.title')}</h2>`,
 ): Html {
   return html`<form class="narrow find-order" method="post" action="${path}" novalidate>

@@ -10,6 +10,7 @@ import { createListSchema, responseObject } from '#http/core/routes/response-sch
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { cardCodeField } from '#http/shop/carts/gift-cards.ts'
+import { readAuthorship } from '#http/shop/orders/api/changes.ts'
 import { orderChangeSpec, pathOrder, referenceBody } from '#http/shop/orders/schemas.ts'
 import { respondWithOrder } from '#http/shop/orders/serializers.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
@@ -210,16 +211,16 @@ export const adminGiftCardRoutes = [
     },
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/gift-card-payments', {
+    ...orderChangeSpec,
     summary: 'Pay as much as possible of what is due with a gift card',
     body: codeBody,
-    responses: orderChangeSpec.responses,
     problems: [...orderChangeSpec.problems, 'gift-card-changed'],
     handler: async (request) => {
-      const { shop, context, staff, body } = request
+      const { shop, context, body } = request
       const { hash } = await requireCard(shop, body.code)
       return respondWithOrder(
         request,
-        await giftCardsOf(shop).pay({ order: pathOrder(context), hash, by: staff.name }),
+        await giftCardsOf(shop).pay({ order: pathOrder(context), hash, ...readAuthorship(request) }),
       )
     },
   }),

@@ -165,6 +165,24 @@ describe('an order’s page', () => {
     expect(page).not.toMatch(/Rounding|names no item/)
   })
 
+  test('a card pays through the API only while the order has the revision in If-Match', async () => {
+    const { app } = await startCardShop()
+    const card = await issue(app, 5_000)
+    const { id } = await order(app, { BOOK: 1 })
+    const readTag = async () => (await callAdmin(app, `orders/${id}`)).headers.get('ETag')!
+    const payWithCard = (tag: string) =>
+      fetchFrom(app, `/api/admin/orders/${id}/gift-card-payments`, {
+        headers: { ...asAdmin, 'If-Match': tag },
+        json: { code: card.code },
+      })
+    const outdated = await readTag()
+    await pay(app, id, 690)
+    expect((await payWithCard(outdated)).status).toBe(412)
+    expect(await readBalance(app, card.id)).toBe(5_000)
+    expect((await payWithCard(await readTag())).status).toBe(200)
+    expect(await readBalance(app, card.id)).toBe(3_000)
+  })
+
   test('staff pay what is due with a card, and refund a credit to it with one button', async () => {
     const { app } = await startCardShop()
     const clerk = await AdminClient.at(app)

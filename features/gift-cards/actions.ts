@@ -11,12 +11,11 @@ import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { parseOrderId } from '#util/ids.ts'
 import { digestCode } from './codes.ts'
-import type { IssueBody } from './node/commands.ts'
 import { batchMax, cardQuerySchema, type GiftCard } from './node/gift-card.ts'
 import { giftCardsOf } from './service.ts'
 
 /** A card to issue. */
-export type NewCard = IssueBody['cards'][number]
+export type NewCard = Parameters<ReturnType<typeof giftCardsOf>['issue']>[0]['cards'][number]
 type SoldCard = Omit<NewCard, 'code'> & {
   readonly email?: string | undefined
   readonly code?: string | undefined

@@ -41,8 +41,7 @@ export async function submitWithdrawal(
 }
 
 async function requireOrderId({ node }: AppContext, typed: string): Promise<OrderId> {
-  const number = findOrderNumber(typed)
-  const [order] = number === null ? [] : (await node.orders.list({ number, limit: 1 })).items
+  const order = await node.orders.findByNumber(findOrderNumber(typed))
   if (order === undefined) throw invalidField('orderNumber', 'there is no order with this number')
   return order.id
 }

@@ -5,7 +5,7 @@ import type { CardPayment } from '#crdt/types.ts'
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed } from '#node/core/module.ts'
-import { watchOrder } from '#node/shop/orders/audit.ts'
+import { auditOrder } from '#node/shop/orders/audit.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { checkRevision, reject } from '#node/shop/orders/changes/outcome.ts'
@@ -123,5 +123,5 @@ export const payOrder = command('gift-card.pay', {
     return update(rows, before, after, position)
   },
   ...resultByReference,
-  audit: (rows, { order }) => watchOrder(rows, order),
+  audit: auditOrder(),
 })

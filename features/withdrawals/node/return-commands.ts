@@ -1,11 +1,14 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { formatInstant, failed, succeeded } from '#node/core/log/outcome.ts'
+import { getLatest, listEvents } from '#node/shop/orders/ledger/events.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { named } from '#util/audit.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { ascending, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { limitReceipt, periodDaysSchema } from './commands.ts'
-import { countOffered } from './returns.ts'
+import { countKept, countOffered, listUnsettled, type ReturnItem } from './returns.ts'
 import {
   linkedMax,
   requestedItemSchema,
@@ -13,7 +16,7 @@ import {
   withdrawalIdSchema,
   type Withdrawal,
 } from './withdrawal.ts'
-import type { WithdrawalRows } from './withdrawals-table.ts'
+import type { WithdrawalRows, WithdrawalTable } from './withdrawals-table.ts'
 
 /**
  * Records a return, unless it names a unit that can't be returned. It changes neither the order nor the stock.
@@ -82,3 +85,45 @@ export const declineReturn = command('withdrawal.decline', {
   },
   audit: (_rows, { id }) => named('withdrawal.updated', id),
 })
+
+/**
+ * Settles an order's returns with the units that its latest history entry has credited, and takes back the
+ * units of voided credits. A return is resolved while all its units are settled. If several returns name a
+ * line, those that have asked for what staff did come first, and then the oldest.
+ * @param replacements The new items, if the entry is an exchange.
+ */
+export function settleReturns(
+  table: WithdrawalTable,
+  before: OrderRecord,
+  after: OrderRecord,
+  atMs: number,
+  replacements: OrderRecord['lines'] = [],
+): void {
+  // Leave out a return that staff have closed with unsettled units.
+  const returns = table
+    .listOfOrder(after.id)
+    .filter((one) => one.return && (one.resolvedAt === null || listUnsettled(one.return.items).length === 0))
+  if (returns.length === 0) return
+  const kept = countKept(after)
+  const credited = countKept(before).map((units, line) => units - (kept[line] ?? 0))
+  const isAsked = ({ exchangeFor }: ReturnItem): boolean =>
+    exchangeFor ? replacements.some(({ variant }) => variant === exchangeFor) : replacements.length === 0
+  const countAsked = (one: Withdrawal): number =>
+    sumBy(listUnsettled(one.return!.items).filter(isAsked), ({ line, quantity }) =>
+      Math.min(quantity, credited[line]!),
+    )
+  for (const one of returns.sort(ascending(countAsked)).reverse()) {
+    const items = one.return!.items.map((item) => {
+      const credits = item.credits.filter(({ entry }) => !listEvents(after)[entry]!.isVoided)
+      const quantity = Math.min(credited[item.line]!, listUnsettled([item])[0]?.quantity ?? 0)
+      if (quantity > 0) {
+        credits.push({ entry: getLatest(after).index, quantity })
+        credited[item.line]! -= quantity
+      }
+      return { ...item, credits }
+    })
+    const resolvedAt = listUnsettled(items).length === 0 ? formatInstant(atMs) : null
+    if (JSON.stringify(items) !== JSON.stringify(one.return!.items))
+      table.update({ ...one, return: { items }, resolvedAt })
+  }
+}

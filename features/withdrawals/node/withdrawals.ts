@@ -78,8 +78,7 @@ export class WithdrawalService {
    */
   async receive({ orderNumber, ...submission }: Submission): Promise<string> {
     const emailKey = toComparableEmail(submission.statement.email)
-    const [named] =
-      orderNumber === null ? [] : (await this.#orders.list({ number: orderNumber, limit: 1 })).items
+    const named = await this.#orders.findByNumber(orderNumber)
     const order =
       named !== undefined && toComparableEmail(named.contact?.email ?? '') === emailKey ? named.id : null
     const body = { ...submission, emailKey, order }

@@ -1,6 +1,5 @@
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
-import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
@@ -15,16 +14,10 @@ import { adminProductsQuery } from '#http/shop/catalog/schemas.ts'
 import { orderHref, orderCells } from '#http/shop/orders/admin/components.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { searchResults } from './slots.ts'
 
 /** The most results that a section shows. */
 export const resultsShownMax = 10
-
-async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderRecord | undefined> {
-  const number = parseOrderNumber(q)
-  return number === null ? undefined : (await shop.node.orders.list({ number, limit: 1 })).items[0]
-}
 
 /**
  * Returns the URL of the full list of results. A search scans a limited number of entries, so it may stop
@@ -100,7 +93,7 @@ async function searchView(visit: AdminVisit): Promise<View | Response> {
   checkQuery({ q }, adminProductsQuery)
   if (q === '') return seeOther(shop, '/admin')
   const mayReadOrders = hasPermission(staff, 'orders:read')
-  const numbered = mayReadOrders ? await findOrderByNumber(shop, q) : undefined
+  const numbered = mayReadOrders ? await shop.node.orders.findByNumber(parseOrderNumber(q)) : undefined
   if (numbered !== undefined) return seeOther(shop, orderHref(numbered.id))
   const sections = await searchResults.render(visit, q)
   const body = html`<h1>${t('“{text}”', { text: q })}</h1>

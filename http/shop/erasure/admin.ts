@@ -95,7 +95,7 @@ function reportHtml(report: ErasureReport): Html {
 async function readPerson({ shop, context }: AdminVisit): Promise<Person> {
   const { email, order } = checkForm(erasureBody, await readForm(context))
   const number = parseOrderNumber(email ?? '')
-  const [named] = number === null ? [] : (await shop.node.orders.list({ number, limit: 1 })).items
+  const named = await shop.node.orders.findByNumber(number)
   return await findPerson(shop, named ? { order: named.id } : { email, order })
 }
 

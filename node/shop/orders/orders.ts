@@ -274,6 +274,11 @@ export class OrderService {
     return await this.#reads.list(query)
   }
 
+  /** Returns the order with a number. Returns undefined if there is none, or if `number` is null. */
+  async findByNumber(number: string | null): Promise<OrderRecord | undefined> {
+    return number === null ? undefined : (await this.list({ number, limit: 1 })).items[0]
+  }
+
   /** Returns a page from this node's own tables, which are empty on a non-voter. */
   async listLocal(query: OrderPageQuery): Promise<CommittedPage> {
     return await this.#reads.listLocal(query)

@@ -57,7 +57,7 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
     const isIssued = (await node.invoices.get(current)) !== null
     return { number: isIssued ? current : formatNumber(value.invoices.prefix, Number(number)) }
   }
-  const [order] = (await node.orders.list({ number, limit: 1 })).items
+  const order = await node.orders.findByNumber(number)
   if (order !== undefined) return { order: order.id }
   return (await node.invoices.get(number)) === null ? { buyer: q } : { number }
 }

@@ -258,7 +258,7 @@ export async function importTracking(
     let order: OrderRecord | null = null
     let outcomes: Outcome[] = group.map(() => 'unknown-order')
     try {
-      if (number !== null) order = (await shop.node.orders.list({ number, limit: 1 })).items[0] ?? null
+      order = (await shop.node.orders.findByNumber(number)) ?? null
       if (order !== null) outcomes = await importRows(shop, order, group, options)
     } catch (error) {
       if (!isSoukError(error)) throw error

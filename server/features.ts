@@ -33,8 +33,8 @@ const optionalFeatures = new Map([
   [searchFeature, [setupFeature]],
   [imagesFeature, [remoteImagesFeature]],
   [cartsFeature, [staffOrdersFeature]],
-  [invoicesFeature, [monthEndFeature, reportsFeature, withdrawalsFeature, giftCardsFeature]],
-  [accountsFeature, [customersFeature, subscribersFeature]],
+  [invoicesFeature, [monthEndFeature, reportsFeature, withdrawalsFeature]],
+  [accountsFeature, [customersFeature, subscribersFeature, giftCardsFeature]],
   [themeFeature, [languagesFeature, snippetsFeature, redirectsFeature]],
 ])
 

@@ -102,12 +102,12 @@ const issuePages = editPages({
     return issueCard(shop, staff.name, { ...rest, amount, reference: toReference(key) })
   },
   next: (id, visit) => seeCode(visit, id),
-  layout: (fields) => ({
+  layout: (fields, { staff }) => ({
     title: t('Issue gift card'),
     intro: paragraph(
       tHtml(
         'Issue a card only for money that you have received, such as in your store. For goodwill, <a>create a discount code</a>: a free card would make you owe tax on money that you never got.',
-        { a: linkTo('/admin/discounts/new') },
+        { a: hasPermission(staff, 'discounts:write') ? linkTo('/admin/discounts/new') : (text) => text },
       ),
     ),
     fields: untitledSection(Object.values(fields)),

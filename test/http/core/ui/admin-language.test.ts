@@ -24,7 +24,7 @@ const data = new RegExp(
 const names = new RegExp(
   String.raw`Souk|Figtree|Jost|Lora|Faustina|Instrument Serif|Archivo Black|theme\.css|JSON Lines|` +
     'English|Deutsch|(Google )?Merchant Center|https:|/products/|' +
-    String.raw`\b(Admin|Option|Import|Export › Theme|Webhooks|April|August|September|November)\b`,
+    String.raw`\b(Admin|Option|Import|Export › Theme|Webhooks|Euro|April|August|September|November)\b`,
   'g',
 )
 /** Elements that hold values, and not texts of the admin. */

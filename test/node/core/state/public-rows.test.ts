@@ -18,17 +18,17 @@ test.each(storageBackends)(
     const { shop } = createBackend().open()
     new TestStateMachine(shop).begin().change(replace('lamp'))
     shop['connection'].database.exec(`
-    CREATE TABLE gift_cards (code TEXT PRIMARY KEY);
-    INSERT INTO gift_cards VALUES ('private row'), ('private deleted row');
-    DELETE FROM gift_cards WHERE code = 'private deleted row';
-    INSERT INTO meta VALUES ('gift_card_key', '"private value"')`)
+    CREATE TABLE undeclared_cards (code TEXT PRIMARY KEY);
+    INSERT INTO undeclared_cards VALUES ('private row'), ('private deleted row');
+    DELETE FROM undeclared_cards WHERE code = 'private deleted row';
+    INSERT INTO meta VALUES ('undeclared_key', '"private value"')`)
     const source = await shop.snapshot('catalog')
     const bytes = Buffer.concat([
       ...decompressBlocks(createChunkReader([await source.read(0, source.sizeBytes)])),
     ])
     await source.close()
-    const found = ['"handle":"lamp"', 'gift_cards', 'private'].filter((text) => bytes.includes(text))
-    expect(found).toEqual(['"handle":"lamp"', 'gift_cards'])
+    const found = ['"handle":"lamp"', 'undeclared_cards', 'private'].filter((text) => bytes.includes(text))
+    expect(found).toEqual(['"handle":"lamp"', 'undeclared_cards'])
   },
 )
 

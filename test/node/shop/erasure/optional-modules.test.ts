@@ -36,6 +36,11 @@ const writers: Record<string, ((api: Host['api'], text: string) => Promise<unkno
     }),
   subscribers: (api, wording) => api.subscribers.request(email, { source: 'footer', wording, client: 'c' }),
   reports: null,
+  'gift-cards': (api, message) =>
+    api.giftCards.issue({
+      origin: 'sold',
+      cards: [{ reference: 'till', currency: 'USD', amount: 100, recipient: { email, message } }],
+    }),
 }
 
 /** Returns the modules whose text is in a file of the node, once the node has purged what was erased. */
@@ -65,11 +70,15 @@ test('an erasure removes a person’s data from every optional module, also in a
     'customers',
     'withdrawals',
     'subscribers',
+    'gift-cards',
   ])
   const file = await cluster.run(takeBackup(cluster.primary!))
 
   const preview = await cluster.run(api.erasures.preview(email))
-  expect(preview).toMatchObject({ closedOrders: 2, rowsByModule: { withdrawals: 1, subscribers: 1 } })
+  expect(preview).toMatchObject({
+    closedOrders: 2,
+    rowsByModule: { withdrawals: 1, subscribers: 1, 'gift-cards': 1 },
+  })
   expect(await cluster.run(api.erasures.erase(email))).toEqual(preview)
   expect(await listModulesWithText(cluster)).toEqual([])
 

@@ -144,7 +144,10 @@ export type SharedContext = Pick<
     readonly isCopy: NodeApi['isCopy']
     readonly gateways: Pick<NodeApi['gateways'], 'listBrands'>
     readonly settings: Pick<NodeApi['settings'], 'read'>
-    readonly quotes: Pick<NodeApi['quotes'], 'settings' | 'homeTaxRate' | 'listAdvertised'>
+    readonly quotes: Pick<
+      NodeApi['quotes'],
+      'settings' | 'homeTaxRate' | 'listAdvertised' | 'listAdvertisedShipping'
+    >
     /**
      * `collections` and `content` are safe to expose whole. They read only through `records` and `settings`,
      * whose reads the response cache tracks.

@@ -54,7 +54,7 @@ export type CartQuote = QuoteResult & {
 type PricedCart = Omit<CartQuote, 'items'>
 
 /** What a product's page needs to know about a promotion. */
-type Advertised = Pick<Discount, 'title' | 'value' | 'subtotalMin' | 'quantityMin'>
+export type Advertised = Pick<Discount, 'title' | 'value' | 'subtotalMin' | 'quantityMin'>
 
 /** Returns the hash with which a shopper agrees to a cart and its total. */
 function toHash(cart: CartView, { total }: Quote): string {
@@ -99,32 +99,9 @@ export class QuoteService {
    * cached page that has read them is rendered again when they change, also if one starts or ends by the
    * clock.
    */
-  readonly listAdvertised = trackReads({
-    version: () => {
-      const { availability, products, records } = this.#context.shop
-      const active = this.#listActive().map(({ revision }) => revision)
-      if (active.length === 0) return ''
-      return `${active.join()} ${availability.version} ${products.changeCount} ${records.newestIndex()}`
-    },
-    read: (variant: VariantId): Advertised[] => {
-      const { shop } = this.#context
-      if (shop.pricing.isGiftCard(variant)) return []
-      const index = shop.records.newestIndex()
-      if (index !== this.#advertised.index) this.#advertised = { index, filters: new Map() }
-      const scope = createScope(shop, [{ variant }], undefined, this.#advertised.filters)
-      const canEarn = ({ value }: Discount): boolean => {
-        if (value.type === 'free-shipping') return shop.pricing.requiresShipping(variant)
-        if (value.type !== 'gift') return true
-        // If the gift is the variant itself, the paid units may take the last of a low stock.
-        const isContested = value.variant === variant && shop.availability.isLow(variant)
-        return (
-          shop.pricing.requiresShipping(variant) && this.#countKnownStock(value.variant) > 0 && !isContested
-        )
-      }
-      return this.#listActive().filter((one) => canEarn(one) && scope.listCovered(one).length > 0)
-    },
-    fingerprint: (promotions) => JSON.stringify(promotions),
-  })
+  readonly listAdvertised = this.#trackAdvertised(() => true)
+  /** Like `listAdvertised`, with only the promotions of free shipping. The cards of a list need no others. */
+  readonly listAdvertisedShipping = this.#trackAdvertised(({ value }) => value.type === 'free-shipping')
 
   constructor(
     context: Core<BestQuoteRows & StockRows>,
@@ -288,6 +265,38 @@ export class QuoteService {
    */
   noteRefusal(user: UserId): void {
     this.#refusedAtMs.set(user, this.#context.clock.monotonicMs())
+  }
+
+  /** Returns the tracked function that lists those promotions of a variant that `isWanted` accepts. */
+  #trackAdvertised(isWanted: (promotion: Discount) => boolean): (variant: VariantId) => Advertised[] {
+    const listWanted = (): Discount[] => this.#listActive().filter(isWanted)
+    return trackReads({
+      version: () => {
+        const { availability, products, records } = this.#context.shop
+        const active = listWanted().map(({ revision }) => revision)
+        if (active.length === 0) return ''
+        return `${active.join()} ${availability.version} ${products.changeCount} ${records.newestIndex()}`
+      },
+      read: (variant: VariantId): Advertised[] => {
+        const { shop } = this.#context
+        const wanted = listWanted()
+        if (wanted.length === 0 || shop.pricing.isGiftCard(variant)) return []
+        const index = shop.records.newestIndex()
+        if (index !== this.#advertised.index) this.#advertised = { index, filters: new Map() }
+        const scope = createScope(shop, [{ variant }], undefined, this.#advertised.filters)
+        const canEarn = ({ value }: Discount): boolean => {
+          if (value.type === 'free-shipping') return shop.pricing.requiresShipping(variant)
+          if (value.type !== 'gift') return true
+          // If the gift is the variant itself, the paid units may take the last of a low stock.
+          const isContested = value.variant === variant && shop.availability.isLow(variant)
+          return (
+            shop.pricing.requiresShipping(variant) && this.#countKnownStock(value.variant) > 0 && !isContested
+          )
+        }
+        return wanted.filter((one) => canEarn(one) && scope.listCovered(one).length > 0)
+      },
+      fingerprint: (promotions) => JSON.stringify(promotions),
+    })
   }
 
   /**

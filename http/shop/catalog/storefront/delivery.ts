@@ -12,6 +12,7 @@ import type { Variant } from '#node/shop/catalog/variant.ts'
 import { convertPrice } from '#node/shop/currency/conversion.ts'
 import { convertDiscount } from '#node/shop/discounts/discount.ts'
 import { listWaived } from '#node/shop/quotes/quote.ts'
+import type { Advertised } from '#node/shop/quotes/quotes.ts'
 import {
   type ShippingOption,
   convertShippingRate,
@@ -31,9 +32,9 @@ export type Promises = {
   readonly shipsFree: boolean
 }
 
-/** Returns the promotions that a variant can earn, in the currency of the context. */
-function listAdvertised(shop: SharedContext, { id }: Variant) {
-  return shop.node.quotes.listAdvertised(id).map((one) => convertDiscount(one, getCurrency(shop)))
+/** Returns promotions in the currency of the context. */
+function convertAll(shop: SharedContext, promotions: readonly Advertised[]): Advertised[] {
+  return promotions.map((one) => convertDiscount(one, getCurrency(shop)))
 }
 
 /**
@@ -41,7 +42,7 @@ function listAdvertised(shop: SharedContext, { id }: Variant) {
  * it free from the lowest `minimum`. `waivers` are all promotions that can make it free. Shipping rates for
  * only a part of the country are ignored. Returns null if no rate delivers the variant.
  */
-function findDelivery(shop: SharedContext, variant: Variant, advertised = listAdvertised(shop, variant)) {
+function findDelivery(shop: SharedContext, variant: Variant, advertised: readonly Advertised[]) {
   const currency = getCurrency(shop)
   const { country, shippingRates } = shop.node.quotes.settings().value
   const zone =
@@ -74,7 +75,8 @@ function findDelivery(shop: SharedContext, variant: Variant, advertised = listAd
  * must have its entered price, not the shown one.
  */
 export function shipsFreeAtHome(shop: SharedContext, variant: Variant): boolean {
-  return findDelivery(shop, variant)?.shipsFree ?? false
+  const advertised = convertAll(shop, shop.node.quotes.listAdvertisedShipping(variant.id))
+  return findDelivery(shop, variant, advertised)?.shipsFree ?? false
 }
 
 /**
@@ -85,7 +87,7 @@ export function shipsFreeAtHome(shop: SharedContext, variant: Variant): boolean 
 export function listPromises(shop: SharedContext, variant: Variant): Promises {
   const { i18n, node } = shop
   const { country } = node.quotes.settings().value
-  const advertised = listAdvertised(shop, variant)
+  const advertised = convertAll(shop, node.quotes.listAdvertised(variant.id))
   const money = (amount: number): string =>
     i18n.money(addTax(amount, findAddedRate(node, variant)), getCurrency(shop).code)
   const toTitles = (some: typeof advertised): string[] =>

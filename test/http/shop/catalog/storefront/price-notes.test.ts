@@ -1,6 +1,6 @@
 /** Unit prices and the notes on tax and shipping: how they are entered, and where they are shown. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { legalSetting } from '#node/shop/content/legal.ts'
 import { configure, putCode, shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
@@ -172,6 +172,21 @@ test('a list does not say “plus shipping” of a product that ships free by a 
   await expectNote('plus shipping')
   await putCode(app.node, 'SHIP', { isAutomatic: true, title: 'On us', value: { type: 'free-shipping' } })
   await expectNote('free shipping (Germany)')
+})
+
+test('a list does not test its products against promotions that give no free shipping', async () => {
+  const { app, read } = await setUp()
+  await configure(app.node, {
+    ...german,
+    shippingRates: [shippingRate('Parcel', 490, { countries: ['DE'] })],
+  })
+  const value = { type: 'multi-buy', buy: 3, pay: 2 } as const
+  await putCode(app.node, 'THREE', { isAutomatic: true, title: '3 for 2', value })
+  using listAll = vi.spyOn(app.node.quotes, 'listAdvertised')
+  expect(await read(list)).toContain('plus shipping')
+  expect(listAll).not.toHaveBeenCalled()
+  expect(await read('/products/tea')).toContain('3 for 2')
+  expect(listAll).toHaveBeenCalled()
 })
 
 test('a list filters and sorts by the prices that it shows, with the tax of each class', async () => {

@@ -62,7 +62,7 @@ function showProgress() {
  * Handles a slip's barcode on the page of an order to pack. The order's own slip ends the packing: it leads to
  * the tracking number, and from there it ships the order without a number.
  * @param {string} number
- * @param {HTMLInputElement | null} tracking The field that asks for the tracking number next.
+ * @param {HTMLElement | null} tracking The field that asks for the tracking number next.
  */
 function scanSlip(number, tracking) {
   if (number.toUpperCase() !== scanInput?.dataset.order) report('otherOrder', number)

@@ -270,3 +270,6 @@ export function checkConditions(discount: Discount, subtotal: number, at: string
   if (status !== 'active') return { reason: status === 'disabled' ? 'expired' : status }
   return subtotalMin !== null && subtotal < subtotalMin ? { reason: 'below-minimum', subtotalMin } : null
 }
+
+/** What a product's page needs to know about a promotion. */
+export type Advertised = Pick<Discount, 'title' | 'value' | 'subtotalMin' | 'quantityMin'>

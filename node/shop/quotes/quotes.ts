@@ -5,6 +5,7 @@ import { cartTotal, withShownTotal, encodeCartToken } from '#node/shop/carts/pri
 import type { Measurement } from '#node/shop/catalog/unit-price.ts'
 import {
   getDiscountStatus,
+  type Advertised,
   type AppliedDiscount,
   type Discount,
   type DiscountRefusal,
@@ -52,9 +53,6 @@ export type CartQuote = QuoteResult & {
 
 /** A quote as the primary sends it. */
 type PricedCart = Omit<CartQuote, 'items'>
-
-/** What a product's page needs to know about a promotion. */
-export type Advertised = Pick<Discount, 'title' | 'value' | 'subtotalMin' | 'quantityMin'>
 
 /** Returns the hash with which a shopper agrees to a cart and its total. */
 function toHash(cart: CartView, { total }: Quote): string {

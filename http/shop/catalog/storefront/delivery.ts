@@ -10,9 +10,8 @@ import { findBackorderDate, describePreorder, findPreorderDate } from '#http/sho
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import { convertPrice } from '#node/shop/currency/conversion.ts'
-import { convertDiscount } from '#node/shop/discounts/discount.ts'
+import { convertDiscount, type Advertised } from '#node/shop/discounts/discount.ts'
 import { listWaived } from '#node/shop/quotes/quote.ts'
-import type { Advertised } from '#node/shop/quotes/quotes.ts'
 import {
   type ShippingOption,
   convertShippingRate,

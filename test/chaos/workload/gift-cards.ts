@@ -1,6 +1,7 @@
 /** Two shoppers and a till, who compete for one small gift card until it is empty, and then for the next. */
 
 import { allPages, noteStuck, readPlacedOrders } from '#test/chaos/final.ts'
+import { until } from '#test/fixtures/real-cluster.ts'
 import { toCardOrder, type CardBooks } from '#test/sim/checkers/cards.ts'
 import { staple, type Buyers } from './buyers.ts'
 import type { OperationResult } from './client.ts'
@@ -32,9 +33,15 @@ export class CardHolders {
     this.#buyers = buyers
   }
 
-  /** Issues the first card. Call it before the faults begin. */
+  /** Allows cards, and issues the first. Call it before the faults begin. */
   async open(): Promise<void> {
-    if (!(await this.#issue())) throw new Error('no gift card could be issued')
+    await this.#options.cluster.administer('/api/admin/gift-card-settings', {
+      method: 'PUT',
+      headers: { 'if-match': '*' },
+      json: { isMultiPurpose: true },
+    })
+    // The request may go to a node that does not have the setting yet.
+    await until('a gift card is issued', () => this.#issue())
   }
 
   async work(): Promise<void> {

@@ -23,6 +23,16 @@ export function text(message = 'not well-formed text') {
   return z.string().refine(isCleanText, message)
 }
 
+/** Like `text`, with at most `lengthMax` characters. */
+export function boundedText(lengthMax: number) {
+  return text().max(lengthMax)
+}
+
+/** Like `text`, with 1 to `lengthMax` characters. */
+export function nonEmptyText(lengthMax: number) {
+  return text().min(1).max(lengthMax)
+}
+
 /**
  * The maximum nesting depth of a `Message`. It bounds the recursion when a message from another node is
  * validated.
@@ -111,7 +121,7 @@ export const zoneSchema = text().regex(
   'letters, digits, dots, dashes and underscores, up to 63',
 )
 /** Validates the `Tag` of a cart entry. */
-export const tagSchema = text().min(1).max(200) as unknown as z.ZodType<Tag>
+export const tagSchema = nonEmptyText(200) as unknown as z.ZodType<Tag>
 /** Validates a `Digest`. */
 export const digestSchema = text().regex(/^[0-9a-f]{64}$/) as unknown as z.ZodType<Digest>
 /** Validates a `ClusterId`. */
@@ -120,7 +130,7 @@ export const clusterIdSchema = hexIdSchema as unknown as z.ZodType<ClusterId>
 export const incarnationIdSchema = hexIdSchema as unknown as z.ZodType<IncarnationId>
 
 /** A client's id: a keyed hash of its IPv4 address or IPv6 /48. */
-export const clientIdSchema = text().min(1).max(64)
+export const clientIdSchema = nonEmptyText(64)
 
 /**
  * Returns the schema of a page of a list. `next` is the cursor of the following page, or null on the last
@@ -139,4 +149,4 @@ export function createSearchPageSchema<Item extends z.ZodType>(item: Item) {
  * Validates the stored language of a shopper's request, such as `fr`. It is absent for the shop's own
  * language.
  */
-export const requestLocaleSchema = text().max(35).optional()
+export const requestLocaleSchema = boundedText(35).optional()

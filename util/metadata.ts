@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { text } from './id-schemas.ts'
+import { boundedText, nonEmptyText, text } from './id-schemas.ts'
 import { ascending } from './lists.ts'
 import { toIssue, withValues } from './message.ts'
 import type { ByName } from './objects.ts'
@@ -42,11 +42,10 @@ function sortKeys<Value>(entries: [string, Value][]): { [key: string]: Value } {
  * Validates a metadata key. Names such as `__proto__` are refused, because the API rejects them in any JSON
  * body, so a form must not be able to store them either.
  */
-const keySchema = text()
-  .min(1)
-  .max(metadataKeyLengthMax)
-  .regex(/^(?!(?:__proto__|constructor|prototype)$)[^[\]]*$/)
-const valueSchema = text().max(metadataValueLengthMax)
+const keySchema = nonEmptyText(metadataKeyLengthMax).regex(
+  /^(?!(?:__proto__|constructor|prototype)$)[^[\]]*$/,
+)
+const valueSchema = boundedText(metadataValueLengthMax)
 
 function createSchema<Value extends string | null>(value: z.ZodType<Value, Value>, keysMax: number) {
   // Check the keys before `z.record` parses the object, because it silently drops `__proto__`.

@@ -17,10 +17,11 @@ import { getErrorCode, CliError } from '#cli/errors.ts'
 import { findDirectoryRefusal, makeDirectory } from '#server/local.ts'
 import { defaultCurrencyCode } from '#util/currencies.ts'
 import { getErrorMessage, StorageError } from '#util/errors.ts'
+import { positiveInt } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 import { nodeIndexMax, type Options } from './options.ts'
 
-const positive = z.int().min(1)
+const positive = positiveInt
 const recordSchema = z.object({
   format: z.literal('souk-cluster-1'),
   basePort: positive,

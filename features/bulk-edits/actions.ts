@@ -36,6 +36,7 @@ import {
 import { getAmountStep } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { nonNegativeInt } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
 import { formatMessage, isMessage, withValues, type Message } from '#util/message.ts'
 import { priceAmountMax, type Money } from '#util/money.ts'
@@ -122,9 +123,7 @@ export const bulkBody = z
         endsAt: saleEndField
           .optional()
           .describe('When the regular price returns. Null is never. By default, the sale keeps its end'),
-        priceEnding: z
-          .int()
-          .min(0)
+        priceEnding: nonNegativeInt
           .max(999)
           .optional()
           .describe(
@@ -137,9 +136,7 @@ export const bulkBody = z
         .describe('Restores the regular price, and clears the compare-at price'),
       z.strictObject({ kind: z.literal('sale-cancel') }).describe('Cancels the scheduled sale'),
     ]),
-    catalogVersion: z
-      .int()
-      .min(0)
+    catalogVersion: nonNegativeInt
       .optional()
       .describe(
         'The catalog version that you reviewed. Products changed since then are skipped. ' +

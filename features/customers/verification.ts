@@ -28,6 +28,7 @@ import { newAddresses } from '#http/shop/accounts/slots.ts'
 import { customers } from '#http/shop/accounts/storefront/components.ts'
 import { dayMs } from '#util/durations.ts'
 import { SoukError } from '#util/errors.ts'
+import { nonNegativeInt } from '#util/id-schemas.ts'
 import { isGuest, type UserId } from '#util/ids.ts'
 import { customersOf } from './service.ts'
 
@@ -37,7 +38,7 @@ const path = '/verify-email'
  * expiry time in milliseconds. A password reset token is signed for the same purpose but names the account in
  * another field, so neither token can be used as the other.
  */
-const claimsSchema = z.object({ v: z.string(), g: z.int().min(0), e: z.number() })
+const claimsSchema = z.object({ v: z.string(), g: nonNegativeInt, e: z.number() })
 
 type UserRequest = AppRequest & { readonly user: UserId }
 

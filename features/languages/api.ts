@@ -19,7 +19,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { text } from '#util/id-schemas.ts'
+import { boundedText } from '#util/id-schemas.ts'
 import { atField } from '#util/message.ts'
 import { textContexts } from '#util/text-contexts.ts'
 import {
@@ -38,9 +38,8 @@ import { getPermission, states } from './texts.ts'
 const textsPath = '/api/admin/languages/{locale}/texts'
 
 const original = {
-  source: text().max(descriptionLengthMax).describe('The whole text in the shop’s own language'),
-  context: text()
-    .max(300)
+  source: boundedText(descriptionLengthMax).describe('The whole text in the shop’s own language'),
+  context: boundedText(300)
     .regex(
       new RegExp(`^(|${textContexts.join('|')}|(option|product):.+|[\\w-]+\\.[\\w.-]+)$`),
       'unknown context',

@@ -8,7 +8,7 @@ import type { NodeApi } from '#node/api.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
-import { optionalTrue, text } from '#util/id-schemas.ts'
+import { nonEmptyText, optionalTrue, text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
 import type { editsKind } from './node/entries.ts'
 import { toKindName } from './node/entry-ids.ts'
@@ -36,7 +36,7 @@ export const entrySchema = z.object({
   /** Where the original was when it was translated. See `Original`. */
   place: text(),
   source: text(),
-  translation: text().min(1).max(descriptionLengthMax),
+  translation: nonEmptyText(descriptionLengthMax),
   /**
    * Set if staff have deleted the translation, and a general entry or an earlier wording would otherwise apply.
    * `translation` then repeats the original.

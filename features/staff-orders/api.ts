@@ -47,7 +47,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
+import { nonNegativeInt, omitUndefined, positiveInt } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { currencySchema } from '#util/money.ts'
 import {
@@ -63,7 +63,7 @@ import { staffOrdersModule } from './node/module.ts'
 const lineFields = {
   variant: variantField.optional(),
   sku: skuField.optional().describe('Instead of `variant`'),
-  quantity: z.int().min(1).max(lineQuantityMax),
+  quantity: positiveInt.max(lineQuantityMax),
   metadata: newMetadataField.describe('Default: that of the line that it continues'),
   unitPrice: moneyBody
     .optional()
@@ -85,11 +85,11 @@ const draftFields = {
         'An edit keeps the price of an unchanged method, and an exchange ships free',
     ),
   discountCode: choiceFields.discountCode,
-  total: createMoneyCodec(priceBody.extend({ amount: z.int().min(0) }))
+  total: createMoneyCodec(priceBody.extend({ amount: nonNegativeInt }))
     .optional()
     .describe('Precondition: the `total` or `current.total` that a dry run has shown'),
 }
-const lineIndex = z.int().min(0).describe('An index into the order’s `lines`, from 0')
+const lineIndex = nonNegativeInt.describe('An index into the order’s `lines`, from 0')
 const continuingLines = z
   .array(z.strictObject({ ...lineFields, line: lineIndex.optional() }))
   .max(orderLinesMax)
@@ -116,7 +116,7 @@ const editBody = requestObject('OrderEdit', {
 })
 const exchangeBody = requestObject('NewExchange', {
   returns: z
-    .array(z.strictObject({ line: lineIndex, quantity: z.int().min(1) }))
+    .array(z.strictObject({ line: lineIndex, quantity: positiveInt }))
     .max(orderLinesMax)
     .describe('The units that come back'),
   restock: z

@@ -9,6 +9,7 @@ import { emailField, createLimitSchema, requestObject } from '#http/core/routes/
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import type { Setting, ShopEvent } from '#node/api.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { nonNegativeInt } from '#util/id-schemas.ts'
 import { sumBy } from '#util/lists.ts'
 import type { withdrawalsModule } from './node/module.ts'
 import {
@@ -40,9 +41,7 @@ export const statementBody = requestObject('WithdrawalStatement', {
 export const addressLengthMax = 1_000
 /** The settings of returns. */
 export const returnSettingsFields = {
-  days: z
-    .int()
-    .min(0)
+  days: nonNegativeInt
     .max(365)
     .describe('For how long after delivery or collection a return is offered. 0 is never'),
   address: typed(addressLengthMax).min(1).describe('Where to send the parcel, as plain text'),

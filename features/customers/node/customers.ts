@@ -4,7 +4,7 @@ import { query } from '#node/core/module.ts'
 import { cleanEmail } from '#node/shop/accounts/accounts.ts'
 import { recordPasswordReset, verifyEmail } from '#node/shop/accounts/commands.ts'
 import { SoukError } from '#util/errors.ts'
-import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { boundedText, orderIdSchema } from '#util/id-schemas.ts'
 import { createAccountId, type CommandId, type LogIndex, type OrderId, type UserId } from '#util/ids.ts'
 import { customerReport } from './customer-report.ts'
 import {
@@ -34,7 +34,7 @@ const notesQuery = query('order-notes', {
 })
 const freeEmailsQuery = query('free-emails', {
   level: 1,
-  request: z.object({ emails: z.array(text().max(254)).max(customersPerCommandMax) }),
+  request: z.object({ emails: z.array(boundedText(254)).max(customersPerCommandMax) }),
   response: z.array(z.boolean()),
 })
 

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { command, query, succeeded, type PersonalData } from '#node/core/module.ts'
 import { named } from '#util/audit.ts'
-import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { boundedText, orderIdSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { batchMax } from './gift-card.ts'
 import type { GiftCardRows } from './gift-cards-table.ts'
@@ -11,7 +11,7 @@ import type { GiftCardRows } from './gift-cards-table.ts'
 /** Returns a page of the ids of the cards that have a recipient's address. */
 export const cardsOfPerson = query('gift-cards-of-person', {
   level: 4,
-  request: z.object({ emailKey: text(), afterId: text().max(40) }),
+  request: z.object({ emailKey: text(), afterId: boundedText(40) }),
   response: z.array(orderIdSchema),
 })
 

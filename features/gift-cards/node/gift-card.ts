@@ -3,7 +3,15 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { referenceLengthMax } from '#node/shop/orders/order.ts'
-import { optionalTrue, orderIdSchema, requestLocaleSchema, text } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  nonEmptyText,
+  optionalTrue,
+  orderIdSchema,
+  positiveInt,
+  requestLocaleSchema,
+  text,
+} from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { sum } from '#util/lists.ts'
 import { currencySchema, orderTotalMax } from '#util/money.ts'
@@ -17,7 +25,7 @@ export const deliveryKeys = { to: 'giftCard.to', message: 'giftCard.message', da
 /** The most cards that one command issues, and the most cards or movements on a page. */
 export const batchMax = 200
 
-export const codeDigestSchema = z.object({ hash: text().length(64), last4: text().max(4) })
+export const codeDigestSchema = z.object({ hash: text().length(64), last4: boundedText(4) })
 /** What is stored of a code: its hash, and its last characters, by which people tell cards apart. */
 export type CodeDigest = z.infer<typeof codeDigestSchema>
 
@@ -29,7 +37,7 @@ export const giftCardSchema = z.object({
   id: orderIdSchema,
   currency: currencySchema,
   /** The balance at `issuedAt`. */
-  amount: z.int().min(1).max(orderTotalMax),
+  amount: positiveInt.max(orderTotalMax),
   balance: z.int(),
   issuedAt: text(),
   /** A card is `frozen` while its purchase is disputed, or lacks its payment. Only an `active` card pays. */
@@ -82,10 +90,10 @@ export const movementSchema = z.object({
   reason: z.enum([...originSchema.options, 'spent', 'returned', 'corrected', 'closed', 'revoked']),
   at: text(),
   /** The name of the administrator or API key. */
-  by: text().max(60).optional(),
+  by: boundedText(60).optional(),
   order: orderIdSchema.optional(),
-  reference: text().min(1).max(referenceLengthMax).optional(),
-  note: text().max(500).optional(),
+  reference: nonEmptyText(referenceLengthMax).optional(),
+  note: boundedText(500).optional(),
 })
 /** A change of a card's balance. Movements are never changed or deleted. */
 export type Movement = z.infer<typeof movementSchema>
@@ -97,7 +105,7 @@ export const movementSumSchema = movementSchema
 export type MovementSum = z.infer<typeof movementSumSchema>
 
 const pageFields = {
-  limit: z.int().min(1).max(batchMax),
+  limit: positiveInt.max(batchMax),
   cursor: text()
     .regex(/^\d{1,15}$/)
     .optional(),
@@ -105,7 +113,7 @@ const pageFields = {
 
 export const cardQuerySchema = z.object({
   order: orderIdSchema.optional(),
-  email: text().max(254).optional(),
+  email: boundedText(254).optional(),
   last4: codeDigestSchema.shape.last4.optional(),
   ...pageFields,
 })

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { watch, describeBatch, type Describe } from '#util/audit.ts'
-import { nonNegativeInt, text } from '#util/id-schemas.ts'
+import { boundedText, nonNegativeInt } from '#util/id-schemas.ts'
 import type { Message } from '#util/message.ts'
 import {
   checkChain,
@@ -21,7 +21,7 @@ import type { RedirectRows, RedirectTable } from './redirects-table.ts'
  * Identifies the stored redirect that a command changes. If `revision` is given, the redirect must still have
  * that revision.
  */
-const storedSchema = z.object({ id: text().max(100), revision: nonNegativeInt.optional() })
+const storedSchema = z.object({ id: boundedText(100), revision: nonNegativeInt.optional() })
 
 function refuse(code: 'conflict' | 'invalid-request', path: string, message: Message): ApplyOutcome<never> {
   return failed(code, message, { errors: [{ path, message }] })
@@ -95,7 +95,7 @@ export const importRedirects = command('redirects.import', {
     items: z.array(redirectFieldsSchema).min(1).max(redirectsPerCommandMax),
     keepsExisting: z.boolean(),
     /** The name of the staff member who started the import, for the audit log. */
-    by: text().max(100),
+    by: boundedText(100),
   }),
   result: z.object({ outcomes: z.array(outcomeSchema), revision: z.int() }),
   isRepeatableForDay: true,

@@ -5,7 +5,14 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { messageSchema, nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  messageSchema,
+  nonEmptyText,
+  nonNegativeInt,
+  positiveInt,
+  text,
+} from '#util/id-schemas.ts'
 import { withValues, type Message } from '#util/message.ts'
 
 /**
@@ -28,7 +35,7 @@ const chainLengthMax = 10
 /** What staff enter. `path` is canonical, and `target` is a path of the shop or an absolute URL. */
 export const redirectFieldsSchema = z.object({
   path: text().min(2).max(urlLengthMax),
-  target: text().min(1).max(urlLengthMax),
+  target: nonEmptyText(urlLengthMax),
 })
 /** An old URL and where it leads. */
 export type RedirectFields = z.infer<typeof redirectFieldsSchema>
@@ -134,7 +141,7 @@ export function planImport(
 /** The length limit of a path that is counted as not found. */
 export const brokenPathLengthMax = 200
 export const brokenLinkSchema = z.object({
-  path: text().max(brokenPathLengthMax),
+  path: boundedText(brokenPathLengthMax),
   visitors: positiveInt,
   requests: positiveInt,
 })

@@ -10,7 +10,7 @@ import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import { findRemoteUrls } from '#node/shop/catalog/image-urls.ts'
 import { catalogChangeItemsMax, imageCopyAuthor, type ImageCopy } from '#node/shop/catalog/product.ts'
 import { assert } from '#util/errors.ts'
-import { boundedMessage, emptySchema, positiveInt, text } from '#util/id-schemas.ts'
+import { boundedMessage, boundedText, emptySchema, positiveInt, text } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
 import { parseImageUrl } from '#util/image.ts'
 import { withValues } from '#util/message.ts'
@@ -161,7 +161,7 @@ export const recordResults = command('remote-images.record', {
  */
 export const abandonHost = command('remote-images.abandon', {
   level: 1,
-  body: z.object({ host: text().max(1_000), failure: reasonSchema }),
+  body: z.object({ host: boundedText(1_000), failure: reasonSchema }),
   result: z.boolean(),
   apply({ remoteImages }: RemoteImageRows, { host, failure }) {
     const images = remoteImages.listDue(host, Number.MAX_SAFE_INTEGER, imagesPerCommandMax)

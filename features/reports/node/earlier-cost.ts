@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { nonNegativeInt, text, variantIdSchema } from '#util/id-schemas.ts'
+import { nonNegativeInt, positiveInt, text, variantIdSchema } from '#util/id-schemas.ts'
 
 /** The most earlier costs on a page of their list, and in one correction. */
 export const earlierCostsPerPageMax = 1_000
@@ -28,7 +28,7 @@ export const earlierCostQuerySchema = z.object({
   /** If set, only the costs of these variants are listed. */
   variants: z.array(variantIdSchema).max(variantsMax).optional(),
   beforeId: nonNegativeInt.optional(),
-  limit: z.int().min(1).max(earlierCostsPerPageMax),
+  limit: positiveInt.max(earlierCostsPerPageMax),
 })
 /** A query for a page of earlier costs. */
 export type EarlierCostQuery = z.infer<typeof earlierCostQuerySchema>

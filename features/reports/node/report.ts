@@ -1,7 +1,7 @@
 /** The request and the result of a sales report. */
 
 import { z } from 'zod'
-import { text } from '#util/id-schemas.ts'
+import { boundedText, nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
 
 /** What the rows of a report are. */
 export const groupingSchema = z.enum(['product', 'variant', 'vendor', 'category', 'discount'])
@@ -25,16 +25,16 @@ export const requestSchema = z.object({
    * Ascending instants (RFC 3339, UTC, milliseconds). The period lasts from the first to the last, and each
    * two neighbors enclose one entry of the result's `series`.
    */
-  bounds: z.array(text().max(40)).min(2).max(200),
+  bounds: z.array(boundedText(40)).min(2).max(200),
   /** The number of days in the period. */
   days: z.int(),
   /** If set, the result has the totals from this instant until the period begins. */
-  previousFrom: text().max(40).optional(),
+  previousFrom: boundedText(40).optional(),
   by: groupingSchema,
   sort: sortSchema,
   isAscending: z.boolean(),
-  offset: z.int().min(0),
-  limit: z.int().min(1),
+  offset: nonNegativeInt,
+  limit: positiveInt,
 })
 /** A request for a page of a sales report. */
 export type SalesRequest = z.infer<typeof requestSchema>

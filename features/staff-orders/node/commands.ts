@@ -41,7 +41,7 @@ import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { insert, reportChange } from '#node/shop/orders/placing/insert.ts'
 import { toCustomer } from '#node/shop/orders/placing/pricing.ts'
 import { withAwaited } from '#node/shop/orders/shipments/returns.ts'
-import { omitUndefined, orderIdSchema, text } from '#util/id-schemas.ts'
+import { boundedText, omitUndefined, orderIdSchema } from '#util/id-schemas.ts'
 import { createGuestId, type LogIndex, type OrderId } from '#util/ids.ts'
 import { draftSchema, type Draft, type Subject } from './draft.ts'
 import { planDraft, type DraftPlan } from './plan.ts'
@@ -52,7 +52,7 @@ import { findMethodProblem, findRequestProblem } from './problems.ts'
  * The body of `order.edit`. `hash` identifies the request, so that a retry returns the result of the first
  * attempt.
  */
-const editBody = z.object({ draft: draftSchema, hash: text().max(64), by: transitionBody.shape.by })
+const editBody = z.object({ draft: draftSchema, hash: boundedText(64), by: transitionBody.shape.by })
 const createBody = editBody.extend({ id: orderIdSchema })
 
 type Outcome = ApplyOutcome<OrderRecord>

@@ -17,8 +17,10 @@ import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shippingMethodLengthMax, shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
 import {
   messageSchema,
+  nonEmptyText,
   nonNegativeInt,
   orderIdSchema,
+  positiveInt,
   requestLocaleSchema,
   text,
   variantIdSchema,
@@ -39,7 +41,7 @@ export const draftSchema = z.object({
     .array(
       z.object({
         variant: variantIdSchema,
-        quantity: z.int().min(1).max(lineQuantityMax),
+        quantity: positiveInt.max(lineQuantityMax),
         /**
          * Defaults to the price of the continued `line`. Another variant of the same product adds the
          * difference between the two variants (see `variants.ts`). Another product has its catalog price.
@@ -63,7 +65,7 @@ export const draftSchema = z.object({
    * Defaults to the method of the edited or exchanged order, or else to the first method offered. With
    * `shippingPrice`, it may be any name.
    */
-  shippingMethod: text().min(1).max(shippingMethodLengthMax).optional(),
+  shippingMethod: nonEmptyText(shippingMethodLengthMax).optional(),
   /**
    * Defaults to the shipping method's rate. An edit that keeps the method keeps its price, and an exchange
    * ships free.

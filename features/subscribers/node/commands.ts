@@ -3,7 +3,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
 import { describeBatch, named } from '#util/audit.ts'
 import { hourMs } from '#util/durations.ts'
-import { emptySchema, requestLocaleSchema, text } from '#util/id-schemas.ts'
+import { boundedText, emptySchema, requestLocaleSchema } from '#util/id-schemas.ts'
 import {
   consentSchema,
   importedDetailsSchema,
@@ -28,7 +28,7 @@ const repeatAfterMs = hourMs
  */
 const addressSchema = subscriberSchema
   .pick({ id: true, email: true, unsubscribeSecret: true })
-  .extend({ emailKey: text().max(1_000) })
+  .extend({ emailKey: boundedText(1_000) })
 const unconfirmed = { confirmedAt: null, unsubscribedAt: null, confirmSecret: null, request: null }
 
 /**
@@ -49,7 +49,7 @@ export const requestSubscription = command('subscriber.request', {
   body: consentSchema.omit({ requestedAt: true }).extend({
     address: addressSchema,
     confirmSecret: secretSchema,
-    client: text().max(100),
+    client: boundedText(100),
     locale: requestLocaleSchema,
   }),
   apply({ subscribers }: SubscriberRows, { address: { emailKey, ...address }, ...body }, { atMs }) {
@@ -149,7 +149,7 @@ export const importSubscribers = command('subscribers.import', {
       .array(
         addressSchema.extend({
           isSubscribed: z.boolean(),
-          confirmedAt: text().max(40).nullable(),
+          confirmedAt: boundedText(40).nullable(),
           details: importedDetailsSchema.optional(),
         }),
       )

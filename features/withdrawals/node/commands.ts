@@ -6,7 +6,7 @@ import { isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import { findShippedAt, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { named } from '#util/audit.ts'
 import { dayMs, hourMs } from '#util/durations.ts'
-import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { boundedText, nonNegativeInt, orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { countUnrequested, findPeriodEndMs, listUnsettled } from './returns.ts'
 import { linkedMax, statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
@@ -27,7 +27,7 @@ const hourlyShortReceiptsMax = 20
  * The withdrawal period in days. The command's body carries it, because the state machine does not read the
  * merchant's legal settings.
  */
-export const periodDaysSchema = z.int().min(0).max(365)
+export const periodDaysSchema = nonNegativeInt.max(365)
 
 type Link = Pick<Withdrawal, 'order' | 'isLate'>
 
@@ -92,7 +92,7 @@ export const receiveWithdrawal = command('withdrawal.receive', {
   body: z.object({
     id: withdrawalIdSchema,
     statement: statementSchema,
-    emailKey: text().max(1_000),
+    emailKey: boundedText(1_000),
     order: orderIdSchema.nullable(),
     account: userIdSchema.nullable(),
     periodDays: periodDaysSchema,

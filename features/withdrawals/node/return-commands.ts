@@ -4,7 +4,7 @@ import { formatInstant, failed, succeeded } from '#node/core/log/outcome.ts'
 import { getLatest, listEvents } from '#node/shop/orders/ledger/events.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { named } from '#util/audit.ts'
-import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { boundedText, orderIdSchema } from '#util/id-schemas.ts'
 import { ascending, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { limitReceipt, periodDaysSchema } from './commands.ts'
@@ -28,7 +28,7 @@ export const requestReturn = command('withdrawal.request-return', {
     id: withdrawalIdSchema,
     order: orderIdSchema,
     statement: statementSchema,
-    emailKey: text().max(1_000),
+    emailKey: boundedText(1_000),
     items: z.array(requestedItemSchema),
     days: periodDaysSchema,
   }),

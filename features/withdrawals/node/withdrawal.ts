@@ -1,5 +1,14 @@
 import { z } from 'zod'
-import { optionalTrue, requestLocaleSchema, orderIdSchema, text, variantIdSchema } from '#util/id-schemas.ts'
+import {
+  nonEmptyText,
+  nonNegativeInt,
+  optionalTrue,
+  positiveInt,
+  requestLocaleSchema,
+  orderIdSchema,
+  text,
+  variantIdSchema,
+} from '#util/id-schemas.ts'
 
 /** The longest fields of a statement, in characters. */
 export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000, reply: 2_000 } as const
@@ -15,13 +24,13 @@ export const withdrawalIdSchema = text().regex(/^o[0-9a-f]{32}$/)
  * none of them are verified.
  */
 export const statementSchema = z.object({
-  name: text().min(1).max(statementLengthsMax.name),
+  name: nonEmptyText(statementLengthsMax.name),
   /** Where the receipt goes. */
-  email: text().min(1).max(statementLengthsMax.email),
+  email: nonEmptyText(statementLengthsMax.email),
   /** The order number, or any other text that identifies the contract. */
-  order: text().min(1).max(statementLengthsMax.order),
+  order: nonEmptyText(statementLengthsMax.order),
   /** The items that the consumer withdraws from. Absent if the withdrawal covers the whole order. */
-  items: text().min(1).max(statementLengthsMax.items).optional(),
+  items: nonEmptyText(statementLengthsMax.items).optional(),
   /**
    * The language of the form. The receipt is in this language, unless the statement matches an order. The
    * receipt then has the order's language.
@@ -31,7 +40,7 @@ export const statementSchema = z.object({
    * The message with which staff have declined a return. It is stored here, so that it is erased with the
    * statement. It needs feature level 4.
    */
-  reply: text().min(1).max(statementLengthsMax.reply).optional(),
+  reply: nonEmptyText(statementLengthsMax.reply).optional(),
 })
 /** What the consumer declared. It is personal data. */
 export type Statement = z.infer<typeof statementSchema>
@@ -48,8 +57,8 @@ export const returnReasons = [
 
 /** Units of an order's line that a customer wants to return. */
 export const requestedItemSchema = z.object({
-  line: z.int().min(0),
-  quantity: z.int().min(1),
+  line: nonNegativeInt,
+  quantity: positiveInt,
   reason: z.enum(returnReasons),
   /** The variant that the customer wants instead. Absent for a refund. */
   exchangeFor: variantIdSchema.optional(),
@@ -109,7 +118,7 @@ export const openCountMax = 1_000
 export const withdrawalQuerySchema = z.object({
   status: z.enum(['open', 'resolved']).optional(),
   order: orderIdSchema.optional(),
-  limit: z.int().min(1).max(withdrawalsPerPageMax),
+  limit: positiveInt.max(withdrawalsPerPageMax),
   /** The id of the last withdrawal of the previous page. */
   cursor: withdrawalIdSchema.optional(),
 })

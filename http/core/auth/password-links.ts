@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { ShopEvent } from '#node/api.ts'
-import { userIdSchema } from '#util/id-schemas.ts'
+import { nonNegativeInt, userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, UserId } from '#util/ids.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
@@ -14,7 +14,7 @@ const passwordLinkLifetimeMs = 3_600_000
 export type PasswordClaims = { readonly user: UserId; readonly since: LogIndex }
 type PasswordLink = { readonly url: string; readonly expiresAt: string }
 
-const claimsSchema = z.object({ u: userIdSchema, g: z.int().min(0), e: z.number() })
+const claimsSchema = z.object({ u: userIdSchema, g: nonNegativeInt, e: z.number() })
 
 /** Issues and verifies password reset links. A link is a bearer credential. */
 export class PasswordLinks {

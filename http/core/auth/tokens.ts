@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
 import type { Emitter } from '#util/emitter.ts'
-import { compiled, nodeNameSchema, userIdSchema } from '#util/id-schemas.ts'
+import { compiled, nodeNameSchema, nonNegativeInt, userIdSchema } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type NodeName, type UserId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 
@@ -84,7 +84,7 @@ export function isSessionToken(raw: string): boolean {
 const sessionSchema = z.object({
   t: z.string().min(1),
   u: userIdSchema,
-  g: z.int().min(0),
+  g: nonNegativeInt,
   i: z.number(),
   e: z.number(),
   c: z.string().nullable(),

@@ -6,6 +6,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Currency } from '#util/currencies.ts'
 import { assert } from '#util/errors.ts'
+import { nonNegativeInt } from '#util/id-schemas.ts'
 import { normalizePercent, currencySchema, priceAmountMax } from '#util/money.ts'
 
 /**
@@ -27,7 +28,7 @@ const moneySchema = z.object({
  * just the amount in minor units. Products store prices in this form, and the node checks the currency.
  */
 export const priceBody = z.strictObject({
-  amount: z.int().min(0).max(priceAmountMax),
+  amount: nonNegativeInt.max(priceAmountMax),
   currency: currencySchema,
   digits: z
     .int()

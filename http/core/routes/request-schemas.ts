@@ -3,6 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import { listLimitDefault, listLimitMax } from '#http/core/limits.ts'
 import { isEmail, toStoredEmail } from '#util/email.ts'
+import { positiveInt } from '#util/id-schemas.ts'
 
 /** The length limit of a pagination cursor, which holds a sort key and a handle. */
 const cursorLengthMax = 2_000
@@ -39,7 +40,7 @@ export function createLimitSchema(max: number, fallback: number) {
     .string()
     .regex(/^\d{1,4}$/, `a whole number from 1 to ${max}`)
     .transform(Number)
-    .pipe(z.int().min(1).max(max))
+    .pipe(positiveInt.max(max))
     .default(fallback)
     .openapi({ type: 'integer', minimum: 1, maximum: max, default: fallback })
 }

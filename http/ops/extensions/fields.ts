@@ -15,7 +15,7 @@ import { productsInput } from '#http/shop/catalog/admin/products-input.ts'
 import { getUploader, imageTypes } from '#http/shop/images/uploads.ts'
 import type { Field, Fields, ShopperFields } from '#node/extension.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { text } from '#util/id-schemas.ts'
+import { boundedText, nonEmptyText, positiveInt, text } from '#util/id-schemas.ts'
 import { parseImageUrl } from '#util/image.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
 import { mapValues } from '#util/objects.ts'
@@ -34,7 +34,7 @@ const fieldSchema = z.discriminatedUnion('type', [
   z.strictObject({
     ...optional,
     type: z.literal('text'),
-    lengthMax: z.int().min(1).max(lengthsMax.richText).optional(),
+    lengthMax: positiveInt.max(lengthsMax.richText).optional(),
     isMultiline: z.boolean().optional(),
   }),
   z.strictObject({
@@ -73,7 +73,7 @@ const [textField, numberField, choiceField] = fieldSchema.options
 export const shopperFieldsSchema = z.record(
   nameSchema,
   z.discriminatedUnion('type', [
-    textField.extend({ lengthMax: z.int().min(1).max(metadataValueLengthMax).optional() }),
+    textField.extend({ lengthMax: positiveInt.max(metadataValueLengthMax).optional() }),
     numberField,
     choiceField,
     z.strictObject({ ...optional, type: z.enum(['day', 'email']) }),
@@ -91,14 +91,9 @@ const comparableEmailSchema = emailField.transform(toComparableEmail)
 function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
   switch (field.type) {
     case 'text':
-      return [
-        z.string(),
-        text()
-          .min(1)
-          .max(field.lengthMax ?? lengthsMax.text),
-      ]
+      return [z.string(), nonEmptyText(field.lengthMax ?? lengthsMax.text)]
     case 'handle':
-      return [z.string(), text().max(lengthsMax.handle).regex(handlePattern)]
+      return [z.string(), boundedText(lengthsMax.handle).regex(handlePattern)]
     case 'number': {
       const { min = -Number.MAX_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER, isWhole = false } = field
       return [z.number(), (isWhole ? z.int() : z.number()).min(min).max(max)]
@@ -117,9 +112,9 @@ function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
     // lacks these fields. If the write schema had a default, writing such a record back would silently empty
     // them.
     case 'richText':
-      return [z.string().default(''), text().max(lengthsMax.richText)]
+      return [z.string().default(''), boundedText(lengthsMax.richText)]
     case 'products':
-      return [z.array(z.string()).default([]), z.array(text().min(1).max(255)).max(productsMax)]
+      return [z.array(z.string()).default([]), z.array(nonEmptyText(255)).max(productsMax)]
   }
 }
 

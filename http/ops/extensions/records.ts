@@ -5,7 +5,7 @@ import { currentActor } from '#http/core/auth/actor.ts'
 import type { RecordKind } from '#node/api.ts'
 import type { Fields } from '#node/extension.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
+import { omitUndefined, positiveInt } from '#util/id-schemas.ts'
 import { mapValues } from '#util/objects.ts'
 import { parse } from './content.ts'
 import { fieldsSchema, toSchema } from './fields.ts'
@@ -19,7 +19,7 @@ const definitionSchema = z
     fields: fieldsSchema,
     idField: z.string(),
     personField: z.string().optional(),
-    countMax: z.int().min(1).max(10_000),
+    countMax: positiveInt.max(10_000),
     urlPrefix: z
       .string()
       .max(100)

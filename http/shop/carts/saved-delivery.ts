@@ -11,7 +11,7 @@ import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { decidesPrice } from '#http/shop/addresses/api-input.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import { countryCodes } from '#util/countries.ts'
-import { text } from '#util/id-schemas.ts'
+import { boundedText } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 
 const cookieName = 'souk_delivery'
@@ -19,7 +19,7 @@ const savedSeconds = 86_400
 /** Browsers ignore a cookie of more than 4,096 bytes, including its name. */
 const cookieBytesMax = 4_000
 const placeFields = ['region', 'postalCode', 'city'] as const
-const placePart = text().max(255).optional()
+const placePart = boundedText(255).optional()
 
 const deliverySchema = z.object({
   /** Absent if the shopper has named only the shop's own country. */
@@ -27,7 +27,7 @@ const deliverySchema = z.object({
     .object({ country: z.enum(countryCodes), region: placePart, postalCode: placePart, city: placePart })
     .optional(),
   /** Absent unless the shopper has chosen a method. */
-  shippingMethod: text().max(shippingMethodLengthMax).optional(),
+  shippingMethod: boundedText(shippingMethodLengthMax).optional(),
   /** The input of a checkout form that the shopper has left to log in. */
   draft: z.record(z.string(), z.string()).optional(),
 })

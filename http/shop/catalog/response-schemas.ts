@@ -8,6 +8,7 @@ import {
 } from '#http/core/routes/response-schemas.ts'
 import { productStatusSchema, type Product } from '#node/shop/catalog/product.ts'
 import { unitNames } from '#node/shop/catalog/unit-price.ts'
+import { optionalTrue } from '#util/id-schemas.ts'
 import { focalPointSchema } from '#util/image.ts'
 import type { ApiVariant, ShapeOf } from './schemas.ts'
 import { measurementField } from './unit-price.ts'
@@ -44,7 +45,7 @@ export const variantResponse = z.object({
   weightGrams: z.int().nullable(),
   taxable: z.boolean(),
   requiresShipping: z.boolean(),
-  backordered: z.literal(true).optional().describe('It sells although none are in stock, and ships later'),
+  backordered: optionalTrue.describe('It sells although none are in stock, and ships later'),
   taxClass: z.string().nullable().describe('Null for the standard rate'),
   unitPriceMeasurement: measurementField,
   pricePerUnit: pricePerUnitField,

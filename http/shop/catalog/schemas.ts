@@ -14,7 +14,7 @@ import {
   variantPatchSchema,
 } from '#node/shop/catalog/variant.ts'
 import { optionValuesMax, type OptionValue } from '#node/shop/search/product-query.ts'
-import { idSchema } from '#util/id-schemas.ts'
+import { idSchema, nonNegativeInt } from '#util/id-schemas.ts'
 import { parseHandle, parseSku, type Handle, type Sku, parseVariantId, type VariantId } from '#util/ids.ts'
 import { focalPointSchema } from '#util/image.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
@@ -48,7 +48,7 @@ function priceQuery(description: string) {
     .string()
     .regex(/^\d{1,10}$/, `minor units, a whole number up to ${priceAmountMax}`)
     .transform(Number)
-    .pipe(z.int().min(0).max(priceAmountMax))
+    .pipe(nonNegativeInt.max(priceAmountMax))
     .optional()
     .openapi({ type: 'integer', minimum: 0, maximum: priceAmountMax, description })
 }

@@ -34,7 +34,7 @@ import { orderLinesMax, quantityMax, type CartView } from '#node/shop/carts/cart
 import { readShownTotal } from '#node/shop/carts/pricing.ts'
 import { unpaidLimitSchema } from '#node/shop/orders/order.ts'
 import { isSoukError, SoukError } from '#util/errors.ts'
-import { orderIdSchema, variantIdSchema } from '#util/id-schemas.ts'
+import { nonNegativeInt, orderIdSchema, variantIdSchema } from '#util/id-schemas.ts'
 import { isGuest } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
 import { placeOrder, readShortages } from './actions.ts'
@@ -69,7 +69,7 @@ const controlFields = z.object({
     .optional(),
   adjust: z.string().optional(),
 })
-const quantitiesSchema = z.array(z.tuple([variantIdSchema, z.int().min(0)])).max(orderLinesMax)
+const quantitiesSchema = z.array(z.tuple([variantIdSchema, nonNegativeInt])).max(orderLinesMax)
 
 /**
  * The messages for errors that definitely mean that this submission placed no new order. After such an error,

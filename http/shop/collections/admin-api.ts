@@ -14,11 +14,12 @@ import {
   collectionRecords,
 } from '#node/shop/collections/collection.ts'
 import { SoukError } from '#util/errors.ts'
+import { positiveInt } from '#util/id-schemas.ts'
 import { getRevision, requireRevision } from '#util/revisions.ts'
 
 const listPath = '/api/admin/collections'
 const bodySizeBytesMax = 512 * 1024
-const positionField = z.int().min(1).max(collectionsMax)
+const positionField = positiveInt.max(collectionsMax)
 
 const collectionBody = bodySchemas.collection.extend({
   handle: z

@@ -8,6 +8,7 @@ import { createListSchema, pickFields, responseObject } from '#http/core/routes/
 import { readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import { currencyFieldsSchema } from '#node/shop/currency/further.ts'
 import { SoukError } from '#util/errors.ts'
+import { optionalTrue } from '#util/id-schemas.ts'
 import { normalizePercent } from '#util/money.ts'
 
 const path = '/api/admin/currencies'
@@ -39,7 +40,7 @@ const currencyResponse = responseObject('FurtherCurrency', {
   ...fields,
   account,
   setAt: z.object({ rate: z.string(), bookRate: z.string() }).describe('When each rate was last entered'),
-  isUsed: z.literal(true).optional().describe('Set if it can’t be deleted'),
+  isUsed: optionalTrue.describe('Set if it can’t be deleted'),
 })
 
 const readCode = ({ context }: Pick<AdminRequest, 'context'>): string => context.req.param('code')!

@@ -31,7 +31,7 @@ import { listMethodNames } from '#node/shop/quotes/shipping.ts'
 import type { Currency } from '#util/currencies.ts'
 import { hasErrorCode, SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { omitUndefined, variantIdSchema } from '#util/id-schemas.ts'
+import { omitUndefined, positiveInt, variantIdSchema } from '#util/id-schemas.ts'
 import { requireDiscount, pathCode } from './actions.ts'
 import { findObstacle, type Obstacle, obstacleTexts } from './dependencies.ts'
 
@@ -79,7 +79,7 @@ const discountBody = z.strictObject({
   subtotalMin: optionalMoneyBody.describe('The smallest subtotal, before the discount'),
   startsAt: instantField,
   endsAt: instantField.describe('The first instant at which the code is no longer valid'),
-  usesMax: z.int().min(1).nullable().default(null),
+  usesMax: positiveInt.nullable().default(null),
   oncePerCustomer: z.boolean().default(false).describe('By account, guest session and e-mail address'),
   collections: z
     .array(z.string())

@@ -6,6 +6,7 @@ import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { serializeDelivery } from '#http/shop/events/schemas.ts'
 import { defaultMailLimits, mailLimitMax, mailSetting } from '#node/shop/mail/mail.ts'
 import { mailProblems } from '#node/shop/mail/status.ts'
+import { positiveInt } from '#util/id-schemas.ts'
 import {
   audienceField,
   type Preview,
@@ -16,7 +17,7 @@ import {
 } from './actions.ts'
 
 const timestamp = z.iso.datetime()
-const limitField = z.int().min(1).max(mailLimitMax).optional()
+const limitField = positiveInt.max(mailLimitMax).optional()
 const problemField = z.enum(mailProblems).nullable()
 
 const settingFields = {

@@ -5,7 +5,7 @@ import { sessionLifetimeMs } from '#http/core/limits.ts'
 import { untranslated } from '#http/core/ui/i18n/translator.ts'
 import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
 import { dayMs } from '#util/durations.ts'
-import { orderIdSchema } from '#util/id-schemas.ts'
+import { optionalTrue, orderIdSchema } from '#util/id-schemas.ts'
 
 /** How long a payment link is valid. */
 export const paymentLinkLifetimeMs = sessionLifetimeMs
@@ -42,7 +42,7 @@ const claimsSchema = z.object({
   o: orderIdSchema,
   e: z.int(),
   c: z.int().optional(),
-  a: z.literal(true).optional(),
+  a: optionalTrue,
 })
 
 /**

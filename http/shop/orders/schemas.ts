@@ -30,6 +30,7 @@ import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { trackingLengthMax, trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
 import { lowQuantityMax } from '#node/shop/stock/stock.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
+import { optionalTrue } from '#util/id-schemas.ts'
 import { parseOrderId, type OrderId } from '#util/ids.ts'
 import { fitsTracking, parseLink } from './carriers.ts'
 import { orderFilterQuery } from './filters.ts'
@@ -37,7 +38,7 @@ import { orderFilterQuery } from './filters.ts'
 /** The query of a shopper's order list. */
 export const ordersQuery = pageQuery.extend({ status: orderStatusSchema.optional() })
 
-const isGiftField = z.literal(true).optional().describe('A promotion has added the line for free')
+const isGiftField = optionalTrue.describe('A promotion has added the line for free')
 
 const contactBody = requestObject('Contact', {
   ...contactSchema.shape,
@@ -324,7 +325,7 @@ export const orderResponse = responseObject('Order', {
     )
     .optional()
     .describe('Credited units that the customer has yet to send back. Absent if there are none'),
-  awaitsPickup: z.literal(true).optional().describe('Goods are ready for pickup, and were not collected'),
+  awaitsPickup: optionalTrue.describe('Goods are ready for pickup, and were not collected'),
   isMatchedByEmail: z
     .literal(true)
     .optional()
@@ -377,12 +378,12 @@ export const orderResponse = responseObject('Order', {
             id: z.string(),
             last4: z.string().optional(),
             amount: moneyResponse,
-            isStoreCredit: z.literal(true).optional(),
+            isStoreCredit: optionalTrue,
           }),
         )
         .optional()
         .describe('For `paid` and `refunded`: the parts of `amount` that are gift cards, and not money'),
-      isChargeback: z.literal(true).optional().describe('A bank took the money back, or has reversed that'),
+      isChargeback: optionalTrue.describe('A bank took the money back, or has reversed that'),
       credit: creditResponse.optional(),
       voids: z.int().optional().describe('The index of the entry whose credit or write-off no longer counts'),
       exchange: orderReferenceField.describe(
@@ -400,13 +401,13 @@ export const orderResponse = responseObject('Order', {
         .describe(
           'For `edited`: the lines and earlier credits stay. It added what came, and `credit` has what went',
         ),
-      voidsReturn: z.literal(true).optional().describe('The customer of a canceled exchange keeps the items'),
+      voidsReturn: optionalTrue.describe('The customer of a canceled exchange keeps the items'),
       paymentMethod: z.enum(paymentMethodSchema.options).optional().describe('For `changed`: the new method'),
       isPaymentFailure: z
         .literal(true)
         .optional()
         .describe('For `changed`: a delayed payment, such as a direct debit, has failed'),
-      isCollected: z.literal(true).optional().describe('For `changed`: the customer has collected a pickup'),
+      isCollected: optionalTrue.describe('For `changed`: the customer has collected a pickup'),
       restock: z.boolean().optional().describe('If the change named it. Staff only'),
       isReturn: z
         .literal(true)
@@ -425,7 +426,7 @@ export const orderResponse = responseObject('Order', {
   ),
 })
 
-const staleField = z.literal(true).optional().describe('No quorum confirmed this read, so it may be outdated')
+const staleField = optionalTrue.describe('No quorum confirmed this read, so it may be outdated')
 /** The response schema of an order read, which may be marked as stale. */
 export const orderReadResponse = orderResponse.extend({ stale: staleField }).openapi('OrderFound')
 /** The response schema of a page of orders. */

@@ -1,6 +1,14 @@
 import { z } from 'zod'
 import { rpc } from '#node/core/network/messages.ts'
-import { digestSchema, emptySchema, memberIdSchema, nonNegativeInt, text } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  digestSchema,
+  emptySchema,
+  memberIdSchema,
+  nonNegativeInt,
+  positiveInt,
+  text,
+} from '#util/id-schemas.ts'
 
 const index = nonNegativeInt
 
@@ -14,9 +22,9 @@ export const scrubRangeRpc = rpc('scrub-range', {
      * version.
      */
     scope: z.enum(['log', 'catalog']),
-    table: text().max(100),
+    table: boundedText(100),
     after: z
-      .array(z.union([text().max(2_000), z.number()]))
+      .array(z.union([boundedText(2_000), z.number()]))
       .max(16)
       .nullable(),
   }),
@@ -47,14 +55,11 @@ export const snapshotOpenRpc = rpc('snapshot-open', {
 /** Returns a byte range of an open snapshot, in base64. */
 export const snapshotReadRpc = rpc('snapshot-read', {
   request: z.object({
-    snapshot: text().max(64),
+    snapshot: boundedText(64),
     offset: index,
-    sizeBytesMax: z
-      .int()
-      .min(1)
-      .max(1024 * 1024),
+    sizeBytesMax: positiveInt.max(1024 * 1024),
   }),
-  response: z.object({ bytes: text().max(6 * 1024 * 1024) }),
+  response: z.object({ bytes: boundedText(6 * 1024 * 1024) }),
 })
 
 /**
@@ -62,7 +67,7 @@ export const snapshotReadRpc = rpc('snapshot-read', {
  */
 export const snapshotInstallRpc = rpc('snapshot-install', {
   request: z.object({
-    snapshot: text().max(64),
+    snapshot: boundedText(64),
     index,
     term: index,
     config: z.object({ voters: z.array(memberIdSchema), learners: z.array(memberIdSchema) }),

@@ -3,25 +3,25 @@ import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { responseSchema } from '#node/shop/events/delivery/delivery.ts'
 import { defineSenderRpcs } from '#node/shop/events/delivery/senders.ts'
-import { positiveInt, text } from '#util/id-schemas.ts'
+import { boundedText, positiveInt } from '#util/id-schemas.ts'
 import { extensionsMax } from './port.ts'
 
 /** The length limit of the name of an extension's part. */
 export const partLengthMax = 60
 
 const reportSchema = z.object({
-  name: text().max(20),
-  hash: text().max(16),
+  name: boundedText(20),
+  hash: boundedText(16),
   /**
    * The event types that this version of the extension handles, as a filter. It is absent if the extension
    * has no handlers.
    */
-  eventTypes: z.array(text().max(60)).max(200).optional(),
+  eventTypes: z.array(boundedText(60)).max(200).optional(),
   /**
    * The part of the extension that has failed recently, such as `the slot footer`. It never contains the
    * error's text.
    */
-  failing: text().max(partLengthMax).optional(),
+  failing: boundedText(partLengthMax).optional(),
   /**
    * How many of the extension's stored records the member can't read, because they don't match the
    * extension's schema.

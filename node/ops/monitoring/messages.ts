@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { emptySchema, text } from '#util/id-schemas.ts'
+import { boundedText, emptySchema } from '#util/id-schemas.ts'
 import { clusterEventSchema, eventsMax, selfReportSchema } from './event.ts'
 import { historySchema, memberStatsSchema } from './stats.ts'
 
@@ -23,16 +23,16 @@ export const clusterEventsRpc = rpc('events', {
 /** The most troubles that a member's local checks report. The most severe come first. */
 export const localTroublesMax = 50
 
-const digest = text().max(16)
+const digest = boundedText(16)
 const messageSchema = z.object({
-  id: text().max(4_000),
-  values: z.record(text().max(40), text().max(1_000)),
+  id: boundedText(4_000),
+  values: z.record(boundedText(40), boundedText(1_000)),
 })
 const troubleSchema = z.object({
   /** Later releases may add values. */
-  kind: text().max(40),
-  nodes: z.array(text().max(100)).max(100),
-  subject: text().max(100).nullable(),
+  kind: boundedText(40),
+  nodes: z.array(boundedText(100)).max(100),
+  subject: boundedText(100).nullable(),
   sentence: messageSchema,
   remedy: messageSchema.nullable(),
 })

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { positiveInt, text } from '#util/id-schemas.ts'
+import { boundedText, positiveInt } from '#util/id-schemas.ts'
 
 /** The number of samples retained: one hour. */
 export const samplesMax = 360
@@ -31,7 +31,7 @@ export const measures = ['slowMs', 'failures', 'loadPercent', 'diskPercent'] as 
 export type Measure = (typeof measures)[number]
 
 const memberSeriesSchema = z.object({
-  node: text().max(100),
+  node: boundedText(100),
   slowMs: seriesSchema,
   failures: seriesSchema,
   loadPercent: seriesSchema,

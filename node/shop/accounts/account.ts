@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import type { HomeLocation } from '#node/core/homes/homes.ts'
 import {
+  boundedText,
+  nonEmptyText,
   optionalTrue,
   positiveInt,
   requestLocaleSchema,
@@ -18,8 +20,8 @@ import { addressSchema } from '#util/postal-address.ts'
 export const accountRecordSchema = z.object({
   id: userIdSchema,
   email: text().min(3).max(254),
-  name: text().max(200).optional(),
-  passwordHash: text().max(300),
+  name: boundedText(200).optional(),
+  passwordHash: boundedText(300),
   createdAt: text(),
   /** Set once the owner has opened a link that was sent to `email`. */
   isEmailVerified: optionalTrue,
@@ -60,7 +62,7 @@ export type AccountSummary = z.infer<typeof accountSummarySchema>
 export const accountsPerPage = 500
 
 /** A revoked session token: its id and the cluster time at which it expires. */
-export const revokedTokenSchema = z.object({ id: text().min(1).max(64), expiresAtMs: z.number() })
+export const revokedTokenSchema = z.object({ id: nonEmptyText(64), expiresAtMs: z.number() })
 /** The id and expiry of a session token that was revoked by a logout. */
 export type RevokedToken = z.infer<typeof revokedTokenSchema>
 /** Most revoked tokens in one command or message (about 7 kB). */

@@ -3,12 +3,12 @@ import { command } from '#node/core/log/commands.ts'
 import { formatInstant, succeeded, failed, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { RunningDigest } from '#util/digest.ts'
 import {
+  boundedText,
   nonNegativeInt,
   optionalTrue,
   positiveInt,
   requestLocaleSchema,
   clientIdSchema,
-  text,
   userIdSchema,
 } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type UserId } from '#util/ids.ts'
@@ -100,8 +100,8 @@ export const setPassword = command('account.password', {
   level: 1,
   body: z.object({
     user: userIdSchema,
-    previousHash: text().max(300),
-    passwordHash: text().max(300),
+    previousHash: boundedText(300),
+    passwordHash: boundedText(300),
   }),
   result: revocationResultSchema,
   apply(tables: AccountRows, change, { index }) {
@@ -127,7 +127,7 @@ export const resetPassword = command('account.reset-password', {
      * as by a change of the e-mail address, raises the account's value and so invalidates the link.
      */
     since: nonNegativeInt,
-    passwordHash: text().max(300),
+    passwordHash: boundedText(300),
     /** Whether the request came from a session of the account. */
     isLoggedIn: z.boolean(),
     successor: userIdSchema,
@@ -157,7 +157,7 @@ export const setEmail = command('account.email', {
   level: 1,
   body: z.object({
     user: userIdSchema,
-    previousHash: text().max(300),
+    previousHash: boundedText(300),
     email: accountRecordSchema.shape.email,
     locale: requestLocaleSchema,
   }),

@@ -6,7 +6,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, defineModule, query, succeeded } from '#node/core/module.ts'
 import type { Actor } from '#util/actor.ts'
 import { fieldChangeSchema, type FieldChange } from '#util/audit.ts'
-import { emptySchema, text } from '#util/id-schemas.ts'
+import { boundedText, emptySchema } from '#util/id-schemas.ts'
 import { auditReport } from './audit-report.ts'
 import { AuditTable } from './audit-table.ts'
 import { auditPageSchema, auditQuerySchema, type AuditPage, type AuditQuery } from './entry.ts'
@@ -18,8 +18,8 @@ const pageQuery = query('audit-log', { level: 1, request: auditQuerySchema, resp
 const recordAction = command('audit.record', {
   level: 1,
   body: z.object({
-    action: text().max(60),
-    subject: text().max(200),
+    action: boundedText(60),
+    subject: boundedText(200),
     changes: z.array(fieldChangeSchema).max(10).optional(),
   }),
   // Mark the command as housekeeping, so that it does not make the latest backup count as outdated. Taking a

@@ -4,7 +4,10 @@ import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import {
   handleSchema,
   nodeNameSchema,
+  nonEmptyText,
+  nonNegativeInt,
   orderIdSchema,
+  positiveInt,
   skuSchema,
   text,
   userIdSchema,
@@ -94,9 +97,9 @@ export type CartChangeResult = { cart: CartView; acks: number; wanted: number }
 const metadata = metadataSchema.optional()
 const byId = { variant: variantIdSchema, metadata }
 /** `item` is the id of a line or a variant, or a SKU, as in the URL of a cart item. */
-const byItem = { item: text().min(1).max(255) }
-const add = { kind: z.literal('add'), quantity: z.int().min(1).max(quantityMax) }
-const set = { kind: z.literal('set'), quantity: z.int().min(0).max(quantityMax) }
+const byItem = { item: nonEmptyText(255) }
+const add = { kind: z.literal('add'), quantity: positiveInt.max(quantityMax) }
+const set = { kind: z.literal('set'), quantity: nonNegativeInt.max(quantityMax) }
 const remove = { kind: z.literal('remove') }
 
 /** A cart change. The home server resolves a `sku` or an `item` with its cart and catalog. */

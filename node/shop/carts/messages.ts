@@ -5,7 +5,14 @@ import { homeAssignmentSchema, homeRequestFields } from '#node/core/homes/messag
 import { frameSizeBytesMax } from '#node/core/network/frames.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { batches } from '#util/batches.ts'
-import { emptySchema, memberIdSchema, nonNegativeInt, text, userIdSchema } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  emptySchema,
+  memberIdSchema,
+  nonEmptyText,
+  nonNegativeInt,
+  userIdSchema,
+} from '#util/id-schemas.ts'
 import { cartChangeSchema, cartViewSchema } from './cart.ts'
 
 /** Most carts in one message, which bounds the work per event loop tick. */
@@ -27,10 +34,10 @@ const holdersMax = 32
 const editsMax = 1_000
 
 const index = nonNegativeInt
-const base64 = text().max(6 * 1024 * 1024)
-const hash = text().max(64)
-const incarnationIdSchema = text().max(64)
-export const keySchema = text().min(1).max(200)
+const base64 = boundedText(6 * 1024 * 1024)
+const hash = boundedText(64)
+const incarnationIdSchema = boundedText(64)
+export const keySchema = nonEmptyText(200)
 
 /**
  * Why a cart is read:
@@ -196,7 +203,7 @@ export const cartPullRpc = rpc('cart-pull', {
   }),
 })
 
-const envelopeSchema = z.object({ content: text().max(frameSizeBytesMax), digest: hash })
+const envelopeSchema = z.object({ content: boundedText(frameSizeBytesMax), digest: hash })
 /** A message as JSON text, with its SHA-256 digest. */
 export type Envelope = z.infer<typeof envelopeSchema>
 

@@ -6,7 +6,7 @@ import { dryRun } from '#node/core/state/apply.ts'
 import { limitChanges } from '#util/audit.ts'
 import type { Currency } from '#util/currencies.ts'
 import { hasErrorCode, SoukError } from '#util/errors.ts'
-import { createPageSchema, handleSchema, omitUndefined, text } from '#util/id-schemas.ts'
+import { boundedText, createPageSchema, handleSchema, omitUndefined, positiveInt } from '#util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
@@ -50,8 +50,8 @@ const historyQuery = query('catalog-history', {
   level: 1,
   request: z.object({
     handle: handleSchema.optional(),
-    limit: z.int().min(1).max(200),
-    cursor: text().max(500).optional(),
+    limit: positiveInt.max(200),
+    cursor: boundedText(500).optional(),
   }),
   response: createPageSchema(catalogHistoryEntrySchema),
 })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
-import { nodeNameSchema, optionalTrue, text } from '#util/id-schemas.ts'
+import { boundedText, nodeNameSchema, optionalTrue } from '#util/id-schemas.ts'
 import { applyCatalogChange } from './apply.ts'
 import { watchProducts } from './audit.ts'
 import {
@@ -32,7 +32,7 @@ function encodeRuns(outcomes: readonly ProductOutcome[]): Run[] {
 /** The fields of `catalog.write` besides its changes. */
 export const catalogOptionsShape = {
   copiesImages: optionalTrue,
-  by: text().max(100),
+  by: boundedText(100),
   /** The node that received the request. It is shown in the catalog's change history. */
   node: nodeNameSchema.optional(),
 }

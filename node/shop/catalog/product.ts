@@ -2,8 +2,10 @@ import { z } from 'zod'
 import { fieldChangeSchema, fieldChangesMax } from '#util/audit.ts'
 import type { ErrorCode } from '#util/errors.ts'
 import {
+  boundedText,
   digestSchema,
   handleSchema,
+  nonEmptyText,
   nonNegativeInt,
   optionalTrue,
   positiveInt,
@@ -53,25 +55,25 @@ export type ProductStatus = z.infer<typeof productStatusSchema>
  */
 export const productFieldsSchema = z.object({
   title: text().trim().min(1).max(500),
-  description: text().max(descriptionLengthMax),
-  vendor: text().max(255),
-  category: text().max(255),
+  description: boundedText(descriptionLengthMax),
+  vendor: boundedText(255),
+  category: boundedText(255),
   tags: z.array(text().trim().min(1).max(255)).max(250),
   images: z
     .array(
-      z.object({ src: text().max(2_000), alt: text().max(500), focalPoint: focalPointSchema.optional() }),
+      z.object({ src: boundedText(2_000), alt: boundedText(500), focalPoint: focalPointSchema.optional() }),
     )
     .max(250),
   status: productStatusSchema,
   options: z
-    .array(z.object({ name: text().min(1).max(255), values: z.array(text().max(255)).max(variantsMax) }))
+    .array(z.object({ name: nonEmptyText(255), values: z.array(boundedText(255)).max(variantsMax) }))
     .max(10),
   variants: z.array(variantSchema).min(1).max(variantsMax),
   /**
    * The page's title and description for search engines. If one is empty, pages derive it from the product.
    */
-  seoTitle: text().max(500),
-  seoDescription: text().max(2_000),
+  seoTitle: boundedText(500),
+  seoDescription: boundedText(2_000),
   metadata: metadataSchema.optional(),
   attributes: z.array(attributeSchema),
   /** Set if the product sells gift cards. A change that does not name it keeps it, and false removes it. */
@@ -89,7 +91,7 @@ export type Product = ProductFields & {
   updatedAt: string
 }
 
-const imageCopySchema = z.tuple([text().max(16), text().max(100)])
+const imageCopySchema = z.tuple([boundedText(16), boundedText(100)])
 /** The hashed URL of an image at another host, and the URL of its copy in the cluster. */
 export type ImageCopy = z.infer<typeof imageCopySchema>
 
@@ -124,7 +126,7 @@ export const storedProductSchema = productFieldsSchema
     imageCopies: z.array(imageCopySchema).max(imageCopiesMax).optional(),
     handle: handleSchema,
     catalogVersion: positiveInt,
-    updatedAt: text().max(40),
+    updatedAt: boundedText(40),
   })
 /** A product as it is stored, hashed and broadcast. `encodeProduct` says which fields it omits. */
 export type StoredProduct = z.infer<typeof storedProductSchema>

@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import type { Currency } from '#util/currencies.ts'
-import { optionalTrue, text } from '#util/id-schemas.ts'
+import { nonNegativeInt, optionalTrue, positiveInt, text } from '#util/id-schemas.ts'
 import { currencyDigitsSchema, currencySchema } from '#util/money.ts'
 
 const rateDecimals = 8
@@ -22,8 +22,8 @@ export const rateSchema = text().regex(
 /** How a price is converted. With `step` 100 and `less` 1, every price ends in .99. */
 export const priceRuleSchema = z.object({
   rate: rateSchema,
-  step: z.int().min(1).max(10_000_000),
-  less: z.int().min(0),
+  step: positiveInt.max(10_000_000),
+  less: nonNegativeInt,
 })
 /** How a catalog's price becomes a price in another currency. */
 export type PriceRule = z.infer<typeof priceRuleSchema>

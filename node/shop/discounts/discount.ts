@@ -6,14 +6,21 @@ import {
   type SellingCurrency,
 } from '#node/shop/currency/conversion.ts'
 import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
-import { omitUndefined, optionalTrue, positiveInt, text, variantIdSchema } from '#util/id-schemas.ts'
+import {
+  nonEmptyText,
+  omitUndefined,
+  optionalTrue,
+  positiveInt,
+  text,
+  variantIdSchema,
+} from '#util/id-schemas.ts'
 import { percentSchema, priceAmountSchema } from '#util/money.ts'
 import { normalizeUnicode } from '#util/unicode.ts'
 
 /** Longest discount code, in characters. */
 export const discountCodeLengthMax = 40
 /** A discount code, as `normalizeCode` returns it. */
-export const discountCodeSchema = text().min(1).max(discountCodeLengthMax)
+export const discountCodeSchema = nonEmptyText(discountCodeLengthMax)
 
 /** Returns a typed code as it is stored: in capitals, without white space or invisible characters. */
 export function normalizeCode(typed: string): string {
@@ -32,7 +39,7 @@ export const freeShippingMethodsMax = 200
 const freeShippingSchema = z.object({
   type: z.literal('free-shipping'),
   /** The names of the shipping methods that the code makes free, to any country. */
-  methods: z.array(text().min(1).max(80)).min(1).max(freeShippingMethodsMax).optional(),
+  methods: z.array(nonEmptyText(80)).min(1).max(freeShippingMethodsMax).optional(),
   /**
    * The highest shipping price that the code covers, in minor units. For example, with a limit of $5, a $4
    * method is free, but the shopper pays all of a $6 method.
@@ -56,7 +63,7 @@ const codeValueSchema = z.discriminatedUnion('type', [
 export const promotionUnitsMax = 1_000_000
 /** Longest title of a promotion, in characters. */
 export const promotionTitleLengthMax = 100
-const unitsSchema = z.int().min(1).max(promotionUnitsMax)
+const unitsSchema = positiveInt.max(promotionUnitsMax)
 
 /**
  * The value of any discount. Only a promotion can be a multi-buy, such as "3 for 2" with `buy` 3 and `pay` 2,
@@ -103,7 +110,7 @@ export const discountFieldsSchema = z.object({
    */
   isOncePerCustomer: z.boolean(),
   /** The handles of the collections whose products it covers. Absent for all products. */
-  collections: z.array(text().min(1).max(255)).min(1).max(discountCollectionsMax).optional(),
+  collections: z.array(nonEmptyText(255)).min(1).max(discountCollectionsMax).optional(),
   /** Set if the discount does not apply to items that already cost less than their regular price. */
   excludesReduced: optionalTrue,
   /**
@@ -112,7 +119,7 @@ export const discountFieldsSchema = z.object({
    */
   isAutomatic: optionalTrue,
   /** What shoppers read as the promotion's name. */
-  title: text().min(1).max(promotionTitleLengthMax).optional(),
+  title: nonEmptyText(promotionTitleLengthMax).optional(),
   /** The fewest units that the promotion must cover in the cart. */
   quantityMin: unitsSchema.optional(),
 })

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { optionalTrue, orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
 
 /**
@@ -25,7 +25,7 @@ export const foundOrderSchema = z.object({
   number: text().nullable(),
   isClosed: z.boolean(),
   /** Set if the customer still owes money for the order. */
-  isUnpaid: z.literal(true).optional(),
+  isUnpaid: optionalTrue,
   /** The number of its invoices and credit notes, and when the last was issued. Absent if it has none. */
   invoices: z.object({ count: z.int(), issuedAt: text() }).optional(),
 })

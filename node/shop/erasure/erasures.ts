@@ -12,7 +12,7 @@ import type { RecordService } from '#node/shop/records/records.ts'
 import { dayMs } from '#util/durations.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
 import { isSoukError, ignoreNotFound, rethrowAfterSideEffect } from '#util/errors.ts'
-import { nonNegativeInt, orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { boundedText, nonNegativeInt, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
 import { repeatingTask } from '#util/timing.ts'
 import {
@@ -38,7 +38,11 @@ const continueIntervalMs = 2_000
 /** Finds a page of the orders that belong to an account or have a contact e-mail. */
 const ordersOfPerson = query('orders-of-person', {
   level: 1,
-  request: z.object({ email: text().max(254), account: userIdSchema.nullable(), afterIndex: nonNegativeInt }),
+  request: z.object({
+    email: boundedText(254),
+    account: userIdSchema.nullable(),
+    afterIndex: nonNegativeInt,
+  }),
   response: foundPageSchema,
 })
 /** Finds a page of the orders of a customer who has no e-mail address, by one of those orders. */
@@ -63,7 +67,7 @@ const lostContact = query('lost-contact', {
 })
 const changesFromEmail = query('changes-from-email', {
   level: 1,
-  request: z.object({ email: text().max(254) }),
+  request: z.object({ email: boundedText(254) }),
   response: emailChangesSchema,
 })
 type OrdersReport = Omit<ErasureReport, 'rowsByModule' | 'records'>

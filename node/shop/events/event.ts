@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { positiveInt, text } from '#util/id-schemas.ts'
+import { boundedText, positiveInt, text } from '#util/id-schemas.ts'
 
 /** The fields that every event has. The module that declares its type adds others. */
 export const feedEventSchema = z.object({
@@ -8,7 +8,7 @@ export const feedEventSchema = z.object({
    * event.
    */
   number: positiveInt,
-  type: text().max(60),
+  type: boundedText(60),
   at: text(),
   /** The id of what the event is about, such as an order id or a product handle. */
   subject: text(),

@@ -4,7 +4,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { query, type Events } from '#node/core/module.ts'
 import type { CancelTimer } from '#util/clock.ts'
 import { SoukError, assert } from '#util/errors.ts'
-import { text } from '#util/id-schemas.ts'
+import { boundedText, nonNegativeInt, positiveInt } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { feedEventSchema, matchesTypeFilter, type FeedEvent, type FeedPage, type FeedQuery } from './event.ts'
 import type { EventRow, FeedRows } from './events-table.ts'
@@ -26,9 +26,9 @@ const pageSizeBytesMax = 256 * 1024
 const pollIntervalMs = 1_000
 
 const requestSchema = z.object({
-  after: z.union([z.int().min(0), z.literal('latest')]).nullable(),
-  types: z.array(text().max(60)).max(100),
-  limit: z.int().min(1).max(rowsMax),
+  after: z.union([nonNegativeInt, z.literal('latest')]).nullable(),
+  types: z.array(boundedText(60)).max(100),
+  limit: positiveInt.max(rowsMax),
   isLinearizable: z.boolean(),
 })
 /**

@@ -2,13 +2,13 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { emptySchema, nonNegativeInt, text } from '#util/id-schemas.ts'
+import { boundedText, emptySchema, nonNegativeInt, positiveInt } from '#util/id-schemas.ts'
 import { imageNameSchema } from '#util/image.ts'
 
 /** The most bytes of an image in one message. */
 export const chunkSizeBytesMax = 1024 * 1024
 
-const cursor = text().max(100)
+const cursor = boundedText(100)
 
 /** Maximum images per `image-list` response (160 kB). */
 export const imagesPerPageMax = 2_000
@@ -34,13 +34,11 @@ export const imageGetRpc = rpc('image-get', {
   request: z.object({
     name: imageNameSchema,
     offset: nonNegativeInt,
-    sizeBytesMax: z.int().min(1).max(chunkSizeBytesMax),
+    sizeBytesMax: positiveInt.max(chunkSizeBytesMax),
   }),
   /** `bytes` is in base64, or null if the member does not have the image. */
   response: z.object({
-    bytes: text()
-      .max(2 * chunkSizeBytesMax)
-      .nullable(),
+    bytes: boundedText(2 * chunkSizeBytesMax).nullable(),
   }),
 })
 

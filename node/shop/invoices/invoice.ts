@@ -5,7 +5,7 @@ import { omittedText } from '#node/shop/quotes/offer.ts'
 import { sellerSchema } from '#node/shop/quotes/seller.ts'
 import { taxLineSchema } from '#node/shop/quotes/totals.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
-import { optionalTrue, orderIdSchema, text } from '#util/id-schemas.ts'
+import { boundedText, optionalTrue, orderIdSchema, positiveInt, text } from '#util/id-schemas.ts'
 import { currencySchema } from '#util/money.ts'
 import { addressSchema, billingAddressSchema } from '#util/postal-address.ts'
 
@@ -170,17 +170,17 @@ export type InvoiceHead = z.infer<typeof invoiceHeadSchema>
 /** A query for documents, newest first. Filters are combined with AND. */
 export const invoiceQuerySchema = z.object({
   kind: invoiceKindSchema.optional(),
-  number: text().max(invoiceNumberLengthMax).optional(),
+  number: boundedText(invoiceNumberLengthMax).optional(),
   order: orderIdSchema.optional(),
   /** Words that the buyer's name or company must contain. A short or empty page may then have a `next`. */
-  buyer: text().max(200).optional(),
+  buyer: boundedText(200).optional(),
   /** Bounds on `issuedAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
-  from: text().max(40).optional(),
-  to: text().max(40).optional(),
+  from: boundedText(40).optional(),
+  to: boundedText(40).optional(),
   oldest: z.boolean().optional(),
-  limit: z.int().min(1).max(200),
+  limit: positiveInt.max(200),
   /** The number of the last document of the previous page. */
-  cursor: text().max(invoiceNumberLengthMax).optional(),
+  cursor: boundedText(invoiceNumberLengthMax).optional(),
 })
 /** A query for a page of documents. */
 export type InvoiceQuery = z.infer<typeof invoiceQuerySchema>

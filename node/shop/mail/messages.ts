@@ -4,7 +4,7 @@ import { rpc } from '#node/core/network/messages.ts'
 import { readerStateSchema, recentDeliveriesMax } from '#node/shop/events/delivery/delivery.ts'
 import { defineSenderRpcs } from '#node/shop/events/delivery/senders.ts'
 import type { FeedEvent } from '#node/shop/events/event.ts'
-import { emptySchema, nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
+import { boundedText, emptySchema, nonNegativeInt, positiveInt } from '#util/id-schemas.ts'
 import { audiences } from './mail.ts'
 import { mailDeliverySchema, mailResultSchema } from './status.ts'
 
@@ -15,7 +15,7 @@ import { mailDeliverySchema, mailResultSchema } from './status.ts'
 export const mailReportRpc = rpc('mail-report', {
   request: emptySchema,
   response: z.object({
-    node: text().max(100),
+    node: boundedText(100),
     hasSmtp: z.boolean(),
     queues: z
       .array(z.object({ audience: z.enum(audiences), state: readerStateSchema }))
@@ -48,7 +48,7 @@ export const eventsPerQuery = 10
 export function defineMailEventsQuery(event: z.ZodType<FeedEvent>) {
   return query('mail-events', {
     level: 1,
-    request: z.object({ before: nonNegativeInt, limit: z.int().min(1).max(eventsPerQuery) }),
+    request: z.object({ before: nonNegativeInt, limit: positiveInt.max(eventsPerQuery) }),
     response: z.object({ events: z.array(event).max(eventsPerQuery), next: z.int().nullable() }),
   })
 }

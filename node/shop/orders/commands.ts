@@ -4,7 +4,14 @@ import type { OrderIntent } from '#crdt/types.ts'
 import { command } from '#node/core/log/commands.ts'
 import { invoiceNumberLengthMax } from '#node/shop/invoices/invoice.ts'
 import { named } from '#util/audit.ts'
-import { emptySchema, optionalTrue, orderIdSchema, tagSchema, text } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  emptySchema,
+  nonEmptyText,
+  optionalTrue,
+  orderIdSchema,
+  tagSchema,
+} from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { auditOrder, watchTransition } from './audit.ts'
 import { applyTransition } from './changes/apply-change.ts'
@@ -179,7 +186,7 @@ export const expireOrder = command('order.expire', {
  */
 export const invoiceOrder = command('order.invoice', {
   level: 1,
-  body: z.object({ order: orderIdSchema, shopName: text().min(1).max(200) }),
+  body: z.object({ order: orderIdSchema, shopName: nonEmptyText(200) }),
   apply: (rows: OrderRows, { order, shopName }, position) => applyInvoice(rows, order, shopName, position),
   audit: auditOrder('invoiced'),
 })
@@ -190,7 +197,7 @@ export const invoiceOrder = command('order.invoice', {
  */
 export const reissueOrderInvoice = command('order.reissue-invoice', {
   level: 1,
-  body: z.object({ order: orderIdSchema, invoice: text().max(invoiceNumberLengthMax) }),
+  body: z.object({ order: orderIdSchema, invoice: boundedText(invoiceNumberLengthMax) }),
   apply: applyReissue,
   audit: auditOrder('invoiced'),
 })

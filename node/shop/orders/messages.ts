@@ -8,11 +8,12 @@ import { keySchema } from '#node/shop/carts/messages.ts'
 import { giftsSchema } from '#node/shop/discounts/discount.ts'
 import { offerSchema } from '#node/shop/quotes/offer.ts'
 import {
+  boundedText,
   clientIdSchema,
   nonNegativeInt,
   optionalTrue,
+  positiveInt,
   requestLocaleSchema,
-  text,
   userIdSchema,
 } from '#util/id-schemas.ts'
 import { currencySchema } from '#util/money.ts'
@@ -23,7 +24,7 @@ const index = nonNegativeInt
 
 const orderRequestSchema = z.object({
   key: keySchema,
-  hash: text().max(shownCartLengthMax),
+  hash: boundedText(shownCartLengthMax),
   ...orderDetailsSchema.shape,
   ...choiceFields,
   defaultPaymentMethod: choiceFields.paymentMethod,
@@ -33,7 +34,7 @@ const orderRequestSchema = z.object({
   offer: offerSchema.optional(),
   gifts: giftsSchema.optional(),
   giftCards: cardPaymentsSchema.optional(),
-  checkedLines: text().max(64).optional(),
+  checkedLines: boundedText(64).optional(),
   /**
    * See `OrderTerms`. The node that received the shopper's request sets it, so a delayed copy of this RPC
    * still has the value from when the attempt began.
@@ -74,7 +75,7 @@ export const pendingOrdersRpc = rpc('pending-orders', {
 
 /** Returns the latest status of the orders that changed after log index `afterIndex`, in log order. */
 export const orderOutcomesRpc = rpc('order-outcome-changes', {
-  request: z.object({ afterIndex: index, limit: z.int().min(1).max(1_000) }),
+  request: z.object({ afterIndex: index, limit: positiveInt.max(1_000) }),
   response: z.object({ items: z.array(orderUpdateSchema), throughIndex: index }),
 })
 

@@ -6,7 +6,7 @@ import type { CardPayment } from '#crdt/types.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
 import type { Offer } from '#node/shop/quotes/offer.ts'
-import { optionalTrue, text, userIdSchema } from '#util/id-schemas.ts'
+import { boundedText, optionalTrue, positiveInt, userIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { orderPaymentSchema, orderStatusSchema, type OrderRecord } from './order.ts'
 import type { PaymentMethod } from './payment-methods.ts'
@@ -118,7 +118,7 @@ export const orderPageQuerySchema = z.object({
    */
   includesMatchedByEmail: optionalTrue,
   /** The whole e-mail address of the contact, ignoring case. */
-  email: text().max(254).optional(),
+  email: boundedText(254).optional(),
   status: orderStatusSchema.optional(),
   payment: orderPaymentSchema.optional(),
   open: openOrdersSchema.optional(),
@@ -127,21 +127,21 @@ export const orderPageQuerySchema = z.object({
   /** Ignored. Only a node of feature level 3 sends it. */
   hasProvider: z.boolean().optional(),
   /** Exact match on the order number. */
-  number: text().max(40).optional(),
+  number: boundedText(40).optional(),
   /** The code of a discount code or of a promotion that the order has. */
   discount: discountCodeSchema.optional(),
   /** The exact name of the shipping method. Like `pickup`, it needs feature level 4. */
-  shippingMethod: text().max(200).optional(),
+  shippingMethod: boundedText(200).optional(),
   /** Only the pickups that are still `to-collect`, only those of them that have goods `ready`, or `none`. */
   pickup: z.enum(['to-collect', 'ready', 'none']).optional(),
   /** Words that the order must contain; see `createSearch`. */
-  q: text().max(200).optional(),
+  q: boundedText(200).optional(),
   /** Bounds on `createdAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
-  from: text().max(40).optional(),
-  to: text().max(40).optional(),
+  from: boundedText(40).optional(),
+  to: boundedText(40).optional(),
   oldest: optionalTrue,
-  limit: z.int().min(1).max(200),
-  cursor: text().max(500).optional(),
+  limit: positiveInt.max(200),
+  cursor: boundedText(500).optional(),
 })
 /** A query for a page of orders. */
 export type OrderPageQuery = z.infer<typeof orderPageQuerySchema>

@@ -6,7 +6,7 @@ import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
 import { referenceLengthMax } from '#node/shop/orders/order.ts'
 import { named } from '#util/audit.ts'
-import { orderIdSchema, text } from '#util/id-schemas.ts'
+import { boundedText, nonEmptyText, orderIdSchema } from '#util/id-schemas.ts'
 import { applyRefunds } from './apply-refunds.ts'
 import { applySession } from './apply-session.ts'
 import { chooseMethod } from './choose-method.ts'
@@ -84,7 +84,7 @@ export const requestRefund = command('payment.refund', {
       hasLeft: true,
       ignoreLimits: true,
     })
-    .extend({ reference: text().min(1).max(referenceLengthMax) }),
+    .extend({ reference: nonEmptyText(referenceLengthMax) }),
   apply: applyRefundRequest,
   ...resultByReference,
   audit: auditOrder(),
@@ -96,7 +96,7 @@ export const requestRefund = command('payment.refund', {
  */
 export const sendRefund = command('payment.refund-send', {
   level: 1,
-  body: z.object({ order: orderIdSchema, payment: providerIdSchema, token: text().max(100) }),
+  body: z.object({ order: orderIdSchema, payment: providerIdSchema, token: boundedText(100) }),
   apply: applyRefundSending,
 })
 

@@ -8,7 +8,9 @@ import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
+  boundedText,
   nodeNameSchema,
+  nonEmptyText,
   nonNegativeInt,
   optionalTrue,
   orderIdSchema,
@@ -22,7 +24,7 @@ import { currencySchema } from '#util/money.ts'
 export const providerIdSchema = text().regex(/^[\w-]{1,200}$/)
 export const gatewayIdSchema = text().regex(/^[a-z][a-z0-9-]{0,31}$/)
 /** The name of a provider or a brand. */
-export const providerNameSchema = text().min(1).max(40)
+export const providerNameSchema = nonEmptyText(40)
 /** The most refunds of one payment that are read from its provider. */
 export const refundsMax = 500
 /** The most disputes of one payment that are read from its provider. */
@@ -42,7 +44,7 @@ const gatewayFields = { gateway: gatewayIdSchema, provider: providerNameSchema }
 
 /** Who must act before a payment, a refund or a dispute can go on. */
 export const turnSchema = z.enum(['shopper', 'merchant', 'provider'])
-const waitFields = { turn: turnSchema.optional(), reason: text().max(messageLengthMax).optional() }
+const waitFields = { turn: turnSchema.optional(), reason: boundedText(messageLengthMax).optional() }
 
 export const sessionReportSchema = z.object({
   ...gatewayFields,
@@ -97,10 +99,10 @@ export const refundReportSchema = z.object({
    * Identifies the shop's request among the payment's refunds. It is part of the idempotency key, and is
    * stored with the refund at the provider. Null if the shop did not request the refund.
    */
-  token: text().max(100).nullable(),
+  token: boundedText(100).nullable(),
   amount: positiveInt,
   status: outcomeSchema,
-  failure: text().max(messageLengthMax).nullable(),
+  failure: boundedText(messageLengthMax).nullable(),
   ...waitFields,
 })
 /** A refund, as the provider reports it. */
@@ -138,7 +140,7 @@ export const disputeSchema = z.object({
   payment: providerIdSchema,
   amount: z.int(),
   status: z.enum(['open', 'lost', 'won', 'refunded', 'unclear']),
-  reason: text().max(messageLengthMax),
+  reason: boundedText(messageLengthMax),
   /** Further ids under which the provider lists this dispute's money, for example among its refunds. */
   reversals: z.array(providerIdSchema).max(reversalsMax).optional(),
   chargedBack: nonNegativeInt.optional(),

@@ -4,7 +4,7 @@ import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { watch } from '#util/audit.ts'
-import { nonNegativeInt, text } from '#util/id-schemas.ts'
+import { boundedText, nonNegativeInt } from '#util/id-schemas.ts'
 import { settingLengthMax } from '#util/stored-size.ts'
 import { warnOfUnknownField } from '#util/stored.ts'
 import { checkoutSettingsSchema } from './checkout-settings.ts'
@@ -21,7 +21,7 @@ export const configureCheckout = command('checkout.configure', {
   level: 1,
   body: z.object({
     settings: checkoutSettingsSchema,
-    postalRates: text().max(postalRatesSizeBytesMax).optional(),
+    postalRates: boundedText(postalRatesSizeBytesMax).optional(),
     revision: nonNegativeInt.optional(),
   }),
   apply(rows: QuoteRows, { settings: given, postalRates, revision }, { index }) {

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { optionalTrue, text } from '#util/id-schemas.ts'
+import { boundedText, optionalTrue } from '#util/id-schemas.ts'
 
 /** Longest note of an exemption, in characters. */
 export const exemptionNoteLengthMax = 300
@@ -15,7 +15,7 @@ export const exemptionSchema = z.object({
    * The merchant's words for invoices, such as the section of the law. Without them, the reason's own text is
    * printed.
    */
-  note: text().max(exemptionNoteLengthMax),
+  note: boundedText(exemptionNoteLengthMax),
 })
 /** Why no tax is charged at a destination. */
 export type Exemption = z.infer<typeof exemptionSchema>
@@ -42,7 +42,7 @@ export const orderExemptionSchema = exemptionSchema.extend({
   /** Set for the sale of gift cards, whose tax is due when they are spent. `reason` is then `other`. */
   isVoucher: optionalTrue,
   /** How the buyer's right to the exemption was checked, such as the answer of VIES. Only staff see it. */
-  proof: text().max(exemptionProofLengthMax).optional(),
+  proof: boundedText(exemptionProofLengthMax).optional(),
 })
 /** Why an order has no tax. */
 export type OrderExemption = z.infer<typeof orderExemptionSchema>

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { positiveInt, text } from '#util/id-schemas.ts'
+import { boundedText, positiveInt } from '#util/id-schemas.ts'
 import { countrySchema } from './places.ts'
 import { taxRateSchema, type TaxRate } from './tax-rate.ts'
 
@@ -16,7 +16,7 @@ export const postalRatesSizeBytesMax = 2_600_000
 export const postalRatesSummarySchema = z.object({
   count: positiveInt,
   countries: z.array(countrySchema).max(300),
-  hash: text().max(64),
+  hash: boundedText(64),
 })
 
 const shippingRules = taxRateSchema.shape.shipping.options

@@ -7,7 +7,7 @@ import {
   isFurther,
   type SellingCurrency,
 } from '#node/shop/currency/conversion.ts'
-import { text } from '#util/id-schemas.ts'
+import { boundedText, nonEmptyText, nonNegativeInt } from '#util/id-schemas.ts'
 import { priceAmountSchema } from '#util/money.ts'
 import { countryOrOthersSchema, otherCountries, placeSchema, rankPlaces, type Destination } from './places.ts'
 
@@ -20,20 +20,20 @@ export const placesMax = 500
 /** Longest pickup instructions, in characters. */
 export const pickupInstructionsLengthMax = 500
 
-const weightSchema = z.int().min(0).max(1_000_000_000)
+const weightSchema = nonNegativeInt.max(1_000_000_000)
 const placesSchema = z.array(placeSchema).max(placesMax).optional()
 
 export const shippingOptionSchema = z.object({
-  name: text().min(1).max(shippingMethodLengthMax),
+  name: nonEmptyText(shippingMethodLengthMax),
   price: priceAmountSchema,
   /** The least and the most days that a delivery takes, or until a pickup is ready. */
-  deliveryDays: z.object({ min: z.int().min(0).max(365), max: z.int().min(0).max(365) }).nullable(),
+  deliveryDays: z.object({ min: nonNegativeInt.max(365), max: nonNegativeInt.max(365) }).nullable(),
   /** Set if the shopper collects the goods. They are then taxed at the shop's location. */
-  pickup: z.object({ instructions: text().max(pickupInstructionsLengthMax) }).optional(),
+  pickup: z.object({ instructions: boundedText(pickupInstructionsLengthMax) }).optional(),
   /**
    * Set if an extension has offered this option: the extension's id of the service or of the pickup point.
    */
-  code: text().min(1).max(100).optional(),
+  code: nonEmptyText(100).optional(),
   /**
    * Set if the parcel goes to a carrier's pickup point, whose address is in `name`. Unlike a `pickup` at the
    * shop, this is a delivery: it needs a label, and is taxed at the shopper's address.

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { taxClassSchema } from '#node/shop/catalog/variant.ts'
-import { text } from '#util/id-schemas.ts'
+import { nonEmptyText } from '#util/id-schemas.ts'
 import { ascending } from '#util/lists.ts'
 import { percentSchema } from '#util/money.ts'
 import { exemptionSchema } from './exemption.ts'
@@ -14,7 +14,7 @@ export const taxPartsMax = 4
 export const taxNameLengthMax = 80
 
 const taxPartSchema = z.object({
-  name: text().min(1).max(taxNameLengthMax),
+  name: nonEmptyText(taxNameLengthMax),
   rate: percentSchema,
   /** Set if this tax is not charged on shipping, although the others are. */
   skipsShipping: z.boolean().optional(),
@@ -30,7 +30,7 @@ export const taxRateSchema = z.object({
    * If the rate also has a postal code, the city need not match. It only selects among the rates of that
    * postal code, because shoppers spell cities in many ways.
    */
-  city: text().min(1).max(100).optional(),
+  city: nonEmptyText(100).optional(),
   /** Null for the standard class. */
   taxClass: taxClassSchema.nullable(),
   rate: percentSchema,

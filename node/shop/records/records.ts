@@ -5,7 +5,7 @@ import { query } from '#node/core/module.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { Emitter } from '#util/emitter.ts'
 import { hasErrorCode } from '#util/errors.ts'
-import { emptySchema, text } from '#util/id-schemas.ts'
+import { boundedText, emptySchema, text } from '#util/id-schemas.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { TimeSlice, Watermark } from '#util/timing.ts'
 import { Batch, type Follower } from './batch.ts'
@@ -33,7 +33,7 @@ const confirmationTtlMs = 10_000
 const revisionQuery = query('records-revision', { level: 1, request: emptySchema, response: z.int() })
 const personalQuery = query('records-of-person', {
   level: 1,
-  request: z.object({ emailKey: text(), afterId: text().max(40) }),
+  request: z.object({ emailKey: text(), afterId: boundedText(40) }),
   response: z.object({ items: z.array(personalRecordSchema), needsPurge: z.boolean() }),
 })
 

@@ -8,7 +8,7 @@ import type { CatalogChangeResult } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { dayMs } from '#util/durations.ts'
 import { SoukError } from '#util/errors.ts'
-import { text, variantIdSchema } from '#util/id-schemas.ts'
+import { boundedText, positiveInt, variantIdSchema } from '#util/id-schemas.ts'
 import type { CommandId, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
 import { availabilityChanges } from './availability-table.ts'
@@ -47,8 +47,8 @@ const pageQuery = query('stock-page', {
   level: 1,
   request: z.object({
     filter: trackedFilterSchema,
-    after: text().max(2_000),
-    limit: z.int().min(1).max(stockChangesMax),
+    after: boundedText(2_000),
+    limit: positiveInt.max(stockChangesMax),
   }),
   response: z.array(stockItemSchema),
 })

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fullTitle, productChangeSchema, productStatusSchema } from '#node/shop/catalog/product.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { variantReferenceShape, variantsMax } from '#node/shop/catalog/variant.ts'
-import { handleSchema, skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
+import { handleSchema, nonNegativeInt, skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 
 /** The largest quantity that staff can set, add or subtract. */
@@ -50,7 +50,7 @@ export type StockChange = z.infer<typeof stockChangeSchema>
  * A quantity that staff entered in an export, and that an import has applied. `round` tells a variant's
  * exports apart: it is 0 at first, and grows when an edit of the current round is applied.
  */
-export const stockEditSchema = z.object({ round: z.int().min(0), quantity: z.int() })
+export const stockEditSchema = z.object({ round: nonNegativeInt, quantity: z.int() })
 /** A quantity that staff entered in an export, and that an import has applied. */
 export type StockEdit = z.infer<typeof stockEditSchema>
 

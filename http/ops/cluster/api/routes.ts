@@ -6,7 +6,7 @@ import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import type { NodeApi } from '#node/api.ts'
-import { omitUndefined, idSchema } from '#util/id-schemas.ts'
+import { omitUndefined, idSchema, positiveInt } from '#util/id-schemas.ts'
 import { parseNodeName } from '#util/ids.ts'
 import { clusterEvents } from './events.ts'
 import {
@@ -169,7 +169,7 @@ export const clusterRoutes = [
     isSensitive: true,
     summary: 'Register a join token, whose secret `souk token create` derives from the cluster secret',
     body: requestObject('JoinTokenInput', {
-      ttlSeconds: z.int().min(1).max(ttlSecondsMax, 'at most 30 days'),
+      ttlSeconds: positiveInt.max(ttlSecondsMax, 'at most 30 days'),
     }),
     responses: { 201: joinTokenResponse },
     handler: async ({ shop, body }) =>

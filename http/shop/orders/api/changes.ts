@@ -28,19 +28,19 @@ import { planGatewayRefund } from '#node/shop/payments/rounding.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError, isSoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
+import { nonNegativeInt, omitUndefined, positiveInt } from '#util/id-schemas.ts'
 
 // An amount of at least one minor unit. Unlike a product's price it has no upper limit, because an order's
 // total can exceed the highest allowed price.
-const amountField = createMoneyCodec(priceBody.extend({ amount: z.int().min(1) }))
+const amountField = createMoneyCodec(priceBody.extend({ amount: positiveInt }))
 const restockField = z
   .boolean()
   .optional()
   .describe('Whether the units go back into stock. By default those do that have not shipped')
 const lineField = z
   .strictObject({
-    line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
-    quantity: z.int().min(1).optional().describe('The units that come back'),
+    line: nonNegativeInt.describe('An index into the order’s `lines`, from 0'),
+    quantity: positiveInt.optional().describe('The units that come back'),
     amount: amountField
       .optional()
       .describe('A price reduction on the units that the customer keeps. It includes tax only if prices do'),
@@ -150,7 +150,7 @@ const refundVoidBody = requestObject('RefundVoid', {
 })
 const entryVoidBody = requestObject('EntryVoid', {
   ...reopenBody.shape,
-  entry: z.int().min(0).describe('An index into the order’s `history`, from 0'),
+  entry: nonNegativeInt.describe('An index into the order’s `history`, from 0'),
 })
 
 const previewResponse = responseObject('RefundPreview', {

@@ -32,15 +32,15 @@ import {
 } from '#http/shop/orders/shipping/tracking-file.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { SoukError } from '#util/errors.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
+import { nonNegativeInt, omitUndefined, positiveInt } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { commit, readAuthorship } from './changes.ts'
 
 const unitsField = z
   .array(
     z.strictObject({
-      line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
-      quantity: z.int().min(1),
+      line: nonNegativeInt.describe('An index into the order’s `lines`, from 0'),
+      quantity: positiveInt,
     }),
   )
   .min(1)
@@ -49,7 +49,7 @@ const unitsField = z
 
 const returnFields = {
   reference: referenceBody.describe('Your id for this change. It makes retries idempotent'),
-  entry: z.int().min(0).optional().describe('The `entry` of one of `awaitedReturns`. Default: the oldest'),
+  entry: nonNegativeInt.optional().describe('The `entry` of one of `awaitedReturns`. Default: the oldest'),
   lines: unitsField.describe('Default: all that is awaited of that return'),
 }
 

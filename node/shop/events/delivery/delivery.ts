@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
+import { boundedText, nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
 
 /**
  * The valid names of a reader. A reader is one consumer of the event feed: a webhook, or a kind of e-mail.
@@ -19,7 +19,7 @@ export const recentDeliveriesMax = 30
  * A run is one period of delivery to a reader, which starts after the event number `after`. Giving the reader
  * a run with a new `id` discards its saved progress.
  */
-export const runSchema = z.object({ id: text().max(40), after: nonNegativeInt })
+export const runSchema = z.object({ id: boundedText(40), after: nonNegativeInt })
 /** One period of delivery to a reader. See `runSchema`. */
 export type Run = z.infer<typeof runSchema>
 
@@ -35,7 +35,7 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
   const progress = z.object({
     name: text().regex(readerNamePattern),
     /** The id of the reader's run when this progress was saved. Progress with another id is ignored. */
-    run: text().max(40),
+    run: boundedText(40),
     /**
      * The feed cursor. All events up to it were delivered or dropped, except the active and the deferred
      * ones.
@@ -68,7 +68,7 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
      */
     revision: nonNegativeInt,
     /** The random id of the dispatcher that proposes this checkpoint. */
-    writer: text().max(40),
+    writer: boundedText(40),
     readers: z.array(reader).max(readersMax),
   })
 }
@@ -84,21 +84,21 @@ export const responseSchema = z.object({
   /** The HTTP or SMTP status, or null if there was no response. */
   status: z.int().nullable(),
   /** The start of the response, or the error if there was no response. */
-  answer: text().max(1_000),
+  answer: boundedText(1_000),
 })
 /** The receiver's response to a delivery attempt. */
 export type ReceiverResponse = z.infer<typeof responseSchema>
 
 /** One delivery attempt and its response. */
 export const deliverySchema = responseSchema.extend({
-  at: text().max(40),
+  at: boundedText(40),
   /** The event number, or null for a test. */
   event: z.int().nullable(),
-  type: text().max(60),
+  type: boundedText(60),
   /** The order id, account id or product handle. */
   subject: text(),
   /** The name of the node that made the attempt. */
-  node: text().max(100),
+  node: boundedText(100),
   durationMs: z.number(),
 })
 /** One delivery attempt and its response. */
@@ -113,11 +113,11 @@ export const readerStateSchema = z.object({
   /** True if the feed has later events that are not queued yet. */
   hasMore: z.boolean(),
   /** The time of the oldest queued event or, if it is being sent again, of that request. */
-  oldestAt: text().max(40).nullable(),
+  oldestAt: boundedText(40).nullable(),
   /** The time of the first failure since the last successful delivery. */
-  failingSince: text().max(40).nullable(),
+  failingSince: boundedText(40).nullable(),
   /** The most recent events that were dropped. */
-  givenUp: z.array(z.object({ event: z.int(), at: text().max(40) })),
+  givenUp: z.array(z.object({ event: z.int(), at: boundedText(40) })),
 })
 /** A reader's delivery state, for display. */
 export type ReaderState = z.infer<typeof readerStateSchema>

@@ -11,7 +11,7 @@ import { rpc } from '#node/core/network/messages.ts'
 import { feedEventSchema, type FeedEvent } from '#node/shop/events/event.ts'
 import type { EventFeed } from '#node/shop/events/feed.ts'
 import { isSoukError, SoukError } from '#util/errors.ts'
-import { compiled, nonNegativeInt, text } from '#util/id-schemas.ts'
+import { boundedText, compiled, nonNegativeInt, text } from '#util/id-schemas.ts'
 import type { LogIndex, MemberId } from '#util/ids.ts'
 import { sumBy } from '#util/lists.ts'
 import { afterBurst, pause, yieldToEventLoop } from '#util/timing.ts'
@@ -29,7 +29,7 @@ const finishTimeoutMs = 2_000
 
 /** Defines the two RPCs of a channel's attempts. `result` is what a sender reports about a transmission. */
 export function defineSenderRpcs<Result extends object>(channel: string, result: z.ZodType<Result>) {
-  const id = text().max(60)
+  const id = boundedText(60)
   return {
     /** The primary assigns an attempt to a sender. The response is sent when the attempt has ended. */
     assign: rpc(`${channel}-assign`, {
@@ -44,7 +44,7 @@ export function defineSenderRpcs<Result extends object>(channel: string, result:
     }),
     /** The sender asks the primary for permission to transmit, once the message is rendered. */
     permit: rpc(`${channel}-permit`, {
-      request: z.object({ id, recipient: text().max(1_000) }),
+      request: z.object({ id, recipient: boundedText(1_000) }),
       response: z.object({ isGranted: z.boolean() }),
     }),
   }

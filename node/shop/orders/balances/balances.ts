@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { nonNegativeInt, orderIdSchema, text } from '#util/id-schemas.ts'
+import { boundedText, nonNegativeInt, orderIdSchema, text } from '#util/id-schemas.ts'
 
 const sumSchema = z.object({ orders: z.int(), amount: z.int() })
 const owedSchema = z.object({
@@ -38,7 +38,7 @@ const kindSchema = z.enum(['unpaid', 'shippedUnpaid', 'cancelledUnpaid', 'refund
 export type BalanceKind = z.infer<typeof kindSchema>
 
 /** The period whose orders are checked for invoices, and the instant of the balances. */
-export const periodSchema = z.object({ from: text().max(40), to: text().max(40), before: text().max(40) })
+export const periodSchema = z.object({ from: boundedText(40), to: boundedText(40), before: boundedText(40) })
 /**
  * Three instants (RFC 3339, UTC, milliseconds). `from` (inclusive) and `to` (exclusive) select, by
  * `createdAt`, the orders that are checked for invoices. The balances include everything that was recorded
@@ -47,7 +47,7 @@ export const periodSchema = z.object({ from: text().max(40), to: text().max(40),
 export type BalancePeriod = z.infer<typeof periodSchema>
 
 /** A request for the open balances of single orders. `after` is the `next` of the previous page. */
-export const balancePageQuerySchema = z.object({ before: text().max(40), after: nonNegativeInt })
+export const balancePageQuerySchema = z.object({ before: boundedText(40), after: nonNegativeInt })
 /** A request for the open balances of single orders. */
 export type BalancePageQuery = z.infer<typeof balancePageQuerySchema>
 

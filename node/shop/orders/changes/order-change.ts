@@ -12,11 +12,11 @@ import {
 } from '#node/shop/orders/order.ts'
 import { trackingSchema } from '#node/shop/orders/shipments/tracking.ts'
 import {
+  boundedText,
   nonNegativeInt,
   optionalTrue,
   orderIdSchema,
   positiveInt,
-  text,
   userIdSchema,
 } from '#util/id-schemas.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
@@ -46,13 +46,13 @@ export const transitionBody = z.object({
    */
   user: userIdSchema.optional(),
   /** The name of the administrator or API key. */
-  by: text().max(staffNameLengthMax).optional(),
+  by: boundedText(staffNameLengthMax).optional(),
   /**
    * The payment provider's or bank's id of the transaction. It is required for `paid`, `refunded` and
    * `charged-back`, and repeating an id has no effect. For `payment-voided` and `refund-voided`, it
    * identifies the payment or refund to void.
    */
-  reference: text().max(referenceLengthMax).optional(),
+  reference: boundedText(referenceLengthMax).optional(),
   /** Precondition: the order's current revision (optimistic concurrency). */
   revision: nonNegativeInt.optional(),
   /**

@@ -11,6 +11,7 @@ import { paymentMethodSchema, type PaymentMethod } from '#node/shop/orders/payme
 import { offerSchema, type Offer } from '#node/shop/quotes/offer.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import {
+  boundedText,
   clientIdSchema,
   nonNegativeInt,
   optionalTrue,
@@ -18,7 +19,6 @@ import {
   positiveInt,
   requestLocaleSchema,
   tagSchema,
-  text,
   userIdSchema,
 } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
@@ -27,14 +27,14 @@ import { currencySchema, priceAmountMax } from '#util/money.ts'
 
 /** The fields of an order's terms that the shopper chooses. */
 export const choiceFields = {
-  shippingMethod: text().max(shippingMethodLengthMax).optional(),
+  shippingMethod: boundedText(shippingMethodLengthMax).optional(),
   discountCode: discountCodeSchema.optional(),
   paymentMethod: paymentMethodSchema.optional(),
 }
 
 /** The gift cards that pay for a checkout. */
 export const cardPaymentsSchema = z
-  .array(z.object({ hash: text().max(64), amount: positiveInt }))
+  .array(z.object({ hash: boundedText(64), amount: positiveInt }))
   .min(1)
   .max(cardPaymentsMax)
 
@@ -46,23 +46,23 @@ export const orderIntentSchema = z.object({
   id: orderIdSchema,
   user: userIdSchema,
   /** Hash of the request, to detect a reused idempotency key. */
-  bodyHash: text().max(64),
+  bodyHash: boundedText(64),
   /** Hash of the cart as the home server computed it at checkout. */
-  cartHash: text().max(64),
+  cartHash: boundedText(64),
   currency: currencySchema,
   lines: z
     .array(
       z.object({
         ...variantReferenceShape,
-        title: text().max(titleLengthMax),
-        quantity: z.int().min(1).max(1_000_000),
-        unitPrice: z.int().min(0).max(priceAmountMax),
+        title: boundedText(titleLengthMax),
+        quantity: positiveInt.max(1_000_000),
+        unitPrice: nonNegativeInt.max(priceAmountMax),
       }),
     )
     .max(orderLinesMax),
   lineMetadata: lineMetadataSchema.max(orderLinesMax).optional(),
   tags: z.array(tagSchema).max(5_000),
-  dots: z.array(text().max(200)).max(5_000),
+  dots: z.array(boundedText(200)).max(5_000),
   ...orderDetailsSchema.shape,
   catalogVersion: nonNegativeInt,
   /**
@@ -76,8 +76,7 @@ export const orderIntentSchema = z.object({
     client: clientIdSchema.optional(),
     locale: requestLocaleSchema,
     availabilityIndex: nonNegativeInt,
-    offer: text()
-      .max(offerLengthMax)
+    offer: boundedText(offerLengthMax)
       .refine((json) => offerSchema.safeParse(tryParseJson(json)).success)
       .optional(),
     isFromHold: optionalTrue,

@@ -1,16 +1,16 @@
 import { z } from 'zod'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { orderPageQuerySchema } from '#node/shop/orders/requests.ts'
-import { text } from '#util/id-schemas.ts'
+import { boundedText, text } from '#util/id-schemas.ts'
 
 /** A query for the sales since the hour `from`, such as `2026-12-24T08`. */
 export const summaryQuerySchema = orderPageQuerySchema.pick({ hasProvider: true }).extend({
-  from: text().max(40),
+  from: boundedText(40),
   /**
    * The minutes at which to split their hours, such as `2026-12-24T18:30`, where a day begins in India. The
    * rest of each such hour gets an entry of its own, with the minute as its `hour`.
    */
-  splits: z.array(text().max(40)).max(100).optional(),
+  splits: z.array(boundedText(40)).max(100).optional(),
 })
 /** A query for the sales summary. */
 export type SummaryQuery = z.infer<typeof summaryQuerySchema>

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { defineImageSchema, lengthsMax, trimmed } from '#util/content-fields.ts'
-import { text } from '#util/id-schemas.ts'
+import { nonEmptyText, positiveInt } from '#util/id-schemas.ts'
 
 /** The most sections on a page. */
 export const sectionsMax = 20
@@ -26,7 +26,7 @@ export const imageSchema = defineImageSchema(z.strictObject as typeof z.object)
 
 const handles = (what: string) =>
   z
-    .array(text().min(1).max(lengthsMax.name))
+    .array(nonEmptyText(lengthsMax.name))
     .max(sectionItemsMax)
     .default([])
     .describe(`Handles of ${what}, in order. Those that shoppers can’t see are skipped`)
@@ -57,13 +57,11 @@ export const sectionSchema = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('collection'),
     ...common,
-    collection: text()
-      .min(1)
-      .max(lengthsMax.handle)
+    collection: nonEmptyText(lengthsMax.handle)
       .nullable()
       .default(null)
       .describe('A handle. If null, the newest products'),
-    limit: z.int().min(1).max(sectionItemsMax).default(4),
+    limit: positiveInt.max(sectionItemsMax).default(4),
   }),
   z.strictObject({ type: z.literal('products'), ...common, products: handles('products') }),
   z.strictObject({ type: z.literal('collection-list'), ...common, collections: handles('collections') }),

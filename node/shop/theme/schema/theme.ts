@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { lengthsMax, trimmed } from '#util/content-fields.ts'
 import { type FieldError, requireValid } from '#util/field-errors.ts'
-import { omitUndefined, text } from '#util/id-schemas.ts'
+import { nonEmptyText, omitUndefined, text } from '#util/id-schemas.ts'
 import { sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand, listLogoErrors } from './brand.ts'
@@ -104,12 +104,12 @@ export const themeBody = z
       .max(themeLimits.socialLinks)
       .describe('The URLs of the shop’s profiles, which the footer links to'),
     productRows: z
-      .array(z.strictObject({ page: text().min(1).max(200), tag: trimmed(lengthsMax.name).default('') }))
+      .array(z.strictObject({ page: nonEmptyText(200), tag: trimmed(lengthsMax.name).default('') }))
       .max(themeLimits.productRows)
       .describe('Content pages that unfold on a product’s page. With a `tag`, only on products that have it'),
     home: sections.describe('The sections of the home page'),
     pages: z
-      .array(z.strictObject({ name: text().min(1).max(200), sections }))
+      .array(z.strictObject({ name: nonEmptyText(200), sections }))
       .max(100)
       .describe('The sections of content pages, by the page’s name'),
     css: text('contains invalid characters').max(themeLimits.cssLength).describe('`theme.css`'),

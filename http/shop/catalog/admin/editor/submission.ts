@@ -11,7 +11,7 @@ import { moveToPositions, readText } from '#http/core/ui/forms/form-input.ts'
 import { readAttributes } from '#http/shop/catalog/admin/attribute-inputs.ts'
 import { readImages, type Image } from '#http/shop/images/admin/section.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
+import { boundedText, omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 import { indexBy } from '#util/lists.ts'
 import {
@@ -43,7 +43,7 @@ const entrySchema = z
 const stateSchema = z.object({
   options: z.array(z.object({ name: text(), values: z.array(text()).max(2 * variantsMax) })).max(optionsMax),
   variants: z.array(entrySchema).max(variantsMax + 1),
-  filter: text().max(filterLengthMax),
+  filter: boundedText(filterLengthMax),
   page: z.int(),
 })
 

@@ -1,10 +1,9 @@
 import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
-import { readDataDirectory, readStoredSettings } from '#cli/host/settings-file.ts'
+import { readDataDirectory } from '#cli/host/settings-file.ts'
 import { restartNode } from '#cli/restart.ts'
 import { duration } from '#server/flags/flag-values.ts'
-import { refusePaymentUrl } from '#server/flags/payment-url.ts'
 
 /** `souk restart`: restarts this host's service when the other nodes can spare it. */
 export const command = defineCommand({
@@ -33,7 +32,6 @@ export const command = defineCommand({
   async run({ flags }) {
     if (flags.check) {
       const { findDirectoryRefusal } = await import('#server/offline.ts')
-      refusePaymentUrl(readStoredSettings())
       const directory = readDataDirectory()
       const refusal = findDirectoryRefusal(directory)
       if (refusal !== null) throw new CliError(`${directory}: ${refusal}`)

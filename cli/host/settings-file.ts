@@ -62,14 +62,10 @@ export function toLocalUrl({ SOUK_ADMIN_HTTP, SOUK_HTTP }: Variables): string {
   return deriveNodeUrl(SOUK_ADMIN_HTTP || SOUK_HTTP || '[::]:8080', '127.0.0.1:0')
 }
 
-/** Returns the variables of the service's settings file, which only root can read. */
-export function readStoredSettings(): Variables {
-  return parseSettings(readIfPresent(`${configDirectory}/${settingsFileName}`))
-}
 
 /** Returns the service's data directory. */
 export function readDataDirectory(): string {
-  return readStoredSettings()['SOUK_DATA'] ?? defaultDataDirectory
+  return parseSettings(readIfPresent(`${configDirectory}/${settingsFileName}`))['SOUK_DATA'] ?? defaultDataDirectory
 }
 
 /**

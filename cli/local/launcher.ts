@@ -2,7 +2,6 @@
 
 import { describeError, CliError } from '#cli/errors.ts'
 import { UsageError } from '#server/flags/command-line.ts'
-import { refusePaymentUrl } from '#server/flags/payment-url.ts'
 import { getCaller, progress } from './caller.ts'
 import { add, down, openCluster, runNodeCommand } from './commands.ts'
 import { checkFormat, getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
@@ -13,7 +12,6 @@ import { up } from './up.ts'
 async function runCommand(options: Options): Promise<void> {
   const { command } = options
   const startsNodes = ['up', 'start', 'add', 'wipe'].includes(command.kind)
-  if (startsNodes) refusePaymentUrl(process.env)
   if (startsNodes && !options.fresh) checkFormat(resolveDirectory(options.data))
   if ('node' in command) return runNodeCommand(options, command.kind, command.node)
   switch (command.kind) {

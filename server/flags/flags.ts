@@ -22,7 +22,6 @@ import {
 } from './flag-values.ts'
 import { checkGatewayFlags, gatewayFlags } from './gateway-flags.ts'
 import { checkHttpsFlags, domainName, httpsFlags } from './https-flags.ts'
-import { paymentUrlFlag } from './payment-url.ts'
 
 /** A node's validated flags: its `NodeConfig` plus the options that only the process entry point needs. */
 export type NodeFlags = ReturnType<typeof checkFlags>
@@ -274,7 +273,7 @@ export const nodeFlags = {
     help: 'file that overrides --log-level; SIGHUP reloads it and the secret files',
     optional: true,
   },
-  ...paymentUrlFlag,
+  
 } as const satisfies FlagTable
 
 type ParsedFlags = FlagValues<typeof nodeFlags>

@@ -4,6 +4,7 @@ import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import type { FlagTable, FlagValues } from '#server/flags/command-line.ts'
 import { duration, url } from '#server/flags/flag-values.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import { tryParseJson } from '#util/json.ts'
 import type { ByName } from '#util/objects.ts'
 import { CliError, ConfirmationRequiredError, ReplicationPendingError } from './errors.ts'
 
@@ -18,14 +19,13 @@ export const clusterFlags = {
   'admin-token-file': {
     value: 'FILE',
     help: 'file with the admin token or an API key (default .souk/admin-token, else /etc/souk/admin-token)',
-    optional: true,
   },
   json: { help: 'print JSON' },
 } as const satisfies FlagTable
 
 /** Returns a flag that takes a duration, and is null if it is omitted. */
 export function timeFlag(help: string) {
-  return { value: 'TIME', help, schema: duration, optional: true } as const
+  return { value: 'TIME', help, schema: duration } as const
 }
 
 /** Returns the flag that limits how long a command waits for replication. */
@@ -119,11 +119,7 @@ export type Problem = {
 /** Parses an error response as an RFC 9457 problem. A body that is not JSON becomes the `detail`. */
 export async function parseProblem(response: Response): Promise<Problem> {
   const text = await response.text().catch(getErrorMessage)
-  try {
-    return JSON.parse(text) as Problem
-  } catch {
-    return { detail: `${response.status} ${text.slice(0, 200)}`.trim() }
-  }
+  return tryParseJson(text) ?? { detail: `${response.status} ${text.slice(0, 200)}`.trim() }
 }
 
 /**
@@ -234,6 +230,17 @@ export class ClusterClient {
    */
   async getJson<T>(path: string, options: RequestOptions = {}): Promise<T> {
     return (await (await this.#request(path, options)).json()) as T
+  }
+
+  /** Like `getJson`, with the token. Call `fetchStatus` first, which checks that the server is a Souk node. */
+  async getAdmin<T>(path: string, options: RequestOptions = {}): Promise<T> {
+    return await this.getJson(path, { ...options, headers: this.adminHeaders() })
+  }
+
+  /** Like `write`, for a request and a response in JSON. */
+  async writeJson<T>(method: string, path: string, body?: object, headers: ByName<string> = {}): Promise<T> {
+    const response = await this.write(path, { method, headers, ...(body && { body: JSON.stringify(body) }) })
+    return tryParseJson(await response.text()) as T
   }
 
   /**

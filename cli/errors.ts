@@ -1,5 +1,5 @@
 import { UsageError } from '#server/flags/command-line.ts'
-import { getErrorMessage, SoukError, StorageError } from '#util/errors.ts'
+import { getErrorMessage, hasErrorCode, SoukError, StorageError } from '#util/errors.ts'
 
 /** An expected error. The CLI prints its message without a stack trace. */
 export class CliError extends Error {
@@ -54,8 +54,7 @@ export function needsRoot(text: string): boolean {
 export function describeError(error: unknown): { readonly text: string; readonly exitCode: number } {
   if (error instanceof UsageError) return { text: error.message, exitCode: exitCodes.usage }
   const needsConfirmation =
-    error instanceof ConfirmationRequiredError ||
-    (error instanceof SoukError && error.code === 'needs-confirmation')
+    error instanceof ConfirmationRequiredError || hasErrorCode(error, 'needs-confirmation')
   if (needsConfirmation) return { text: error.message, exitCode: exitCodes.needsConfirmation }
   const isExpected =
     [CliError, SoukError, StorageError].some((kind) => error instanceof kind) ||

@@ -24,9 +24,8 @@ export async function createJoinToken(
   const { members } = await client.fetchStatus()
   const keyring = new Keyring(readFileSync(secretFile, 'utf8'))
   const addresses = members.flatMap(({ alive, p2p }) => (alive ? [p2p] : [])).slice(0, addressesMax)
-  const body = JSON.stringify({ ttlSeconds: Math.ceil(ttlMs / 1_000) })
-  const record = (await (
-    await client.write(joinTokensPath, { method: 'POST', body })
-  ).json()) as JoinTokenResponse
+  const record = await client.writeJson<JoinTokenResponse>('POST', joinTokensPath, {
+    ttlSeconds: Math.ceil(ttlMs / 1_000),
+  })
   return { ...record, token: formatJoinToken({ ...record, addresses }, keyring) }
 }

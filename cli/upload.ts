@@ -74,7 +74,7 @@ export async function confirmImport(
 ): Promise<ImportResponse> {
   const path = `/api/admin/imports/${encodeURIComponent(preview)}/confirm`
   const response = await client.write(path, { method: 'POST', headers: toAuthorHeader(by) })
-  const outcome = await waitForImport(client, response, client.adminHeaders())
+  const outcome = await waitForImport(client, response)
   if (outcome instanceof CliError) throw outcome
   return outcome
 }
@@ -88,7 +88,7 @@ export async function importFile(client: ClusterClient, upload: Upload): Promise
   const admin = client.adminHeaders()
   // Discovers the other nodes and validates the token before uploading what may be gigabytes.
   await client.fetchStatus()
-  await client.getJson('/api/admin/imports', { headers: admin })
+  await client.getAdmin('/api/admin/imports')
   const headers = {
     ...admin,
     'content-type': upload.type,
@@ -101,7 +101,7 @@ export async function importFile(client: ClusterClient, upload: Upload): Promise
   for (let attempt = 1; ;) {
     const response = await send(client.url, upload, headers, sizeBytes)
     if (response !== null) {
-      const outcome = await waitForImport(client, response, admin)
+      const outcome = await waitForImport(client, response)
       if (!(outcome instanceof CliError)) return outcome
       if (attempt === attemptsMax) throw outcome
       attempt += 1
@@ -117,16 +117,12 @@ export async function importFile(client: ClusterClient, upload: Upload): Promise
  * Waits for an import's result. Returns a retryable failure as a CliError.
  * @throws CliError for a rejected file
  */
-async function waitForImport(
-  client: ClusterClient,
-  response: Response,
-  admin: ReturnType<ClusterClient['adminHeaders']>,
-): Promise<ImportResponse | CliError> {
+async function waitForImport(client: ClusterClient, response: Response): Promise<ImportResponse | CliError> {
   // 200 means that the server ignored `Prefer: respond-async` (RFC 7240) and responded with the finished
   // import.
   if (response.status === 200) return (await response.json()) as ImportResponse
   const location = response.headers.get('location')
-  const job = location === null ? null : await pollJob(client, location, admin)
+  const job = location === null ? null : await pollJob(client, location)
   if (job?.answer) return job.answer
   if (response.ok && job === null) return new CliError('the node that ran the import is unreachable')
   const problem = (job?.problem ?? (await parseProblem(response))) as Problem
@@ -167,11 +163,8 @@ async function send(
  * Polls an import job until it ends. Returns null if the cluster no longer knows the job, or no node
  * responds.
  */
-async function pollJob(
-  client: ClusterClient,
-  location: string,
-  headers: ReturnType<ClusterClient['adminHeaders']>,
-): Promise<ImportJobResponse | null> {
+async function pollJob(client: ClusterClient, location: string): Promise<ImportJobResponse | null> {
+  const headers = client.adminHeaders()
   using progress = new Progress()
   let lastResponseAtMs = performance.now()
   while (performance.now() - lastResponseAtMs < unreachableTimeoutMs) {

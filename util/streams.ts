@@ -1,6 +1,7 @@
 /** Reads a stream of bytes into memory, with a bound. */
 
-type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
+/** Bytes in pieces, such as the body of a response. */
+export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
 /** Returns the first `sizeBytes` of a stream, or all of a shorter stream. A longer stream is closed. */
 export async function readPrefix(chunks: Chunks, sizeBytes: number): Promise<Buffer> {

@@ -1,7 +1,6 @@
 import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand, type CommandResult } from '#cli/command.ts'
 import type { AlertStatus, AlertTest } from '#node/ops/alerts/status.ts'
-import { UsageError } from '#server/flags/command-line.ts'
 import { formatDuration } from '#util/durations.ts'
 
 /** The timeout of a test alert. It is long, because the SMTP server may take a minute for each recipient. */
@@ -70,15 +69,13 @@ export const command = defineCommand({
   operands: ['status|test'],
   flags: clusterFlags,
   async run({ flags, operands: [action] }) {
-    if (action !== 'status' && action !== 'test') throw new UsageError(`${action} is neither status nor test`)
     const client = ClusterClient.fromFlags(flags)
     // Checks that the server is a Souk node before sending it the token.
     await client.fetchStatus()
-    const headers = client.adminHeaders()
-    if (action === 'status') return showStatus(await client.getJson('/api/admin/alerts', { headers }))
+    if (action === 'status') return showStatus(await client.getAdmin('/api/admin/alerts'))
     // Send the POST with `getJson`. `client.write` would refuse to run without a quorum, and would retry a
     // slow request, which sends the test e-mails twice.
-    const options = { method: 'POST', headers, timeoutMs: testTimeoutMs }
-    return showTest(await client.getJson('/api/admin/alerts/test', options))
+    const options = { method: 'POST', timeoutMs: testTimeoutMs }
+    return showTest(await client.getAdmin('/api/admin/alerts/test', options))
   },
 })

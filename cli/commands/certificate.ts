@@ -24,8 +24,10 @@ export const command = defineCommand({
   async run({ flags, operands: [action] }) {
     if (action !== 'replace') throw new UsageError(`unknown action ${action}; the only action is replace`)
     const client = ClusterClient.fromFlags(flags)
-    const response = await client.write('/api/admin/cluster/certificate-replacement', { method: 'POST' })
-    const { requestedAt } = (await response.json()) as { requestedAt: string }
+    const { requestedAt } = await client.writeJson<{ requestedAt: string }>(
+      'POST',
+      '/api/admin/cluster/certificate-replacement',
+    )
     let replaced: CertificateStatus[] = []
     const blocker = await waitWithProgress(async () => {
       const view = await client.tryFetchStatus()

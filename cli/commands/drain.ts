@@ -7,8 +7,8 @@ import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { formatCount } from '#util/format-count.ts'
 
 /** Returns why the node can't be stopped yet, or null if it can. */
-function findDrainBlocker({ members, fetching = [] }: Partial<ClusterView>, node: string): string | null {
-  const { users = 0, underReplicatedCarts = 0 } = members?.find((member) => member.node === node) ?? {}
+function findDrainBlocker({ members, fetching }: ClusterView, node: string): string | null {
+  const { users = 0, underReplicatedCarts = 0 } = members.find((member) => member.node === node) ?? {}
   if (users > 0) return `${node} still has ${formatCount(users, 'shopper')}`
   if (underReplicatedCarts > 0)
     return `${node} still has ${formatCount(underReplicatedCarts, 'under-replicated cart')}`

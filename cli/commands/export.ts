@@ -18,7 +18,6 @@ export const command = defineCommand({
     to: {
       value: 'FILE',
       help: 'write to FILE atomically (default: standard output)',
-      optional: true,
     },
   },
   async run({ flags, operands: [what = 'catalog'] }) {

@@ -113,9 +113,8 @@ function formatReport(report: ImportResponse, isDryRun: boolean): string {
 
 /** Returns a line that links to the progress page if the shop is copying imported images, or else no line. */
 async function describeCopying(client: ClusterClient): Promise<string[]> {
-  const options = { headers: client.adminHeaders() }
   // Ignore errors: the import has already succeeded, and this request only adds a hint.
-  const status = await client.getJson<CopyStatus>('/api/admin/remote-images', options).catch(() => null)
+  const status = await client.getAdmin<CopyStatus>('/api/admin/remote-images').catch(() => null)
   const page = `${client.url}/admin/images`
   if (status === null || status.state === 'idle') return []
   return [`images at other hosts are being copied in the background; see ${page}`]
@@ -137,53 +136,45 @@ export const command = defineCommand({
   operands: ['[FILE]'],
   flags: {
     ...clusterFlags,
-    format: { value: 'csv|jsonl', help: 'file format (default: from the file extension)', optional: true },
+    format: { value: 'csv|jsonl', help: 'file format (default: from the file extension)' },
     kind: {
       value: 'KIND',
       help: 'products, woocommerce, customers, redirects or subscribers (default: from the columns)',
-      optional: true,
     },
     columns: {
       value: 'FIELD=COLUMN,…',
       help: 'map fields to columns, by title or number, as in sku=Nr,price=3',
-      optional: true,
     },
-    sheet: { value: 'NAME', help: 'the sheet to read, if a workbook has several', optional: true },
+    sheet: { value: 'NAME', help: 'the sheet to read, if a workbook has several' },
     encoding: {
       value: 'NAME',
       help: 'the encoding of a file that is not UTF-8, such as windows-1252 (default: detected)',
-      optional: true,
     },
     'decimal-mark': {
       value: 'point|comma',
       help: "the decimal mark in a number such as 1.299 (default: from the file's other numbers)",
-      optional: true,
     },
     'date-order': {
       value: 'day-first|month-first',
       help: "the order in a date such as 05/04/2028 (default: from the file's other dates)",
-      optional: true,
     },
     language: {
       value: 'CODE',
       help: "the main language of a multilingual WooCommerce export (default: the shop's own)",
-      optional: true,
     },
     consent: {
       value: 'agreed|left|by-column',
       help: 'whether the subscribers in the file have agreed to get mail, or have left',
-      optional: true,
     },
-    wording: { value: 'TEXT', help: 'how the subscribers gave their consent', optional: true },
+    wording: { value: 'TEXT', help: 'how the subscribers gave their consent' },
     'dry-run': { help: 'show what would change, without changing it' },
     confirm: {
       value: 'ID',
       help: 'import what a dry run of the last 30 minutes showed, and skip whatever has changed since',
-      optional: true,
     },
     'delete-variants': { help: 'delete the variants of its products that the file does not name' },
     'link-images': { help: 'leave images at other hosts linked, instead of copying them' },
-    by: { value: 'NAME', help: 'author shown in the catalog history', optional: true },
+    by: { value: 'NAME', help: 'author shown in the catalog history' },
   },
   async run({ flags, operands: [path] }) {
     const { kind, columns, language, consent, wording, confirm, by } = flags

@@ -19,17 +19,21 @@ export const command = defineCommand({
   ],
   operands: [],
   flags: {
-    domain: { value: 'NAME', help: 'the shop’s name in DNS', schema: domainName, typed: true },
+    domain: {
+      value: 'NAME',
+      help: 'the shop’s name in DNS',
+      schema: domainName,
+      required: true,
+      typed: true,
+    },
     restore: {
       value: 'FILE_OR_URL',
       help: 'recovery file, backup file or s3:// URL to start from',
-      optional: true,
       typed: true,
     },
     'recovery-file': {
       value: 'FILE',
       help: 'the recovery file with the key and the settings, if --restore names a backup',
-      optional: true,
       typed: true,
     },
     ...restoreFlags,

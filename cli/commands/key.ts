@@ -20,7 +20,7 @@ const path = '/api/admin/keys'
 async function listKeys(client: ClusterClient): Promise<CommandResult> {
   // Checks that the server is a Souk node before sending it the token.
   await client.fetchStatus()
-  const { items } = await client.getJson<{ items: ApiKey[] }>(path, { headers: client.adminHeaders() })
+  const { items } = await client.getAdmin<{ items: ApiKey[] }>(path)
   const rows = items.map(({ name, role, by, lastUsedOn, ends }) => [
     name,
     role,
@@ -42,7 +42,7 @@ export const command = defineCommand({
   operands: ['[NAME]'],
   flags: {
     ...clusterFlags,
-    role: { value: 'ROLE', help: `the key’s role: ${roleNames}`, optional: true },
+    role: { value: 'ROLE', help: `the key’s role: ${roleNames}` },
     for: timeFlag('expire the key after TIME, such as 30d'),
     revoke: { help: 'revoke the key; takes effect on all nodes within a second', typed: true },
   },
@@ -58,12 +58,8 @@ export const command = defineCommand({
     }
     if (flags.role === null) throw new UsageError(`--role is missing: ${roleNames}`)
     const ends = flags.for === null ? null : new Date(Date.now() + flags.for).toISOString()
-    const response = await client.write(keyPath, {
-      method: 'PUT',
-      headers: { 'idempotency-key': randomUUID() },
-      body: JSON.stringify({ role: flags.role, ends }),
-    })
-    const saved = (await response.json()) as ApiKey
+    const headers = { 'idempotency-key': randomUUID() }
+    const saved = await client.writeJson<ApiKey>('PUT', keyPath, { role: flags.role, ends }, headers)
     return { json: saved, text: saved.key ?? `The API key ${name} now has the role ${saved.role}.` }
   },
 })

@@ -1,18 +1,14 @@
 import { defineCommand } from '#cli/command.ts'
 import { setCaller } from '#cli/local/caller.ts'
 import { commandNames, flags, readUsage } from '#cli/local/options.ts'
+import { mapValues } from '#util/objects.ts'
 
 /** `souk local`: the launcher, which runs a whole cluster on this machine. */
 export const command = defineCommand({
   summary: 'run a cluster with a sample shop on this machine',
   examples: ['souk local up 3', 'souk local kill primary', 'souk local down'],
   operands: [`[${commandNames.join('|')}]`, '[NODE]'],
-  flags: Object.fromEntries(
-    Object.entries(flags).map(([name, flag]) => [
-      name,
-      { ...flag, help: '', optional: true, typed: true } as const,
-    ]),
-  ),
+  flags: mapValues(flags, (flag) => ({ ...flag, help: '', typed: true }) as const),
   usage: readUsage,
   async run({ operands }) {
     const { runLauncher } = await import('#cli/local/launcher.ts')

@@ -9,7 +9,7 @@ export const command = defineCommand({
   flags: clusterFlags,
   async run({ flags, operands: [node = '', level = ''] }) {
     const path = `/api/admin/cluster/members/${encodeURIComponent(node)}/log-level`
-    await ClusterClient.fromFlags(flags).write(path, { method: 'PUT', body: JSON.stringify({ level }) })
+    await ClusterClient.fromFlags(flags).writeJson('PUT', path, { level })
     return { json: { node, level }, text: `${node} logs at level ${level}.` }
   },
 })

@@ -11,11 +11,8 @@ export const command = defineCommand({
   operands: ['[NODE]'],
   flags: clusterFlags,
   async run({ flags, operands: [node] }) {
-    const response = await ClusterClient.fromFlags(flags).write('/api/admin/cluster/primary', {
-      method: 'POST',
-      body: JSON.stringify(node === undefined ? {} : { node }),
-    })
-    const primary = (await response.json()) as { readonly node: string; readonly term: number }
+    const client = ClusterClient.fromFlags(flags)
+    const primary = await client.writeJson<{ node: string }>('POST', '/api/admin/cluster/primary', { node })
     return { json: primary, text: `${primary.node} is the primary.` }
   },
 })

@@ -16,14 +16,13 @@ export const command = defineCommand({
   examples: ['souk recover --data /var/lib/souk'],
   operands: [],
   flags: {
-    data: { value: 'DIR', help: 'data directory of the stopped node' },
+    data: { value: 'DIR', help: 'data directory of the stopped node', required: true },
     confirm: {
       value: 'TEXT',
       help: 'confirm that the shop continues from this node’s data',
-      optional: true,
       typed: true,
     },
-    'machine-id': { value: 'TEXT', help: 'the node’s --machine-id, if it has one', optional: true },
+    'machine-id': { value: 'TEXT', help: 'the node’s --machine-id, if it has one' },
     copy: restoreFlags.copy,
     force: restoreFlags.force,
     ...takeoverFlags,

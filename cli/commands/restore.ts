@@ -18,7 +18,7 @@ export const command = defineCommand({
   ],
   operands: ['FILE_OR_URL'],
   flags: {
-    data: { value: 'DIR', help: 'empty data directory for the first node', optional: true, typed: true },
+    data: { value: 'DIR', help: 'empty data directory for the first node', typed: true },
     ...restoreFlags,
     yes: { help: 'confirm that all changes after --to are lost', typed: true },
     ...takeoverFlags,

@@ -36,39 +36,20 @@ function formatStatus({ node, condition, members }: ClusterView): string {
   return [condition.sentence, ...troubles, '', ...table, `Reported by ${node}.`].join('\n')
 }
 
-function formatFaultTolerance({ faultTolerance }: Partial<ClusterView>): string {
-  return faultTolerance ? `\n${faultTolerance.sentence}` : ''
-}
-
-function formatCertificates({ certificate, aliases }: ClusterView): string {
-  return [certificate, ...aliases].map(formatCertificate).join('')
-}
-
-function formatCertificate(certificate: ClusterView['certificate']): string {
-  if (certificate?.state !== 'valid') return ''
+function formatCertificate(certificate: ClusterView['certificate']): string | null {
+  if (certificate?.state !== 'valid') return null
   const { names, expiresAt, renewsAt, source } = certificate
   const renewal =
     source === 'acme' && renewsAt !== null ? `, and is due for renewal on ${renewsAt.slice(0, 10)}` : ''
-  return `\nThe certificate for ${names.join(', ')} is valid until ${expiresAt?.slice(0, 10)}${renewal}.`
+  return `The certificate for ${names.join(', ')} is valid until ${expiresAt?.slice(0, 10)}${renewal}.`
 }
 
-function formatBackup({ backup, isCopy }: ClusterView): string {
-  if (backup === null && !isCopy)
-    return '\nThis shop has no continuous backup, because --backup-to is not set.'
-  if (!backup || backup.isBehind) return ''
-  if (backup.ageMs === null) return '\nNo copy in the bucket is known yet.'
+function formatBackup({ backup, isCopy }: ClusterView): string | null {
+  if (backup === null && !isCopy) return 'This shop has no continuous backup, because --backup-to is not set.'
+  if (!backup || backup.isBehind) return null
+  if (backup.ageMs === null) return 'No copy in the bucket is known yet.'
   const state = backup.lagMs === 0 ? 'no change is waiting' : 'newer changes are being uploaded'
-  return `\nThe newest copy in the bucket is ${formatDuration(backup.ageMs)} old; ${state}.`
-}
-
-function formatCopy({ isCopy }: Partial<ClusterView>): string {
-  return isCopy === true
-    ? '\nThis shop is a copy: it sends nothing, takes no online payments and writes no backups.'
-    : ''
-}
-
-function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
-  return upgrade?.sentence ? `\n${upgrade.sentence}` : ''
+  return `The newest copy in the bucket is ${formatDuration(backup.ageMs)} old; ${state}.`
 }
 
 /**
@@ -139,16 +120,15 @@ export const command = defineCommand({
       await explainStop()
       throw error
     })
-    const text = [
-      formatStatus,
-      formatFaultTolerance,
-      formatCopy,
-      formatUpgrade,
-      formatCertificates,
-      formatBackup,
+    const lines = [
+      formatStatus(view),
+      view.faultTolerance?.sentence,
+      view.isCopy && 'This shop is a copy: it sends nothing, takes no online payments and writes no backups.',
+      view.upgrade.sentence,
+      ...[view.certificate, ...view.aliases].map(formatCertificate),
+      formatBackup(view),
     ]
-      .map((format) => format(view))
-      .join('')
+    const text = lines.filter(Boolean).join('\n')
     return { json: view, text, exitCode: Number(flags.wait === null && view.condition.state !== 'well') }
   },
 })

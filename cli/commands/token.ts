@@ -39,9 +39,7 @@ export const command = defineCommand({
     }
     // Checks that the server is a Souk node before sending it the token.
     await client.fetchStatus()
-    const { items } = await client.getJson<{ items: JoinTokenResponse[] }>(joinTokensPath, {
-      headers: client.adminHeaders(),
-    })
+    const { items } = await client.getAdmin<{ items: JoinTokenResponse[] }>(joinTokensPath)
     if (given === undefined) {
       const rows = items.map(({ id, expiresAt, usedBy }) => [id, expiresAt, usedBy.join(', ')])
       return {

@@ -1,7 +1,6 @@
 import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import { UsageError } from '#server/flags/command-line.ts'
 
 /**
  * `souk upgrade`: shows the progress of a software upgrade, or finalizes it, which enables the new release's
@@ -22,9 +21,10 @@ export const command = defineCommand({
       const { upgrade } = await client.fetchStatus()
       return { json: upgrade, text: upgrade.sentence ?? 'This node is in no cluster.' }
     }
-    if (action !== 'finalize') throw new UsageError(`${action} is neither status nor finalize`)
-    const response = await client.write('/api/admin/cluster/upgrade-finalization', { method: 'POST' })
-    const upgrade = (await response.json()) as ClusterView['upgrade']
+    const upgrade = await client.writeJson<ClusterView['upgrade']>(
+      'POST',
+      '/api/admin/cluster/upgrade-finalization',
+    )
     return { json: upgrade, text: `${upgrade.sentence} The upgrade is finalized.` }
   },
 })

@@ -19,7 +19,6 @@ export const hostFlags = {
       .string()
       .transform((text) => text.split(','))
       .pipe(z.array(z.enum(checkNames, checkNames.join(', ')))),
-    optional: true,
     typed: true,
   },
   wait: { ...replicationWaitFlag('wait up to TIME until the node serves and has all data'), typed: true },
@@ -43,5 +42,5 @@ export type HostCall<Flags = unknown> = {
 export const settingFlags: object = Object.fromEntries(
   Object.entries(nodeFlags)
     .filter(([name]) => !['data', 'expect', 'shop', 'recovery-file', 'configure-socket'].includes(name))
-    .map(([name, flag]) => [name, { ...flag, optional: true }]),
+    .map(([name, flag]) => [name, { ...flag, required: false }]),
 )

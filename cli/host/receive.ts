@@ -11,7 +11,8 @@ import { getErrorMessage } from '#util/errors.ts'
 import { requestSizeBytesMax } from '#util/host-services.ts'
 import { tryParseJson } from '#util/json.ts'
 import { descending } from '#util/lists.ts'
-import { filterKeys } from '#util/objects.ts'
+import { filterKeys, mapValues } from '#util/objects.ts'
+import { readAtMost } from '#util/streams.ts'
 import { changeHost } from './change.ts'
 import { checkNames } from './flags.ts'
 import { Host, type Changes } from './host.ts'
@@ -28,11 +29,9 @@ const progressFilesMax = 20
 const undoLockWaitMs = 300_000
 
 async function readChange(input: Readable): Promise<Change> {
-  let bytes = Buffer.alloc(0)
-  for await (const chunk of addAbortSignal(AbortSignal.timeout(readTimeoutMs), input)) {
-    bytes = Buffer.concat([bytes, Buffer.from(chunk as Buffer)])
-    if (bytes.length > requestSizeBytesMax.configure) throw new CliError('the change is too large')
-  }
+  const chunks = addAbortSignal(AbortSignal.timeout(readTimeoutMs), input)
+  const bytes = await readAtMost(chunks, requestSizeBytesMax.configure)
+  if (bytes === null) throw new CliError('the change is too large')
   const { data } = changeSchema.safeParse(tryParseJson(bytes.toString()))
   // Report a fixed message, because the parser's own message could quote a secret.
   if (data === undefined) throw new CliError('the change is malformed')
@@ -44,18 +43,14 @@ async function readChange(input: Readable): Promise<Change> {
  * that all hosts share. None of those is a path that root would then read or write.
  */
 function accept({ settings }: Host, changes: Changes): Changes {
-  const entries = Object.entries(changes).map(([name, value]) => {
+  return mapValues(changes, (value, name) => {
     if (!isShared(name)) throw new CliError(`${JSON.stringify(name)} is not a shared setting of this release`)
     if (toFileName(name) === null && /\p{Cc}/u.test(value))
       throw new CliError(`${name} has a control character`)
     const own = settings[name] ?? ''
     // If this host listens on a specific IP address, keep that address and take only the new port.
-    return [
-      name,
-      value !== '' && isHostSpecific(name, own) ? withPortOf(splitHostPort(own).host, value) : value,
-    ]
+    return value !== '' && isHostSpecific(name, own) ? withPortOf(splitHostPort(own).host, value) : value
   })
-  return Object.fromEntries(entries) as Changes
 }
 
 function deleteOldProgress(directory: string): void {

@@ -62,10 +62,12 @@ export function toLocalUrl({ SOUK_ADMIN_HTTP, SOUK_HTTP }: Variables): string {
   return deriveNodeUrl(SOUK_ADMIN_HTTP || SOUK_HTTP || '[::]:8080', '127.0.0.1:0')
 }
 
-
 /** Returns the service's data directory. */
 export function readDataDirectory(): string {
-  return parseSettings(readIfPresent(`${configDirectory}/${settingsFileName}`))['SOUK_DATA'] ?? defaultDataDirectory
+  return (
+    parseSettings(readIfPresent(`${configDirectory}/${settingsFileName}`))['SOUK_DATA'] ??
+    defaultDataDirectory
+  )
 }
 
 /**

@@ -217,7 +217,7 @@ export async function down(options: Options): Promise<void> {
 
 /** Adds one node to a running cluster and waits until it is ready. */
 export async function add(options: Options): Promise<void> {
-  const directory = openCluster(options).directory
+  const { directory } = openCluster(options)
   const target = await withLock(directory, async () => {
     const { record: before } = openCluster(options)
     if (!listNodes(directory, before).some((other) => livePid(other) !== null)) {

@@ -4,8 +4,9 @@
  */
 
 import { execFileSync } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { getErrorCode, CliError } from '#cli/errors.ts'
+import { readIfPresent } from '#cli/host/settings-file.ts'
 import { waitUntil } from '#cli/wait.ts'
 import type { LocalNode } from './directory.ts'
 
@@ -49,7 +50,7 @@ function isNode(commandLine: string, node: LocalNode): boolean {
 }
 
 function readPid(node: LocalNode): number | null {
-  const text = readOrNull(node.pidFile)
+  const text = readIfPresent(node.pidFile, goneCodes)
   if (text === null) return null
   const pid = Number(text.trim())
   // Return 0, which matches no process, for a corrupt pid file. The node then counts as dead, not as never
@@ -58,7 +59,7 @@ function readPid(node: LocalNode): number | null {
 }
 
 function inspectWithProc(pid: number): ProcessInfo | null {
-  const commandLine = readOrNull(`/proc/${pid}/cmdline`)
+  const commandLine = readIfPresent(`/proc/${pid}/cmdline`, goneCodes)
   if (commandLine === null) return null
   const threads = threadStates(pid)
   if (threads.length === 0) return null
@@ -74,10 +75,12 @@ function threadStates(pid: number): string[] {
   try {
     threads = readdirSync(`/proc/${pid}/task`)
   } catch (error) {
-    if (isGone(error)) return []
+    if (goneCodes.includes(getErrorCode(error) ?? '')) return []
     throw error
   }
-  const stats = threads.flatMap((thread) => readOrNull(`/proc/${pid}/task/${thread}/stat`) ?? [])
+  const stats = threads.flatMap(
+    (thread) => readIfPresent(`/proc/${pid}/task/${thread}/stat`, goneCodes) ?? [],
+  )
   // The command name may contain parentheses and spaces, so the state is read after the last parenthesis.
   return stats.map((stat) => stat.charAt(stat.lastIndexOf(')') + 2))
 }
@@ -95,18 +98,8 @@ function inspectWithPs(pid: number): ProcessInfo | null {
   }
 }
 
-function isGone(error: unknown): boolean {
-  return ['ENOENT', 'ESRCH', 'ENOTDIR'].includes(getErrorCode(error) ?? '')
-}
-
-function readOrNull(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    if (isGone(error)) return null
-    throw error
-  }
-}
+/** The errors of a file in /proc whose process has ended. */
+const goneCodes = ['ENOENT', 'ESRCH', 'ENOTDIR']
 
 /** Sends a signal to the node's process. Returns false if it is not running. */
 export function signalNode(node: LocalNode, signal: NodeJS.Signals): boolean {

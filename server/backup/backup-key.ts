@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import { UsageError } from '#server/flags/command-line.ts'
 import { stripBom } from '#util/bom.ts'
 import { SoukError } from '#util/errors.ts'
+import type { Chunks } from '#util/streams.ts'
 import { Thread } from '#util/thread.ts'
 import type { AgeRequest } from './age-thread.ts'
 
@@ -33,8 +34,6 @@ const tagSizeBytes = 16
  * The thread exits after being idle for this long. It takes about 15 MiB, and an idle shop encrypts nothing.
  */
 const idleMs = 60_000
-
-type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
 /** Returns the text of a new key file. */
 export async function createBackupKey(): Promise<string> {
@@ -93,7 +92,7 @@ export class BackupKey {
    * Encrypts `pieces`, and yields the bytes of the age file.
    * @throws The error of `pieces`, or `storage-failed`.
    */
-  encrypt(pieces: Pieces): AsyncGenerator<Uint8Array> {
+  encrypt(pieces: Chunks): AsyncGenerator<Uint8Array> {
     return this.#transform('encrypt', pieces)
   }
 
@@ -102,11 +101,11 @@ export class BackupKey {
    * @throws The errors of `encrypt`, and `invalid-request` if the file is damaged or was encrypted with
    * another key.
    */
-  decrypt(pieces: Pieces): AsyncGenerator<Uint8Array> {
+  decrypt(pieces: Chunks): AsyncGenerator<Uint8Array> {
     return this.#transform('decrypt', pieces)
   }
 
-  async *#transform(operation: AgeRequest['operation'], pieces: Pieces): AsyncGenerator<Uint8Array> {
+  async *#transform(operation: AgeRequest['operation'], pieces: Chunks): AsyncGenerator<Uint8Array> {
     using running = this.#thread.acquire()
     const { worker, ended } = running
     // Remember an error of the input here, so that it can be rethrown unchanged. It would lose its class on

@@ -58,12 +58,8 @@ export function isRecoveryFile(path: string): boolean {
   if (path.startsWith('s3:')) return false
   if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return false
   const start = Buffer.alloc(256)
-  const descriptor = openSync(path, 'r')
-  try {
-    readSync(descriptor, start)
-  } finally {
-    closeSync(descriptor)
-  }
+  using files = new DisposableStack()
+  readSync(files.adopt(openSync(path, 'r'), closeSync), start)
   // Ignore leading whitespace, because an editor may have added a byte order mark or empty lines.
   return start.toString().trimStart().startsWith(title)
 }

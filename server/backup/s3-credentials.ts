@@ -1,5 +1,4 @@
-import { readFileSync } from 'node:fs'
-import { UsageError } from '#server/flags/command-line.ts'
+import { readFlagFile, UsageError } from '#server/flags/command-line.ts'
 import type { ByName } from '#util/objects.ts'
 
 /** An access key. Temporary ones have a `sessionToken`. */
@@ -31,15 +30,7 @@ function readProfile(text: string): Variables {
  */
 export function readS3Credentials(path: string | null, environment: Variables = process.env): S3Credentials {
   if (path === null) return toCredentials(environment, null)
-  let text: string
-  try {
-    text = readFileSync(path, 'utf8')
-  } catch (error) {
-    throw new UsageError(
-      `--s3-credentials-file: ${path} can't be read (${(error as NodeJS.ErrnoException).code})`,
-    )
-  }
-  return parseS3Credentials(text, path)
+  return parseS3Credentials(readFlagFile(path, '--s3-credentials-file'), path)
 }
 
 /** Parses the text of a credentials file. `path` is for the message. Throws like `readS3Credentials`. */

@@ -22,7 +22,6 @@ export const s3Flags = {
         'a URL such as https://s3.example, without credentials',
       )
       .transform((text) => text.replace(/\/$/, '')),
-    optional: true,
   },
   's3-region': {
     value: 'NAME',
@@ -30,19 +29,16 @@ export const s3Flags = {
       'region of the bucket (default: AWS_REGION, that of an Amazon or Backblaze endpoint, ' +
       'or else us-east-1)',
     schema: z.string().regex(/^[\w-]{1,64}$/, 'a name such as eu-central-1'),
-    optional: true,
   },
   's3-credentials-file': {
     value: 'FILE',
     help:
       'file with aws_access_key_id and aws_secret_access_key; ' +
       'SIGHUP reloads it (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)',
-    optional: true,
   },
   'backup-key-file': {
     value: 'FILE',
     help: 'the key that encrypts backups: a file of age-keygen, or the shop’s recovery file',
-    optional: true,
   },
 } as const satisfies FlagTable
 /** The values of `s3Flags`. */
@@ -53,13 +49,11 @@ export const backupFlags = {
   'backup-to': {
     value: 'DIR_OR_URL',
     help: 'where to back up continuously: s3://BUCKET/PREFIX, or a directory that all hosts share',
-    optional: true,
   },
   'backup-every': {
     value: 'TIME',
     help: 'how often to take a full or differential backup; the log is uploaded continuously (default 1h)',
     schema: duration,
-    optional: true,
   },
   'backup-keep': {
     value: 'N',
@@ -67,20 +61,17 @@ export const backupFlags = {
       'how many recent backups to keep, with the full backups and log that they need ' +
       `(default ${keepDefault})`,
     schema: wholeNumber(1, 100_000),
-    optional: true,
   },
   'backup-keep-days': {
     value: 'N',
     help: `for how many days to also keep each day’s first full backup (default ${keepDaysDefault})`,
     schema: wholeNumber(0, 3_650),
-    optional: true,
   },
   ...s3Flags,
   'recovery-file': {
     value: 'FILE',
     help:
       'the recovery file that `souk init` wrote; the dashboard reminds ' + 'the owner to store it elsewhere',
-    optional: true,
   },
 } as const satisfies FlagTable
 
@@ -102,12 +93,11 @@ const instant = z
 
 /** The flags that choose what to restore from a bucket. */
 export const restoreFlags = {
-  to: { value: 'TIME', help: `go back to ${timeHelp}`, schema: instant, optional: true, typed: true },
+  to: { value: 'TIME', help: `go back to ${timeHelp}`, schema: instant, typed: true },
   cluster: {
     value: 'ID',
     help: 'id of the cluster or forked history to restore, if several have written to the bucket',
     schema: z.string().regex(/^[0-9a-f]{8,32}$/, 'at least 8 digits of a cluster id'),
-    optional: true,
     typed: true,
   },
   'allow-incomplete': { help: 'restore what is intact if an object is missing or damaged', typed: true },
@@ -125,13 +115,11 @@ export const takeoverFlags = {
   'secret-file': {
     value: 'FILE',
     help: 'the shop’s cluster secret, needed to stop the old hosts',
-    optional: true,
   },
   'public-url': {
     value: 'URL',
     help: 'the shop’s URL, to check that it is down',
     schema: z.url(),
-    optional: true,
   },
 } as const satisfies FlagTable
 

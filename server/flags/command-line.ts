@@ -1,7 +1,9 @@
 /** Declarative command-line parsing. One flag table drives the parser, the help text and shell completion. */
 
+import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import type { z } from 'zod'
+import { getErrorMessage } from '#util/errors.ts'
 import type { ByName } from '#util/objects.ts'
 
 /** An invalid command line. The message is meant for the user. */
@@ -18,7 +20,8 @@ type Flag = {
   readonly value?: string
   readonly schema?: z.ZodType
   readonly fallback?: string
-  readonly optional?: true
+  /** The flag must be given. Any other flag without a `fallback` is null if it is omitted. */
+  readonly required?: boolean
   /** The short option's letter: `f` for `-f`. */
   readonly short?: string
   /** The flag must be typed on the command line: it has no environment variable. */
@@ -35,7 +38,7 @@ type ChoiceOf<Label extends string> = Label extends `${infer First}|${infer Rest
   : string
 type ValueOf<F extends Flag> = F extends { readonly value: infer Label extends string }
   ? | (F extends { readonly schema: infer Schema extends z.ZodType } ? z.output<Schema> : ChoiceOf<Label>)
-    | (F extends { readonly optional: true } ? null : never)
+    | (F extends { readonly required: true } | { readonly fallback: string } ? never : null)
   : boolean
 /** The parsed values of a flag table, with camelCase keys. An omitted optional flag is null. */
 export type FlagValues<Table extends FlagTable> = {
@@ -157,7 +160,7 @@ export function splitCommandLine<Table extends FlagSyntax>(
     return { values: Object.fromEntries(values) as RawFlags<Table>, positionals: parsed.positionals }
   } catch (error) {
     // Keep the first sentence only, dropping Node's advice about arguments that begin with a dash.
-    const [what = ''] = (error instanceof Error ? error.message : String(error)).split(/\. |\.?\n/)
+    const [what = ''] = getErrorMessage(error).split(/\. |\.?\n/)
     throw new UsageError(what, { cause: error })
   }
 }
@@ -183,10 +186,10 @@ function parseBoolean(name: string, given: RawValue, fromEnvironment: string | u
 }
 
 function readValue(name: string, flag: Flag, given: RawValue): unknown {
-  const { value = '', fallback, optional, schema } = flag
+  const { value = '', fallback, required, schema } = flag
   const raw = given === undefined || given === '' ? fallback : String(given)
   if (raw === undefined) {
-    if (optional === true) return null
+    if (!required) return null
     const other = flag.typed === true ? '' : ` (or ${environmentName(name)})`
     throw new UsageError(`--${name} ${value} is missing${other}`)
   }
@@ -208,4 +211,17 @@ export function formatFlagHelp(flags: FlagTable): string[] {
   })
   const width = Math.max(...rows.map(([left]) => left.length))
   return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}`)
+}
+
+/**
+ * Reads the file that a flag names. Errors never include its contents, which may be secret.
+ * @param subject what the error calls the file, such as `--secret-file`.
+ * @throws UsageError if the file can't be read.
+ */
+export function readFlagFile(path: string, subject: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    throw new UsageError(`${subject}: ${path} can't be read (${(error as NodeJS.ErrnoException).code})`)
+  }
 }

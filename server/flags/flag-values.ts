@@ -4,6 +4,8 @@ import { BlockList, isIP } from 'node:net'
 import { z } from 'zod'
 import type { Address } from '#node/core/network/address.ts'
 import { isReachable } from '#server/network/reachable.ts'
+import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
+import type { ByName } from '#util/objects.ts'
 
 /** `HOST:PORT`. An IPv6 address goes in brackets. */
 export const hostPort = z
@@ -22,12 +24,12 @@ export function joinHostPort(host: string, port: number): string {
   return `${isIP(host) === 6 ? `[${host}]` : host}:${port}`
 }
 
-const unitsMs: { readonly [unit: string]: number } = {
+const unitsMs: ByName<number> = {
   ms: 1,
   s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
+  m: minuteMs,
+  h: hourMs,
+  d: dayMs,
 }
 
 /** The longest duration that a flag accepts: 100 years, so that dates computed from it stay valid. */
@@ -38,7 +40,7 @@ export const duration = z
   .string()
   .regex(/^\d{1,9}(ms|s|m|h|d)$/, 'a duration such as 500ms, 2s, 10m or 1h')
   .transform((text) => Number.parseInt(text, 10) * (unitsMs[text.replace(/^\d+/, '')] ?? 1))
-  .refine((ms) => ms <= durationDaysMax * 86_400_000, `at most ${durationDaysMax}d`)
+  .refine((ms) => ms <= durationDaysMax * dayMs, `at most ${durationDaysMax}d`)
 
 /** Returns a schema for an integer from `min` to `max`, inclusive. */
 export const wholeNumber = (min: number, max: number) =>

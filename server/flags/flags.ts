@@ -34,40 +34,35 @@ export const nodeFlags = {
   name: {
     value: 'NAME',
     help: 'name of this node, unique in the cluster (default: the host’s name)',
-    optional: true,
   },
-  data: { value: 'DIR', help: 'directory of this node’s databases' },
+  data: { value: 'DIR', help: 'directory of this node’s databases', required: true },
   'machine-id': {
     value: 'TEXT',
     help:
       'id of this machine, to detect clones; a shop whose data moved to other ids takes no orders ' +
       '(default: the hardware’s UUID, if it can be read)',
     schema: z.string().min(1).max(200),
-    optional: true,
   },
-  http: { value: 'HOST:PORT', help: 'HTTP listen address', schema: hostPort },
+  http: { value: 'HOST:PORT', help: 'HTTP listen address', schema: hostPort, required: true },
   'admin-http': {
     value: 'HOST:PORT',
     help:
       'separate address for metrics, the console, the admin pages and their APIs, ' +
       'which --http then no longer serves',
     schema: hostPort,
-    optional: true,
   },
   shop: {
     value: 'HOST:PORT',
     help: 'additional storefront address, shared by all nodes on this machine that are given it',
     schema: hostPort,
-    optional: true,
   },
-  p2p: { value: 'HOST:PORT', help: 'listen address for other nodes', schema: hostPort },
+  p2p: { value: 'HOST:PORT', help: 'listen address for other nodes', schema: hostPort, required: true },
   'p2p-public': {
     value: 'HOST:PORT',
     help:
       'address at which other nodes reach this one (default: --p2p; ' +
       'if that is a wildcard, the --join entry with this host’s name, or else the host name)',
     schema: hostPort,
-    optional: true,
   },
   'node-url': {
     value: 'URL',
@@ -75,13 +70,11 @@ export const nodeFlags = {
       'URL of this node, for operators and for clients that can reach it directly ' +
       '(default: http://HOST:PORT of --admin-http, or else of --http)',
     schema: url,
-    optional: true,
   },
   'public-url': {
     value: 'URL',
     help: 'the shop’s base URL for absolute links, the same on all nodes; cookies are Secure if it is https',
     schema: url,
-    optional: true,
   },
   'admin-url': {
     value: 'URL',
@@ -89,7 +82,6 @@ export const nodeFlags = {
       'base URL of the admin at a host name of its own, such as https://admin.shop.example, ' +
       'so that storefront scripts can’t reach staff sessions; the same on all nodes',
     schema: url,
-    optional: true,
   },
   ...httpsFlags,
   'smtp-url': {
@@ -97,24 +89,20 @@ export const nodeFlags = {
     help:
       'SMTP server for the shop’s e-mails: smtp://USER:PASSWORD@HOST:587, or smtps://; ' +
       'other users can see a command line, so prefer the variable or the file',
-    optional: true,
   },
   'smtp-url-file': {
     value: 'FILE',
     help: 'file with the --smtp-url, or empty for none; SIGHUP reloads it',
-    optional: true,
   },
   'heartbeat-url': {
     value: 'URL',
     help:
       'URL of a monitor, which one node requests every minute; other users can see ' +
       'a command line, so prefer the variable or the file',
-    optional: true,
   },
   'heartbeat-url-file': {
     value: 'FILE',
     help: 'file with the --heartbeat-url, or empty for none; SIGHUP reloads it',
-    optional: true,
   },
   'alert-after': {
     value: 'TIME',
@@ -126,7 +114,6 @@ export const nodeFlags = {
   extension: {
     value: 'FILE[,…]',
     help: 'a .ts or .js module that extends the shop, the same on all nodes; it is trusted code',
-    optional: true,
   },
   'stop-delay': {
     value: 'TIME',
@@ -138,7 +125,6 @@ export const nodeFlags = {
     value: 'CIDR[,…]',
     help: 'reverse proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted',
     schema: trustedProxies,
-    optional: true,
   },
   'shoppers-per-address': {
     value: 'N',
@@ -158,14 +144,12 @@ export const nodeFlags = {
     value: 'URL[,…]',
     help: 'origins allowed to call the store API with tokens (CORS); never the admin API',
     schema: origins,
-    optional: true,
   },
-  'secret-file': { value: 'FILE', help: 'cluster secret: one KEYID:BASE64KEY per line' },
-  'admin-token-file': { value: 'FILE', help: 'administrator token' },
+  'secret-file': { value: 'FILE', help: 'cluster secret: one KEYID:BASE64KEY per line', required: true },
+  'admin-token-file': { value: 'FILE', help: 'administrator token', required: true },
   join: {
     value: 'HOST:PORT[,…]',
     help: 'p2p addresses of all nodes; may include this node, and a host name may resolve to several nodes',
-    optional: true,
   },
   expect: {
     value: 'N',
@@ -175,7 +159,6 @@ export const nodeFlags = {
       'With 1, a node that lost its disk bootstraps an empty shop, ' +
       'so remove the flag once the cluster exists',
     schema: wholeNumber(1, 1_000),
-    optional: true,
   },
   capacity: {
     value: 'N',
@@ -190,7 +173,6 @@ export const nodeFlags = {
     value: 'NAME',
     help: 'data center or rack of this node; cart replicas and voters are spread across zones',
     schema: zoneSchema,
-    optional: true,
   },
   currency: {
     value: 'CODE',
@@ -198,7 +180,6 @@ export const nodeFlags = {
       'the shop’s currency (ISO 4217), fixed at bootstrap; a node with a different one is rejected ' +
       `(default: the shop’s, or ${defaultCurrencyCode} for a new shop)`,
     schema: currencySchema,
-    optional: true,
   },
   'server-set-size': {
     value: 'N',
@@ -240,7 +221,6 @@ export const nodeFlags = {
     value: 'TIME',
     help: 'Raft heartbeat interval (default: 200ms, or a third of --election-timeout-min if that is less)',
     schema: duration,
-    optional: true,
   },
   'election-timeout-min': {
     value: 'TIME',
@@ -264,16 +244,13 @@ export const nodeFlags = {
   'configure-socket': {
     value: 'PATH',
     help: 'set by the systemd service: socket that receives `souk configure` changes from other hosts',
-    optional: true,
   },
   'not-eligible': { help: 'never become a voter' },
   'log-level': { value: 'debug|info|warn|error', help: 'log level', fallback: 'info' },
   'log-level-file': {
     value: 'FILE',
     help: 'file that overrides --log-level; SIGHUP reloads it and the secret files',
-    optional: true,
   },
-  
 } as const satisfies FlagTable
 
 type ParsedFlags = FlagValues<typeof nodeFlags>

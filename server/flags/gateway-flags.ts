@@ -8,29 +8,24 @@ export const gatewayFlags = {
   'stripe-key-file': {
     value: 'FILE',
     help: 'Stripe’s secret key, the same on all nodes; enables payments through Stripe Checkout',
-    optional: true,
   },
   'stripe-webhook-secret-file': {
     value: 'FILE',
     help: 'signing secret of Stripe’s webhook; without it, the primary finds payments by polling',
-    optional: true,
   },
   'stripe-api-url': {
     value: 'URL',
     help: 'for tests only: a server that stands in for api.stripe.com, and gets the key',
     schema: url,
-    optional: true,
   },
   'paypal-credentials-file': {
     value: 'FILE',
     help: 'lines mode=, client-id=, secret= and optionally webhook-id=; enables payments through PayPal',
-    optional: true,
   },
   'paypal-api-url': {
     value: 'URL',
     help: 'for tests only: a server that stands in for PayPal’s API, and gets the credentials',
     schema: url,
-    optional: true,
   },
 } as const satisfies FlagTable
 

@@ -31,13 +31,11 @@ export const httpsFlags = {
       'public HTTPS address for the domain of --public-url, usually [::]:443; ' +
       'it is closed while this node can’t serve',
     schema: fixedPort,
-    optional: true,
   },
   'http-redirect': {
     value: 'HOST:PORT',
     help: 'public HTTP address, usually [::]:80, which answers ACME challenges and redirects to --public-url',
     schema: fixedPort,
-    optional: true,
   },
   alias: {
     value: 'NAME[,…]',
@@ -45,7 +43,6 @@ export const httpsFlags = {
       'other names of the shop, such as that with www, which get ' +
       'certificates and redirect to --public-url',
     schema: commaSeparated.pipe(z.array(domainName).max(aliasesMax, `at most ${aliasesMax} names`)),
-    optional: true,
   },
   'acme-url': {
     value: 'URL',
@@ -56,27 +53,23 @@ export const httpsFlags = {
         (text) => /^https:\/\/[^\s@]{1,500}$/.test(text) && URL.canParse(text),
         `a URL such as ${letsEncryptUrl}`,
       ),
-    optional: true,
   },
   'acme-email': {
     value: 'ADDRESS',
     help: "contact address for the certificate authority; Let's Encrypt sends it no warnings",
     schema: z.email('an e-mail address'),
-    optional: true,
   },
   'tls-cert-file': {
     value: 'FILE',
     help: 'your own certificate chain (PEM), instead of ACME; SIGHUP reloads it',
-    optional: true,
   },
-  'tls-key-file': { value: 'FILE', help: 'private key (PEM) of --tls-cert-file', optional: true },
+  'tls-key-file': { value: 'FILE', help: 'private key (PEM) of --tls-cert-file' },
   'public-paths': {
     value: 'PATH[,…]',
     help: 'which of /cluster, /metrics and /docs need no login or API key at --https (default: none)',
     schema: commaSeparated.pipe(
       z.array(z.enum(['/cluster', '/metrics', '/docs'], '/cluster, /metrics or /docs, separated by commas')),
     ),
-    optional: true,
   },
 } as const satisfies FlagTable
 

@@ -4,7 +4,7 @@ import { environmentName, type Variables } from '#server/flags/command-line.ts'
 import { splitHostPort } from '#server/flags/flag-values.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { isWildcard } from '#server/network/reachable.ts'
-import { filterKeys } from '#util/objects.ts'
+import { filterKeys, mapValues } from '#util/objects.ts'
 
 /** The flags that are specific to one host, and so are not shared with other hosts. */
 const ownFlags: readonly string[] = [
@@ -60,11 +60,9 @@ export function isHostSpecific(variable: string, value: string): boolean {
  * address keeps only its port.
  */
 export function toPortable(variables: Variables): Variables {
-  const entries = Object.entries(filterKeys(variables, isShared)).map(([name, value]) => [
-    name,
+  return mapValues(filterKeys(variables, isShared), (value, name) =>
     isHostSpecific(name, value) ? `${listenHosts.get(name)}:${splitHostPort(value).port}` : value,
-  ])
-  return Object.fromEntries(entries) as Variables
+  )
 }
 
 /**
@@ -88,10 +86,8 @@ export function toFileName(variable: string): string | null {
  * are left alone.
  */
 export function mapFiles(variables: Variables, replace: (value: string, name: string) => string): Variables {
-  return Object.fromEntries(
-    Object.entries(variables).map(([variable, value]) => {
-      const name = toFileName(variable)
-      return [variable, name === null || value === '' ? value : replace(value, name)]
-    }),
-  )
+  return mapValues(variables, (value, variable) => {
+    const name = toFileName(variable)
+    return name === null || value === '' ? value : replace(value, name)
+  })
 }

@@ -38,8 +38,8 @@ export function readOwnCertificate(
   const { files, name, otherNames } = config
   const refuse = (why: string) =>
     new UsageError(`--tls-cert-file ${files.chain}, --tls-key-file ${files.key}: ${why}`)
-  const chain = readFile(files.chain, 'tls-cert-file')
-  const key = readFile(files.key, 'tls-key-file')
+  const chain = readFile(files.chain, '--tls-cert-file')
+  const key = readFile(files.key, '--tls-key-file')
   try {
     const certificate = parseCertificate(chain, key, name)
     for (const other of otherNames) parseCertificate(chain, key, other)

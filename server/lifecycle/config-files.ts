@@ -1,11 +1,10 @@
 /** Reads and validates the files that a node's flags name. */
 
-import { readFileSync } from 'node:fs'
 import { isSessionToken } from '#http/core/auth/tokens.ts'
 import type { SmtpClient } from '#node/shop/mail/port.ts'
 import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
 import { readBackupKey } from '#server/backup/backup-key.ts'
-import { UsageError } from '#server/flags/command-line.ts'
+import { readFlagFile, UsageError } from '#server/flags/command-line.ts'
 import type { NodeFlags } from '#server/flags/flags.ts'
 import { readOwnCertificate } from '#server/https/https.ts'
 import { createSmtpClient } from '#server/mail/smtp-client.ts'
@@ -17,18 +16,8 @@ import { logLevels, type LogLevel } from '#util/log-level.ts'
 /** Minimum length of the admin token. A shorter one could be guessed. */
 const adminTokenLengthMin = 16
 
-/** Reads the file that a flag names. Errors never include its contents, which may be secret. */
-function readFile(path: string, flag: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    const { code = 'unknown error' } = error as NodeJS.ErrnoException
-    throw new UsageError(`--${flag}: ${path} can't be read (${code})`)
-  }
-}
-
 function readAdminToken(path: string): string {
-  const token = readFile(path, 'admin-token-file').trim()
+  const token = readFlagFile(path, '--admin-token-file').trim()
   if (token.length < adminTokenLengthMin) {
     throw new UsageError(`--admin-token-file: ${path} holds fewer than ${adminTokenLengthMin} characters`)
   }
@@ -37,7 +26,7 @@ function readAdminToken(path: string): string {
 }
 
 function readLogLevel(path: string): LogLevel {
-  const text = readFile(path, 'log-level-file').trim()
+  const text = readFlagFile(path, '--log-level-file').trim()
   const level = logLevels.find((known) => known === text)
   if (level === undefined)
     throw new UsageError(`--log-level-file: ${path} holds none of ${logLevels.join(', ')}`)
@@ -45,14 +34,12 @@ function readLogLevel(path: string): LogLevel {
 }
 
 function loadSmtpClient({ smtpUrl, smtpUrlFile }: NodeFlags): SmtpClient | null {
-  const flag = smtpUrlFile === null ? 'smtp-url' : 'smtp-url-file'
-  const url = (smtpUrlFile === null ? (smtpUrl ?? '') : readFile(smtpUrlFile, flag)).trim()
+  const [url, flag] = readUrl('smtp-url', smtpUrl, smtpUrlFile)
   return url === '' ? null : createSmtpClient(parseSmtpUrl(url, flag))
 }
 
 function readHeartbeatUrl({ heartbeatUrl, heartbeatUrlFile }: NodeFlags): string | null {
-  const flag = heartbeatUrlFile === null ? 'heartbeat-url' : 'heartbeat-url-file'
-  const text = (heartbeatUrlFile === null ? (heartbeatUrl ?? '') : readFile(heartbeatUrlFile, flag)).trim()
+  const [text, flag] = readUrl('heartbeat-url', heartbeatUrl, heartbeatUrlFile)
   if (text === '') return null
   if (!/^https?:\/\/\S+$/.test(text) || !URL.canParse(text))
     throw new UsageError(`--${flag}: a URL such as https://monitor.example/ping/TOKEN`)
@@ -71,12 +58,18 @@ export function readReloadableConfig(
   // reports an invalid key before it can make the restart fail.
   readBackupKey(flags.backupKeyFile)
   return {
-    keyring: new Keyring(readFile(flags.secretFile, 'secret-file')),
+    keyring: new Keyring(readFlagFile(flags.secretFile, '--secret-file')),
     adminToken: readAdminToken(flags.adminTokenFile),
     gatewaySecrets: readGatewaySecrets(gateways),
     logLevel: flags.logLevelFile === null ? flags.logLevel : readLogLevel(flags.logLevelFile),
-    certificate: readOwnCertificate(flags.https, readFile),
+    certificate: readOwnCertificate(flags.https, readFlagFile),
     smtp: loadSmtpClient(flags),
     heartbeatUrl: readHeartbeatUrl(flags),
   }
+}
+
+/** Returns a secret URL from its flag or from the flag's file, with the name of the flag that gave it. */
+function readUrl(name: string, given: string | null, path: string | null): [url: string, flag: string] {
+  if (path === null) return [given?.trim() ?? '', name]
+  return [readFlagFile(path, `--${name}-file`).trim(), `${name}-file`]
 }

@@ -1,6 +1,7 @@
 /** The two ways in which a node process ends: a graceful shutdown, or an exit after a failure. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { getErrorMessage } from '#util/errors.ts'
 import type { ProcessLog } from '#util/log-level.ts'
 import { exitProcess } from '#util/thread.ts'
 import type { ProcessParts } from './context.ts'
@@ -59,8 +60,10 @@ export class Shutdown {
 
 /** Logs the error and exits. A node that violated an invariant or lost its disk must stop serving. */
 export function fail(logger: ProcessLog, error: unknown, what: string): never {
-  const reason = error instanceof Error ? error.message : String(error)
-  logger.error({ reason, stack: error instanceof Error ? error.stack : undefined }, what)
+  logger.error(
+    { reason: getErrorMessage(error), stack: error instanceof Error ? error.stack : undefined },
+    what,
+  )
   exitProcess(exitFailed)
 }
 

@@ -1,14 +1,14 @@
 /** Connects gateways to their secret files, the network and the clock. */
 
-import { readFileSync } from 'node:fs'
 import { checkGateway, type CheckOptions, type CheckStep } from '#node/shop/payments/check.ts'
 import type { GatewayDefinition, GatewayHost, GatewayRequest } from '#node/shop/payments/gateway.ts'
 import { findDefinitionProblem, GuardedGateway, type GatewayEnvironment } from '#node/shop/payments/guard.ts'
 import { getFailure, type GatewayPort } from '#node/shop/payments/port.ts'
-import { UsageError } from '#server/flags/command-line.ts'
+import { readFlagFile, UsageError } from '#server/flags/command-line.ts'
 import type { GatewayFlags } from '#server/flags/gateway-flags.ts'
 import { systemClock } from '#server/runtime/system.ts'
 import { initialCurrency } from '#util/currencies.ts'
+import { mapValues } from '#util/objects.ts'
 import { readAtMost } from '#util/streams.ts'
 import { definePayPal } from './paypal.ts'
 import { defineStripe, toServerConfig } from './stripe.ts'
@@ -66,15 +66,7 @@ function createEnvironment(currencyCode: string | null): GatewayEnvironment {
 }
 
 function readFiles({ id, secretFiles = {} }: GatewayDefinition): GatewayHost['secrets'] {
-  const entries = Object.entries(secretFiles).map(([name, path]) => {
-    try {
-      return [name, readFileSync(path, 'utf8').trim()] as const
-    } catch (error) {
-      const { code = 'unknown error' } = error as NodeJS.ErrnoException
-      throw new UsageError(`gateway ${id}, ${name}: ${path} can't be read (${code})`)
-    }
-  })
-  return Object.fromEntries(entries)
+  return mapValues(secretFiles, (path, name) => readFlagFile(path, `gateway ${id}, ${name}`).trim())
 }
 
 /**

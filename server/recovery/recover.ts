@@ -16,7 +16,7 @@ import type { ShopTimeline } from '#node/shop/events/timeline.ts'
 import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
 import { recoverStock } from '#node/shop/stock/recovery.ts'
 import type { Logger, Random } from '#util/clock.ts'
-import { SoukError, StorageError, assert, isSoukError } from '#util/errors.ts'
+import { assert, hasErrorCode, isSoukError, SoukError, StorageError } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
 import { Metrics } from '#util/metrics.ts'
@@ -348,7 +348,7 @@ export async function runRecovery(
       listNextSteps(stores, marker)
     )
   } catch (error) {
-    if (error instanceof SoukError && error.code === 'disk-full')
+    if (hasErrorCode(error, 'disk-full'))
       throw new StorageError(
         'recovery',
         'the disk is full; make space and repeat the command: it resumes where it stopped',

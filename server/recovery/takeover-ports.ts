@@ -1,12 +1,11 @@
 /** Connects a takeover to the real network, the secret's file and the terminal. */
 
-import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Bucket } from '#node/ops/backup/bucket/port.ts'
 import type { TakeoverPorts } from '#node/ops/backup/history/takeover.ts'
 import { isRecoveryFile, readRecoveryFile } from '#server/backup/recovery-file.ts'
 import type { takeoverFlags } from '#server/flags/backup-flags.ts'
-import { UsageError, type FlagValues } from '#server/flags/command-line.ts'
+import { type FlagValues, readFlagFile } from '#server/flags/command-line.ts'
 import { systemRandom } from '#server/runtime/system.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
 
@@ -33,14 +32,6 @@ async function isServedByNode(url: string): Promise<boolean> {
   }
 }
 
-function readSecret(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    throw new UsageError(`--secret-file: ${(error as Error).message}`)
-  }
-}
-
 /**
  * Returns what `souk restore --take-over` and `souk recover` need to find and stop the old shop. The shop's
  * secret and URL come from `source` if it is a recovery file, and otherwise from the flags.
@@ -53,7 +44,9 @@ export function createTakeoverPorts(
   isListening: TakeoverPorts['isListening'],
 ): TakeoverPorts {
   const settings = source !== null && isRecoveryFile(source) ? readRecoveryFile(source) : {}
-  const secret = settings['SOUK_SECRET_FILE'] ?? (flags.secretFile ? readSecret(flags.secretFile) : null)
+  const secret =
+    settings['SOUK_SECRET_FILE'] ??
+    (flags.secretFile ? readFlagFile(flags.secretFile, '--secret-file') : null)
   const url = settings['SOUK_PUBLIC_URL'] ?? flags.publicUrl ?? null
   return {
     bucket,

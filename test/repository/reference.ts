@@ -8,7 +8,7 @@ import { loadCommands } from '#cli/commands.ts'
 import { readUsage } from '#cli/local/options.ts'
 import { coreCounters } from '#node/core/metrics.ts'
 import type { Module } from '#node/core/module.ts'
-import { type FlagTable } from '#server/flags/command-line.ts'
+import type { FlagTable } from '#server/flags/command-line.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { application } from '#server/modules.ts'
 import { Metrics } from '#util/metrics.ts'
@@ -47,9 +47,8 @@ function formatPage(title: string, blocks: readonly string[]): string {
 
 function formatFlags(flags: readonly (readonly [string, FlagTable[string]])[]): string {
   return formatList(
-    flags.map(([name, { value, help, fallback, optional }]) => {
-      const isRequired = value !== undefined && fallback === undefined && optional !== true
-      const note = isRequired ? ' (required)' : fallback === undefined ? '' : ` (default ${fallback})`
+    flags.map(([name, { value, help, fallback, required }]) => {
+      const note = required ? ' (required)' : fallback === undefined ? '' : ` (default ${fallback})`
       return `\`--${name}${value === undefined ? '' : ` ${value}`}\`: ${markFlags(help)}${note}`
     }),
   )

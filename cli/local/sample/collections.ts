@@ -70,8 +70,8 @@ export const sampleHome = {
  * @throws CliError
  */
 export async function addSampleCollections(client: ClusterClient): Promise<void> {
-  const put = async (path: string, body: object): Promise<Response> =>
-    await client.write(`/api/admin/${path}`, { method: 'PUT', headers: {}, body: JSON.stringify(body) })
+  const put = (path: string, body: object): Promise<unknown> =>
+    client.writeJson('PUT', `/api/admin/${path}`, body)
   for (const [handle, collection] of Object.entries(sampleCollections))
     await put(`collections/${handle}`, collection)
   await put(`discounts/${samplePromotionCode}`, samplePromotion)

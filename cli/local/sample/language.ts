@@ -37,27 +37,26 @@ function readFrench(): (source: string) => string | null {
  * @throws CliError
  */
 export async function addSampleLanguage(
-  client: Pick<ClusterClient, 'getJson' | 'write' | 'adminHeaders'>,
+  client: Pick<ClusterClient, 'getAdmin' | 'writeJson'>,
 ): Promise<void> {
-  const get = <Body>(path: string) => client.getJson<Body>(`/api/${path}`, { headers: client.adminHeaders() })
-  const write = (method: string, path: string, body: object) =>
-    client.write(`/api/admin/${path}`, { method, headers: {}, body: JSON.stringify(body) })
-
-  const [own] = (await get<{ items: { locale: string }[] }>('languages')).items
+  const [own] = (await client.getAdmin<{ items: { locale: string }[] }>('/api/languages')).items
   const locale = own?.locale.startsWith('fr') === true ? 'en' : 'fr'
-  const { languages } = await get<{ languages: { locale: string }[] }>('admin/languages')
+  const { languages } = await client.getAdmin<{ languages: { locale: string }[] }>('/api/admin/languages')
   if (languages.some((language) => language.locale !== locale)) return
   const save = async (isPublished: boolean): Promise<void> => {
-    const current = await get<object>('admin/languages')
-    await write('PUT', 'languages', { ...current, languages: [{ locale, isPublished }] })
+    const current = await client.getAdmin<object>('/api/admin/languages')
+    await client.writeJson('PUT', '/api/admin/languages', {
+      ...current,
+      languages: [{ locale, isPublished }],
+    })
   }
   if (languages.length === 0) await save(false)
 
-  const path = `languages/${locale}/texts`
+  const path = `/api/admin/languages/${locale}/texts`
   const texts: Text[] = []
   for (let cursor: string | null = '0'; cursor !== null;) {
-    const page: { items: Text[]; next: string | null } = await get(
-      `admin/${path}?state=missing&limit=200&cursor=${cursor}`,
+    const page: { items: Text[]; next: string | null } = await client.getAdmin(
+      `${path}?state=missing&limit=200&cursor=${cursor}`,
     )
     texts.push(...page.items)
     cursor = page.next
@@ -68,7 +67,7 @@ export async function addSampleLanguage(
     return french === null ? [] : { source, context, translation: locale === 'fr' ? french : source }
   })
   for (let first = 0; first < items.length; first += itemsMax)
-    await write('PATCH', path, { items: items.slice(first, first + itemsMax) })
+    await client.writeJson('PATCH', path, { items: items.slice(first, first + itemsMax) })
   if (!texts.some(({ place }) => place.startsWith('pages/'))) await save(true)
-  await write('POST', 'sample', { languages: [locale] })
+  await client.writeJson('POST', '/api/admin/sample', { languages: [locale] })
 }

@@ -8,14 +8,12 @@ import type { ClusterClient } from '#cli/client.ts'
 import { sampleCollections, samplePromotionCode } from './collections.ts'
 import { readSampleCatalog, sampleCode, sampleName } from './shop.ts'
 
-async function mark(client: ClusterClient, selection: object): Promise<void> {
-  await client.write('/api/admin/sample', { method: 'POST', body: JSON.stringify(selection) })
-}
-
 /** Marks the sample products as sample data. Call it right after their import. @throws CliError */
 export async function markSampleProducts(client: ClusterClient): Promise<void> {
   const rows: { Handle: string }[] = parse(readSampleCatalog(2), { columns: true })
-  await mark(client, { products: [...new Set(rows.map((row) => row.Handle))] })
+  await client.writeJson('POST', '/api/admin/sample', {
+    products: [...new Set(rows.map((row) => row.Handle))],
+  })
 }
 
 /**
@@ -27,10 +25,8 @@ export async function markSampleProducts(client: ClusterClient): Promise<void> {
  */
 export async function markSampleSettings(client: ClusterClient): Promise<void> {
   const isSample = async (path: string): Promise<boolean> =>
-    JSON.stringify(await client.getJson(`/api/admin/${path}`, { headers: client.adminHeaders() })).includes(
-      sampleName,
-    )
-  await mark(client, {
+    JSON.stringify(await client.getAdmin(`/api/admin/${path}`)).includes(sampleName)
+  await client.writeJson('POST', '/api/admin/sample', {
     discounts: [sampleCode, samplePromotionCode],
     collections: Object.keys(sampleCollections),
     settings: [

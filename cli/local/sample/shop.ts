@@ -129,11 +129,10 @@ export async function importSampleCatalog(client: ClusterClient, currency: strin
  * @throws CliError
  */
 export async function addSampleCheckout(client: ClusterClient): Promise<void> {
-  const admin = { headers: client.adminHeaders() }
   const list = async <Item>(path: string): Promise<Item[]> =>
-    (await client.getJson<{ items: Item[] }>(`/api/admin/${path}`, admin)).items
-  const write = async (method: string, path: string, body: object, headers = {}): Promise<Response> =>
-    await client.write(`/api/admin/${path}`, { method, headers, body: JSON.stringify(body) })
+    (await client.getAdmin<{ items: Item[] }>(`/api/admin/${path}`)).items
+  const write = (method: string, path: string, body: object, headers = {}): Promise<unknown> =>
+    client.writeJson(method, `/api/admin/${path}`, body, headers)
 
   const price = (await list<{ variants: { price: Money }[] }>('products?limit=1'))[0]?.variants[0]?.price
   if (price === undefined) return
@@ -143,7 +142,7 @@ export async function addSampleCheckout(client: ClusterClient): Promise<void> {
     .map(([sku, quantity]) => ({ sku, quantity, expectedQuantity: null }))
   if (changes.length > 0) await write('POST', 'stock', { changes }, { 'idempotency-key': 'sample-stock' })
   const initialize = async (path: string, body: object): Promise<void> => {
-    const current = await client.getStream(`/api/admin/${path}`, admin)
+    const current = await client.getStream(`/api/admin/${path}`, { headers: client.adminHeaders() })
     await current.body?.cancel()
     const unset = '"0"'
     if (current.headers.get('etag') === unset) await write('PUT', path, body, { 'if-match': unset })

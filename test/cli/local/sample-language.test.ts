@@ -17,10 +17,9 @@ async function send(app: TestNode, method: string, path: string, json?: object) 
 
 async function addLanguage(app: TestNode): Promise<void> {
   await addSampleLanguage({
-    adminHeaders: () => asAdmin,
-    getJson: async <Body>(path: string) => (await send(app, 'GET', path)) as Body,
-    write: async (path, { method = 'POST', body }) =>
-      Response.json(await send(app, method, path, JSON.parse(body as string) as object)),
+    getAdmin: async <Body>(path: string) => (await send(app, 'GET', path)) as Body,
+    writeJson: async <Body>(method: string, path: string, body?: object) =>
+      (await send(app, method, path, body)) as Body,
   })
 }
 

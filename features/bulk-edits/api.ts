@@ -12,7 +12,7 @@ export const bulkRoutes = [
     headers: changeHeaders,
     body: bulkBody,
     bodySizeBytesMax: largeJsonSizeBytesMax,
-    responses: { 200: bulkResponse },
+    response: bulkResponse,
     problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
     handler: async ({ shop, context, staff, query, body }) => {
       const options = { dryRun: query.dryRun === true, key: idempotencyKey(context), by: staff.name }

@@ -106,7 +106,7 @@ export const customerRoutes = [
   administrator('customers:read').get('/api/admin/customers', {
     summary: 'List the customers with an order, latest order first, and then the other accounts',
     query: customersQuery,
-    responses: { 200: createListSchema(customerResponse) },
+    response: createListSchema(customerResponse),
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, query }) => {
       const { items, next } = await customersOf(shop).list(omitUndefined(query))
@@ -115,7 +115,7 @@ export const customerRoutes = [
   }),
   administrator('customers:read').get('/api/admin/customers/{id}', {
     summary: 'Get the customer of an order or an account. GET /api/admin/orders?email= lists the orders',
-    responses: { 200: customerResponse },
+    response: customerResponse,
     problems: ['not-found', 'no-primary', 'overloaded'],
     handler: async ({ shop, context }) => {
       const customer = await customersOf(shop).get(pathParameter(context, 'id'))
@@ -133,7 +133,7 @@ export const customerRoutes = [
     summary:
       'List what extensions store about an email address, also those that were removed. Changes nothing',
     body: recordsBody,
-    responses: { 200: recordsResponse },
+    response: recordsResponse,
     problems: ['no-primary'],
     handler: ({ shop, body }) => readRecords(shop, body.email, body.cursor),
   }),

@@ -21,7 +21,7 @@ export const customersFeature = defineFeature({
   needs: [accountsFeature, addressesFeature, dashboardFeature, ordersFeature, subscribersFeature],
   routes: [customerRoutes, customerPages, noteRoutes, verificationRoutes],
   menu: [{ section: 'customers', position: 10, href: '/admin/customers', label: msg('Customers') }],
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],
   mails: [verificationMail],
   fills: [
     accountOrdersBlocks.fill({ render: verificationOffer }),

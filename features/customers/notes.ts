@@ -132,14 +132,15 @@ function createRoutes(kind: Kind) {
       summary: `Add a note on ${noun}. Only staff see it, and an erasure deletes it`,
       headers: changeHeaders,
       body: noteBody,
-      responses: { 201: noteResponse.pick({ id: true }) },
+      status: 201,
+      response: noteResponse.pick({ id: true }),
       handler: async (request) => ({
         id: await add(request, kind, request.body.text, idempotencyKey(request.context)),
       }),
     }),
     administrator(permission).delete(`/api/admin/${kind}/{id}/notes/{note}`, {
       summary: `Delete a note on ${noun}. A packer can delete only their own`,
-      responses: { 204: 'Deleted' },
+      response: 'Deleted',
       handler: (request) => remove(request, kind),
     }),
   ]
@@ -149,7 +150,7 @@ function createRoutes(kind: Kind) {
 export const noteRoutes = [
   administrator('orders:read').get('/api/admin/orders/{id}/notes', {
     summary: 'List the notes on an order, newest first',
-    responses: { 200: createItemsSchema(noteResponse) },
+    response: createItemsSchema(noteResponse),
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop: { node }, context }) => {
       const { order } = await node.orders.get(pathOrder(context))

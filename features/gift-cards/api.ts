@@ -92,7 +92,7 @@ const moveSpec = {
   findCurrency: async ({ shop, context }: AppRequest) =>
     shop.node.currency.resolve((await giftCardsOf(shop).get(pathCard(context))).currency),
   body: requestObject('NewGiftCardMovement', movementFields),
-  responses: { 200: movementResponse },
+  response: movementResponse,
   problems: ['not-found', 'gift-card-changed', 'key-reused', 'no-primary', 'outcome-unknown'],
 } as const
 
@@ -114,7 +114,7 @@ export const adminGiftCardRoutes = [
       last4: z.string().max(4).toUpperCase().optional(),
       order: orderIdSchema.optional(),
     }),
-    responses: { 200: createListSchema(cardResponse) },
+    response: createListSchema(cardResponse),
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const { items, next } = await giftCardsOf(shop).list(query)
@@ -130,7 +130,7 @@ export const adminGiftCardRoutes = [
       email: emailField.optional().describe('Where to send the new code'),
       code: cardCodeField.optional().describe('The code of a printed card. By default Souk makes one'),
     }),
-    responses: { 200: cardWithCodeResponse },
+    response: cardWithCodeResponse,
     handler: async ({ shop, staff, body: { amount: money, ...rest } }) => {
       const currency = shop.node.currency.findOffered(money.currency) ?? shop.node.currency.own()
       const { amount } = inCurrency(currency, () =>
@@ -143,20 +143,20 @@ export const adminGiftCardRoutes = [
   administrator('finances:read').post(`${path}/lookup`, {
     summary: 'Find a gift card by its code. Changes nothing',
     body: codeBody,
-    responses: { 200: cardResponse },
+    response: cardResponse,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, body }) => serializeCard(shop, (await requireCard(shop, body.code)).card),
   }),
   administrator('finances:read').get(`${path}/{id}`, {
     summary: 'Get a gift card',
-    responses: { 200: cardResponse },
+    response: cardResponse,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) => serializeCard(shop, await giftCardsOf(shop).get(pathCard(context))),
   }),
   administrator('finances:read').get(`${path}/{id}/movements`, {
     summary: 'List a gift card’s movements, newest first',
     query: cardsQuery,
-    responses: { 200: createListSchema(movementResponse) },
+    response: createListSchema(movementResponse),
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, query }) => {
       const card = await giftCardsOf(shop).get(pathCard(context))
@@ -192,7 +192,7 @@ export const adminGiftCardRoutes = [
     headers: keyHeader,
     body: requestObject('GiftCardReplacement', { email: emailField.optional().describe('Where to send it') }),
     isBodyOptional: true,
-    responses: { 200: cardWithCodeResponse },
+    response: cardWithCodeResponse,
     handler: async ({ shop, context, staff, body }) => {
       const id = pathCard(context)
       const key = idempotencyKey(context)
@@ -203,7 +203,7 @@ export const adminGiftCardRoutes = [
   }),
   administrator('gift-cards:write').post(`${path}/{id}/close`, {
     summary: 'Close a gift card, and take its balance off. Idempotent',
-    responses: { 200: cardResponse },
+    response: cardResponse,
     handler: async ({ shop, context, staff }) => {
       const id = pathCard(context)
       await giftCardsOf(shop).close({ id, by: staff.name })
@@ -231,7 +231,7 @@ export const balanceRoute = anybody.post('/api/gift-cards/balance', {
   summary: 'Get the balance of a gift card. Changes nothing',
   cost: costs.remote,
   body: codeBody,
-  responses: { 200: balanceResponse },
+  response: balanceResponse,
   problems: ['not-found', 'too-many-requests', 'no-primary'],
   handler: async (request) => {
     const { card } = await findByCode(request, undefined, request.body.code)

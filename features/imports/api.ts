@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { workbookType } from '#http/core/csv/choices.ts'
 import { importSizeBytesMax } from '#http/core/csv/limits.ts'
-import { administrator } from '#http/core/routes/endpoint.ts'
+import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { partQuery } from '#http/core/routes/importable.ts'
 import {
   idempotencyKey,
@@ -50,7 +50,8 @@ export const importRoutes = [
     }),
     body: z.string(),
     bodyTypes: importTypes,
-    responses: { 200: importResponse, 202: importJobResponse },
+    response: importResponse,
+    otherResponses: { 202: importJobResponse },
     problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
     handler: async ({ shop, context, staff, query }) => {
       await requireBody(context)
@@ -68,7 +69,8 @@ export const importRoutes = [
     summary:
       'Import what a dry run with `retain` showed, and skip whatever has changed since. ' +
       'A retry returns the same import',
-    responses: { 202: importJobResponse },
+    status: 202,
+    response: importJobResponse,
     problems: ['not-found', 'outcome-unknown', 'overloaded'],
     handler: async ({ shop, context, staff }) => {
       const jobs = getImportJobs(shop)
@@ -82,7 +84,7 @@ export const importRoutes = [
   }),
   administrator('catalog:read').get('/api/admin/imports', {
     summary: 'List recent imports, newest first, without the lists in their results',
-    responses: { 200: createListSchema(importJobResponse) },
+    response: createListSchema(importJobResponse),
     handler: async ({ shop, staff }) => ({
       items: (await getImportJobs(shop).newestFirst()).map((job) => formatJob(job, staff)),
       next: null,
@@ -90,7 +92,7 @@ export const importRoutes = [
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}', {
     summary: 'Get an import’s progress, and its result or problem once it has finished',
-    responses: { 200: importJobResponse },
+    response: importJobResponse,
     handler: async ({ shop, context, staff }) =>
       formatJob(await getImportJobs(shop).get(pathParameter(context, 'id')), staff),
   }),
@@ -118,7 +120,7 @@ export const importRoutes = [
     summary: 'Export the catalog',
     query: exportQuery.extend(partQuery.shape),
     problems: ['conflict'],
-    responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
+    response: textResponse('text/csv', 'application/jsonl'),
     handler: (request) => exportCatalog(request, request.query.format),
   }),
 ]

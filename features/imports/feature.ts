@@ -36,7 +36,7 @@ export const importsFeature = defineFeature({
       otherPaths: ['/admin/export'],
     },
   ],
-  assets: [importScript, appendTo('admin.css', new URL('./admin/import.css', import.meta.url))],
+  assets: [importScript, appendTo('admin.css', import.meta.resolve('./admin/import.css'))],
   stop: (shop) => getImportJobs(shop).stop(),
   fills: [importProblems, importSubscribersButton],
 })

@@ -92,7 +92,7 @@ export const languageRoutes = [
       summary: 'List the published languages with the paths of their home pages. The shop’s own is the first',
       cost: costs.local,
       isTranslated: false,
-      responses: { 200: createItemsSchema(languageResponse) },
+      response: createItemsSchema(languageResponse),
       handler: ({ shop }) => ({
         items: listLanguages(shop as AppContext).map(({ i18n }) => ({
           locale: i18n.locale,
@@ -114,7 +114,7 @@ export const languageRoutes = [
   administrator('catalog:read').get(textsPath, {
     summary: 'List the shop’s texts with their translations',
     query: textsQuery,
-    responses: { 200: createListSchema(textResponse, { counts: z.record(z.enum(states), z.int()) }) },
+    response: createListSchema(textResponse, { counts: z.record(z.enum(states), z.int()) }),
     handler: async (request) => {
       const page = await readPage(await readProgress(request.shop, requireLocale(request)), request.query)
       return { ...page, items: page.items.map((item) => pickFields(textResponse, item)) }
@@ -124,7 +124,7 @@ export const languageRoutes = [
     summary: 'Write or delete translations. Each needs the permission that its original needs',
     body: changesBody,
     bodySizeBytesMax: largeJsonSizeBytesMax,
-    responses: { 200: z.object({ changed: z.int() }) },
+    response: z.object({ changed: z.int() }),
     handler: async (request) => {
       const locale = requireLocale(request)
       const progress = await readProgress(request.shop, locale)

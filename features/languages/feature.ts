@@ -22,7 +22,7 @@ export const languagesFeature = defineFeature({
   needs: [catalogFeature, contentFeature, dashboardFeature, themeFeature],
   routes: [languageRoutes, languagePages, textPages, importPages, [keepPage]],
   menu: [{ section: 'store', position: 55, href: listPath, label: msg('Languages') }],
-  assets: [appendTo('admin.css', new URL('./admin/admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin/admin.css'))],
   fills: [
     languageProviders.fill({ splitPath, listPublished, translateJson, select }),
     switcher,

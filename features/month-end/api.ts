@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
-import { administrator } from '#http/core/routes/endpoint.ts'
+import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { encode, serializeMoney } from '#http/core/routes/money.ts'
 import { mapValues } from '#util/objects.ts'
 import { downloadArchive } from './archive.ts'
@@ -55,21 +55,21 @@ export const monthEndRoutes = [
   administrator('finances:read').get('/api/admin/month-end', {
     summary: 'Get the sums of a month’s or a year’s documents by country and rate, and the open balances',
     query: monthEndQuery,
-    responses: { 200: monthEndResponse },
+    response: monthEndResponse,
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, query }) => toResponse(shop, await loadMonthEnd(shop, query)),
   }),
   administrator('finances:read').get('/api/admin/month-end/export', {
     summary: 'Export the sums of a month or a year, or the open balances of a day, as CSV',
     query: sumsExportQuery,
-    responses: { 200: { 'text/csv': z.string() } },
+    response: textResponse('text/csv'),
     problems: ['no-primary', 'overloaded'],
     handler: (request) => exportSums(request, request.query),
   }),
   administrator('finances:read').get('/api/admin/month-end/documents', {
     summary: 'Download a month’s invoices and credit notes as a ZIP archive of PDFs, with their CSV exports',
     query: archiveQuery,
-    responses: { 200: { 'application/zip': z.string().openapi({ format: 'binary' }) } },
+    response: { 'application/zip': z.string().openapi({ format: 'binary' }) },
     problems: ['no-primary', 'overloaded'],
     handler: (request) => downloadArchive(request, request.query),
   }),

@@ -22,5 +22,5 @@ export const monthEndFeature = defineFeature({
   ],
   routes: [monthEndRoutes, monthEndPages],
   menu: [{ section: 'finances', position: 20, href: '/admin/month-end', label: msg('Month-end') }],
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],
 })

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppRequest } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
-import { administrator, JsonResult } from '#http/core/routes/endpoint.ts'
+import { administrator, JsonResult, textResponse } from '#http/core/routes/endpoint.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { pageQuery, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -65,7 +65,7 @@ export const redirectRoutes = [
   administrator('catalog:read').get(listPath, {
     summary: 'List the redirects, by path',
     query: redirectsQuery,
-    responses: { 200: createListSchema(redirectResponse) },
+    response: createListSchema(redirectResponse),
     handler: async ({ shop, query }) => {
       const { items, next } = await redirectsOf(shop).list(query)
       return { items: items.map(serializeRedirect), next }
@@ -74,7 +74,8 @@ export const redirectRoutes = [
   administrator('catalog:write').post(listPath, {
     summary: 'Create a redirect. It applies while the shop has no page at its path',
     body: redirectBody,
-    responses: { 201: redirectResponse },
+    status: 201,
+    response: redirectResponse,
     problems: ['conflict', ...writeProblems],
     handler: async ({ shop, staff, body }) => {
       const redirect = await redirectsOf(shop).put(parseRedirect(shop, staff, body))
@@ -83,19 +84,19 @@ export const redirectRoutes = [
   }),
   administrator('catalog:read').get(`${listPath}/export`, {
     summary: 'Export all redirects as Shopify’s CSV',
-    responses: { 200: { 'text/csv': z.string() } },
+    response: textResponse('text/csv'),
     handler: exportRedirects,
   }),
   administrator('catalog:read').get(`${listPath}/{id}`, {
     summary: 'Get a redirect',
-    responses: { 200: redirectResponse },
+    response: redirectResponse,
     handler: (request) => toResult(requireRedirect(request)),
   }),
   administrator('catalog:write').put(`${listPath}/{id}`, {
     ...replaceSpec,
     summary: 'Replace a redirect',
     body: redirectBody,
-    responses: { 200: redirectResponse },
+    response: redirectResponse,
     problems: ['not-found', 'conflict', ...replaceSpec.problems],
     handler: async (request) => {
       const { shop, staff, body } = request
@@ -105,13 +106,13 @@ export const redirectRoutes = [
   administrator('catalog:write').delete(`${listPath}/{id}`, {
     summary: 'Delete a redirect',
     headers: ifMatchHeader,
-    responses: { 204: 'Deleted' },
+    response: 'Deleted',
     problems: ['not-found', 'precondition-failed', ...writeProblems],
     handler: (request) => redirectsOf(request.shop).delete(readStored(request)),
   }),
   administrator('catalog:read').get('/api/admin/broken-links', {
     summary: 'List the 100 most frequent 404s that still lead nowhere. Each node counts since its start',
-    responses: { 200: createItemsSchema(brokenLinkResponse) },
+    response: createItemsSchema(brokenLinkResponse),
     handler: async (request) => ({ items: await listBrokenLinks(request) }),
   }),
 ]

@@ -26,7 +26,8 @@ function formatStatus(status: CopyStatus): z.output<typeof statusResponse> {
 function startRoute(action: string, scope: 'catalog' | 'failures', summary: string) {
   return administrator('catalog:write').post(`${path}/${action}`, {
     summary,
-    responses: { 202: statusResponse },
+    status: 202,
+    response: statusResponse,
     handler: async ({ shop }) => {
       await remoteImagesOf(shop).copy(scope)
       return shop.responses.json(formatStatus(await remoteImagesOf(shop).status()), 202, { Location: path })
@@ -39,7 +40,7 @@ export const remoteImageRoutes = [
   administrator('catalog:read').get(path, {
     summary: 'Get the progress of copying images from other hosts, and the failures',
     query: failuresQuery,
-    responses: { 200: statusResponse },
+    response: statusResponse,
     problems: ['no-primary'],
     handler: async ({ shop, query }) => formatStatus(await remoteImagesOf(shop).status(query.cursor)),
   }),

@@ -1,5 +1,4 @@
-import { z } from '@hono/zod-openapi'
-import { administrator } from '#http/core/routes/endpoint.ts'
+import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { encode } from '#http/core/routes/money.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { exportSales, loadSales } from './actions.ts'
@@ -23,7 +22,7 @@ export const reportRoutes = [
   administrator('finances:read').get(path, {
     summary: 'Get the sales of a period by product, variant, vendor, category or discount',
     query: salesQuery,
-    responses: { 200: salesResponse },
+    response: salesResponse,
     problems,
     handler: async ({ shop, query }) =>
       encode(salesResponse, await loadSales(shop, query), shop.node.catalog.currency()),
@@ -31,14 +30,14 @@ export const reportRoutes = [
   administrator('finances:read').get(`${path}/export`, {
     summary: 'Export all rows of a sales report as CSV',
     query: salesExportQuery,
-    responses: { 200: { 'text/csv': z.string() } },
+    response: textResponse('text/csv'),
     problems,
     handler: (request) => exportSales(request, request.query),
   }),
   administrator('costs:read').get(costsPath, {
     summary: 'List the costs that were changed or removed, and still apply to earlier orders, newest first',
     query: earlierCostsQuery,
-    responses: { 200: earlierCostsResponse },
+    response: earlierCostsResponse,
     problems,
     handler: async ({ shop, query }) =>
       encode(earlierCostsResponse, await listEarlierCosts(shop, query), shop.node.catalog.currency()),
@@ -46,7 +45,7 @@ export const reportRoutes = [
   administrator('catalog:write').patch(costsPath, {
     summary: 'Correct earlier costs, which changes the margin of past periods',
     body: earlierCostsBody,
-    responses: { 204: 'Corrected' },
+    response: 'Corrected',
     problems: ['not-found', 'conflict', ...writeProblems],
     handler: async ({ shop, body }) => {
       await shop.node.servicesOf(reportsModule).correctEarlierCosts(body.items)

@@ -15,6 +15,6 @@ export const reportsFeature = defineFeature({
   needs: [catalogFeature, dashboardFeature, invoicesFeature, ordersFeature],
   routes: [reportRoutes, reportPages, earlierCostPages],
   menu: [{ section: 'finances', position: 15, href: path, label: msg('Reports') }],
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],
   fills: [bestSellers, earlierCostSection],
 })

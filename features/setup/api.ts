@@ -40,7 +40,7 @@ const selectionBody = requestObject('SampleSelection', {
 })
 const parts = z.array(z.enum(sampleParts)).min(1).max(sampleParts.length)
 
-const responses = { 200: checklistResponse }
+const response = checklistResponse
 
 async function respondAfter(shop: AppContext, write: Promise<void>): Promise<object> {
   await write
@@ -51,25 +51,25 @@ async function respondAfter(shop: AppContext, write: Promise<void>): Promise<obj
 export const setupRoutes = [
   administrator('catalog:read').get('/api/admin/setup', {
     summary: 'Get the setup checklist',
-    responses,
+    response,
     handler: ({ shop }) => readChecklist(shop),
   }),
   administrator('system').post('/api/admin/setup/skip', {
     summary: 'Skip a step of the checklist, or take that back',
     body: skipBody,
-    responses,
+    response,
     handler: ({ shop, body }) => respondAfter(shop, setSkipped(shop, body.step, body.skipped)),
   }),
   administrator('system').post('/api/admin/setup/recovery-file', {
     summary: 'Confirm that the recovery file is stored elsewhere, by the code in its last line',
     body: z.strictObject({ code: z.string().max(100) }),
-    responses,
+    response,
     handler: ({ shop, body }) => respondAfter(shop, confirmRecoveryFile(shop, body.code)),
   }),
   administrator('system').post('/api/admin/sample', {
     summary: 'Record items, as they are now, as sample content. The launcher does this',
     body: selectionBody,
-    responses,
+    response,
     handler: ({ shop, body }) => respondAfter(shop, markSample(shop, body)),
   }),
   administrator('system').post('/api/admin/sample/remove', {
@@ -77,14 +77,14 @@ export const setupRoutes = [
     body: z.strictObject({
       parts: parts.optional().describe('By default all but the shipping and tax rates'),
     }),
-    responses,
+    response,
     handler: ({ shop, staff, body }) =>
       respondAfter(shop, removeSample(shop, body.parts ?? partsExceptRates, staff.name)),
   }),
   administrator('system').post('/api/admin/sample/keep', {
     summary: 'Keep parts of the sample as the shop’s own',
     body: z.strictObject({ parts }),
-    responses,
+    response,
     handler: ({ shop, body }) => respondAfter(shop, keepSample(shop, body.parts)),
   }),
 ]

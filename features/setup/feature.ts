@@ -14,6 +14,6 @@ export const setupFeature = defineFeature({
   needs: [contentFeature, dashboardFeature, languagesFeature, quotesFeature, themeFeature],
   routes: [setupRoutes, checklistPages],
   menu: [{ section: 'settings', position: 110, href: '/admin/setup', label: msg('Checklist') }],
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],
   fills: [checklistSection, taxNotice],
 })

@@ -17,7 +17,7 @@ import { listEnabled } from './actions.ts'
 import { snippetRecords } from './schemas.ts'
 
 /** The script that adds the page token to the requests of the admin's other scripts. */
-export const tokenScript = defineAsset('page-token.js', new URL('./browser/page-token.js', import.meta.url))
+export const tokenScript = defineAsset('page-token.js', import.meta.resolve('./browser/page-token.js'))
 
 const tokenParameter = 'page-token'
 /**

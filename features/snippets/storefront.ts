@@ -21,7 +21,7 @@ import { inspect, needsBrowser } from './inspect.ts'
 import { createFrameHeaders, createPageHeaders } from './policy.ts'
 import { type Placement, purposes, type Snippet } from './schemas.ts'
 
-const file = (name: string): URL => new URL(`./browser/${name}`, import.meta.url)
+const file = (name: string): string => import.meta.resolve(`./browser/${name}`)
 /** The scripts and styles that only a shop with snippets loads. */
 export const snippetAssets = {
   runtime: defineAsset('snippets-runtime.js', file('runtime.js')),

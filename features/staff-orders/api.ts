@@ -145,7 +145,7 @@ const draftSpec = {
   findCurrency: findOrderCurrency,
   problems: [...orderChangeSpec.problems, 'total-changed', 'key-reused'],
 } as const
-const createResponses = { 200: previewResponse, 201: orderResponse }
+const createResponses = { response: previewResponse, otherResponses: { 201: orderResponse } }
 
 type Lines = z.output<typeof editBody>['lines']
 
@@ -224,7 +224,7 @@ export const staffOrderRoutes = [
     headers: changeHeaders,
     body: createBody,
     findCurrency: ({ shop }, json) => readCurrency(shop, (json as { currency?: unknown } | null)?.currency),
-    responses: createResponses,
+    ...createResponses,
     handler: (request) => {
       const { shop, query } = request
       const { taxExemption, ...body } = request.body
@@ -249,7 +249,7 @@ export const staffOrderRoutes = [
     summary: 'Change the items of an order that have not shipped, and its documents. It requires If-Match',
     headers: orderChangeSpec.headers,
     body: editBody,
-    responses: { 200: z.union([orderResponse, previewResponse]) },
+    response: z.union([orderResponse, previewResponse]),
     handler: async (request) => {
       const { shop, body, query, staff } = request
       const { order, revision } = readBase(request)
@@ -270,7 +270,7 @@ export const staffOrderRoutes = [
     summary: 'Credit returned items, and create the order that replaces them, once per Idempotency-Key',
     headers: orderChangeSpec.headers.extend(changeHeaders.shape),
     body: exchangeBody,
-    responses: createResponses,
+    ...createResponses,
     handler: (request) => {
       const { returns, restock, lines, ...body } = request.body
       const exchange = { ...readBase(request), lines: returns, restock }
@@ -282,7 +282,7 @@ export const staffOrderRoutes = [
     headers: orderChangeSpec.headers,
     problems: orderChangeSpec.problems,
     body: requestObject('PaymentMethodChange', { paymentMethod: z.enum(paymentMethodSchema.options) }),
-    responses: { 200: orderResponse },
+    response: orderResponse,
     handler: async (request) => {
       const base = readBase(request)
       await changePaymentMethod(request.shop, base, request.body.paymentMethod, request.staff.name)
@@ -292,8 +292,7 @@ export const staffOrderRoutes = [
   administrator('orders:write').post('/api/admin/orders/{id}/payment-requests', {
     summary: 'E-mail the customer how to pay what is due',
     headers: changeHeaders,
-    responses: { 204: 'Queued' },
-    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    response: 'Queued',
     handler: async ({ shop, context }) => {
       const id = pathOrder(context)
       const key = idempotencyKey(context)

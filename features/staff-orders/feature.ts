@@ -25,7 +25,7 @@ export const staffOrdersFeature = defineFeature({
     stockFeature,
   ],
   routes: [staffOrderRoutes, staffOrderPages],
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],
   mails: staffOrderMails,
   fills: [
     orderActions.fill({ permission: 'orders:write', render: staffOrderActions }),

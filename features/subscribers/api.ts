@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
-import { administrator, anybody, tagged } from '#http/core/routes/endpoint.ts'
+import { administrator, anybody, tagged, textResponse } from '#http/core/routes/endpoint.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { emailField, pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -67,7 +67,7 @@ export const subscriberRoutes = [
       summary: 'Get whether the shop offers a mailing list, and the text to show with its form',
       cost: costs.local,
       isTranslated: true,
-      responses: { 200: responseObject('MailingListOffer', { isOffered: z.boolean(), wording: z.string() }) },
+      response: responseObject('MailingListOffer', { isOffered: z.boolean(), wording: z.string() }),
       handler: ({ shop }) => ({ isOffered: isListOffered(shop), wording: getWording(shop) }),
     }),
     anybody.post('/api/subscriptions', {
@@ -75,7 +75,7 @@ export const subscriberRoutes = [
       cost: costs.remote,
       isTranslated: true,
       body: requestObject('Subscription', { email: emailField }),
-      responses: { 204: 'Accepted' },
+      response: 'Accepted',
       problems: ['not-found', 'too-many-requests', ...writeProblems],
       handler: (request) => requestSubscription(request, request.body.email, 'api'),
     }),
@@ -89,7 +89,7 @@ export const subscriberRoutes = [
   administrator('customers:read').get(path, {
     summary: 'List the subscribers of one status, newest first',
     query: subscribersQuery,
-    responses: { 200: createListSchema(subscriberResponse) },
+    response: createListSchema(subscriberResponse),
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const { items, next } = await listSubscribers(shop, query)
@@ -99,14 +99,14 @@ export const subscriberRoutes = [
   administrator('customers:read').get(`${path}/export`, {
     summary: 'Export the subscribers as CSV, each with the link that unsubscribes it',
     query: exportQuery,
-    responses: { 200: { 'text/csv': z.string() } },
+    response: textResponse('text/csv'),
     problems: ['no-primary'],
     handler: (request) => exportSubscribers(request, request.query.status),
   }),
   administrator('customers:write').post(`${path}/import`, {
     summary: 'Import addresses without emailing them. One that has left is never subscribed. Idempotent',
     body: importBody,
-    responses: { 200: importResponse },
+    response: importResponse,
     handler: ({ shop, body }) => {
       const addresses = body.subscribers.map(({ email, status, confirmedAt: at }) => ({
         email,
@@ -118,7 +118,7 @@ export const subscriberRoutes = [
   }),
   administrator('customers:write').post(`${path}/{id}/unsubscribe`, {
     summary: 'Unsubscribe an address. Idempotent',
-    responses: { 204: 'Unsubscribed' },
+    response: 'Unsubscribed',
     handler: ({ shop, context }) => subscribersOf(shop).unsubscribe(pathParameter(context, 'id')),
   }),
 ]

@@ -22,8 +22,8 @@ export const subscribersFeature = defineFeature({
     },
   ],
   assets: [
-    appendTo('shop.css', new URL('./storefront.css', import.meta.url)),
-    appendTo('admin.css', new URL('./admin.css', import.meta.url)),
+    appendTo('shop.css', import.meta.resolve('./storefront.css')),
+    appendTo('admin.css', import.meta.resolve('./admin.css')),
   ],
   events: subscriberEvents,
   mails: [confirmationMail],

@@ -1,5 +1,4 @@
-import { z } from '@hono/zod-openapi'
-import { administrator } from '#http/core/routes/endpoint.ts'
+import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { parseOrderId } from '#util/ids.ts'
@@ -21,7 +20,7 @@ export const adminWithdrawalRoutes = [
   administrator('customers:read').get('/api/admin/withdrawals', {
     summary: 'List withdrawals, newest first',
     query: withdrawalsQuery,
-    responses: { 200: createListSchema(withdrawalResponse) },
+    response: createListSchema(withdrawalResponse),
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const order = query.order === undefined ? undefined : parseOrderId(query.order)
@@ -32,13 +31,13 @@ export const adminWithdrawalRoutes = [
   // This route must precede `/api/admin/withdrawals/{id}`, which would otherwise treat `export` as an id.
   administrator('customers:read').get('/api/admin/withdrawals/export', {
     summary: 'Export all withdrawals as JSON Lines',
-    responses: { 200: { 'application/jsonl': z.string() } },
+    response: textResponse('application/jsonl'),
     problems: ['no-primary'],
     handler: exportWithdrawals,
   }),
   administrator('customers:read').get('/api/admin/withdrawals/{id}', {
     summary: 'Get a withdrawal',
-    responses: { 200: withdrawalResponse },
+    response: withdrawalResponse,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) =>
       serializeWithdrawal(await withdrawalsOf(shop).get(pathWithdrawal(context))),
@@ -46,7 +45,7 @@ export const adminWithdrawalRoutes = [
   administrator('orders:write').patch('/api/admin/withdrawals/{id}', {
     summary: 'Resolve or reopen a withdrawal, or assign its order. Idempotent',
     body: withdrawalPatchBody,
-    responses: { 200: withdrawalResponse },
+    response: withdrawalResponse,
     handler: async ({ shop, context, body }) => {
       const id = pathWithdrawal(context)
       await changeWithdrawal(shop, id, body)
@@ -56,7 +55,7 @@ export const adminWithdrawalRoutes = [
   administrator('orders:write').post('/api/admin/withdrawals/{id}/decline', {
     summary: 'Decline a return, and e-mail the message to its customer. Idempotent',
     body: declineBody,
-    responses: { 200: withdrawalResponse },
+    response: withdrawalResponse,
     handler: async ({ shop, context, body }) => {
       const id = pathWithdrawal(context)
       await withdrawalsOf(shop).decline(id, body.message)

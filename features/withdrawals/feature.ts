@@ -44,7 +44,7 @@ export const withdrawalsFeature = defineFeature({
     },
     { section: 'settings', href: '/admin/returns', label: msg('Returns') },
   ],
-  assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
+  assets: [appendTo('shop.css', import.meta.resolve('./storefront.css'))],
   events: withdrawalEvents,
   mails: withdrawalMails,
   fills: [

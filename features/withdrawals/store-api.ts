@@ -22,7 +22,8 @@ export const withdrawalRoutes = [
     headers: keyHeader,
     isTranslated: true,
     body: statementBody,
-    responses: { 201: receiptResponse },
+    status: 201,
+    response: receiptResponse,
     problems: ['too-many-requests', ...writeProblems],
     handler: ({ shop, context, body }) => submitWithdrawal({ shop, context }, body, idempotencyKey(context)),
   }),
@@ -30,13 +31,11 @@ export const withdrawalRoutes = [
     summary: 'List an order’s returns, what a new one can name, and where to send the parcel',
     cost: costs.remote,
     isTranslated: true,
-    responses: {
-      200: z.object({
-        items: z.array(returnResponse),
-        offered: z.array(z.object({ line: z.int(), quantity: z.int(), exchangeFor: z.array(z.string()) })),
-        address: z.string(),
-      }),
-    },
+    response: z.object({
+      items: z.array(returnResponse),
+      offered: z.array(z.object({ line: z.int(), quantity: z.int(), exchangeFor: z.array(z.string()) })),
+      address: z.string(),
+    }),
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, user }) => {
       const { order } = await requireOrder(shop, user, pathOrder(context))
@@ -50,7 +49,8 @@ export const withdrawalRoutes = [
     cost: costs.accountChange,
     headers: keyHeader,
     body: returnBody,
-    responses: { 201: returnResponse },
+    status: 201,
+    response: returnResponse,
     problems: ['not-found', 'conflict', 'too-many-requests', ...writeProblems],
     handler: async ({ shop, context, user, body }) => {
       const { order } = await requireOrder(shop, user, pathOrder(context))

@@ -45,10 +45,12 @@ function relocate(context: PluginContext, code: string, id: string, assets: Set<
       const path = join(dirname(id), target)
       return path.endsWith('.ts') ? toChunkUrl(path) : toAssetUrl(path.slice(root.length + 1))
     })
-    .replaceAll(
-      /import\.meta\.resolve\(['`]([^'`]+)['`]\)/g,
-      (_, target: string) => `${toAssetUrl(`node_modules/${target}`)}.href`,
-    )
+    .replaceAll(/import\.meta\.resolve\(['`]([^'`]+)['`]\)/g, (_, target: string) => {
+      const path = target.startsWith('.')
+        ? relative(root, join(dirname(id), target))
+        : `node_modules/${target}`
+      return `${toAssetUrl(path)}.href`
+    })
     .replaceAll('url: import.meta.url', () => `url: ${toChunkUrl(id)}.href`)
   const unknown = /^(?!\s*(\/?\*|\/\/)).*\bimport\.meta\b.*/m.exec(relocated)
   if (unknown !== null)

@@ -99,15 +99,13 @@ export const importRoutes = [
       ...tableChoiceSchema.omit({ dateOrder: true }).shape,
       columns: createColumnsSchema(Object.keys(cardFields).join(', ')),
     }),
-    responses: {
-      200: responseObject('GiftCardImport', {
-        created: z.int(),
-        mailed: z.int().describe('The created cards that get a new code by e-mail'),
-        unchanged: z.int().describe('The cards that were imported before. They keep their balance'),
-        skipped: z.int().describe('The cards that are spent, disabled or expired'),
-        ignoredColumns: z.array(z.string()),
-      }),
-    },
+    response: responseObject('GiftCardImport', {
+      created: z.int(),
+      mailed: z.int().describe('The created cards that get a new code by e-mail'),
+      unchanged: z.int().describe('The cards that were imported before. They keep their balance'),
+      skipped: z.int().describe('The cards that are spent, disabled or expired'),
+      ignoredColumns: z.array(z.string()),
+    }),
     handler: async (request) => {
       const { dryRun = false, ...choice } = request.query
       const table = await openCardFile(await readUpload(request.context), choice)

@@ -9,6 +9,7 @@ import type { ErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { compiled } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
+import type { ByName } from '#util/objects.ts'
 import { runAudited } from './audited.ts'
 import { toErrorResponse } from './error-responses.ts'
 import { homeHeader, withHomeHeader } from './home-header.ts'
@@ -63,18 +64,30 @@ export type EndpointSpec = {
    */
   readonly findCurrency?: (request: AppRequest, json: unknown) => HandlerResult<Currency>
   /**
-   * The successful responses by status. A string is the description of a response without a body. A function
-   * returns schemas that depend on which features are installed.
+   * The usual response. A string is the description of a response without a body. A function returns schemas
+   * that depend on which features are installed.
    */
-  readonly responses: {
-    readonly [status: number]: z.ZodType | Media | string | ((shop: AppContext) => Media)
-  }
+  readonly response: z.ZodType | Media | string | ((shop: AppContext) => Media)
+  /** The status of `response`. The default is 200, or 204 without a body. */
+  readonly status?: 201 | 202
+  /** The other successful responses, by status. */
+  readonly otherResponses?: ByName<z.ZodType | string>
   readonly responseHeaders?: z.ZodObject
   /**
    * The error codes to document, besides those common to all endpoints. The default is `not-found` if the
    * path has a parameter, plus `writeProblems` unless the method is GET.
    */
   readonly problems?: readonly ErrorCode[]
+}
+
+/** Returns the status of an endpoint's usual response. */
+export function getStatus({ status, response }: EndpointSpec): number {
+  return status ?? (typeof response === 'string' ? 204 : 200)
+}
+
+/** Describes a response that is text of one of the media `types`. */
+export function textResponse(...types: string[]): Media {
+  return Object.fromEntries(types.map((type) => [type, z.string()]))
 }
 
 /** An API endpoint: its OpenAPI description and its handler. */
@@ -133,25 +146,15 @@ function createBodyReader(
     )
 }
 
-type EndpointDefinition<
-  Identity,
-  Query extends z.ZodType,
-  Body extends z.ZodType,
-  Responses,
-> = EndpointSpec & {
+type EndpointDefinition<Identity, Query extends z.ZodType, Body extends z.ZodType, Result> = EndpointSpec & {
   readonly query?: Query
   readonly body?: Body
-  readonly responses: Responses
-  /**
-   * Returns the JSON body for the lowest status in `responses`, nothing for 204, a `JsonResult`, or a whole
-   * Response.
-   */
+  readonly response: Result
+  /** Returns the JSON body of `response`, nothing for 204, a `JsonResult`, or a whole Response. */
   readonly handler: (
     request: Request<Identity, Query, Body>,
   ) => HandlerResult<
-    Responses extends { 204: string }
-      ? Response | void | null
-      : (object & { then?: never }) | { [name: string]: unknown }
+    Result extends string ? Response | void | null : (object & { then?: never }) | { [name: string]: unknown }
   >
 }
 
@@ -192,13 +195,13 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
   type Options = Shared extends PublicRouteOptions ? RouteOptions : PublicRouteOptions
   const method =
     (name: Endpoint['method']) =>
-    <Responses, Query extends z.ZodObject = z.ZodObject<{}>, Body extends z.ZodType = z.ZodUndefined>(
+    <Result, Query extends z.ZodObject = z.ZodObject<{}>, Body extends z.ZodType = z.ZodUndefined>(
       path: string,
-      definition: EndpointDefinition<Identity, Query, Body, Responses> & Options,
+      definition: EndpointDefinition<Identity, Query, Body, Result> & Options,
     ): Endpoint & Shared => {
-      const { handler, ...spec } = definition as EndpointDefinition<Identity, Query, Body, Responses> &
+      const { handler, ...spec } = definition as EndpointDefinition<Identity, Query, Body, Result> &
         PublicRouteOptions
-      const status = Number(Object.keys(spec.responses)[0])
+      const status = getStatus(spec)
       const problems = listDefaultProblems(name, path)
       const { query: ownQuery, isTranslated = false } = spec
       const documented = isTranslated && { query: ownQuery?.extend(languageQuery.shape) ?? languageQuery }

@@ -7,7 +7,15 @@ import type { AppContext } from '#http/core/context.ts'
 import { errorCodes, type ErrorCode } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { mapValues } from '#util/objects.ts'
-import { type EndpointSpec, type Endpoint, type Media, type TaggedEndpoint, tags } from './endpoint.ts'
+import {
+  tags,
+  getStatus,
+  textResponse,
+  type EndpointSpec,
+  type Endpoint,
+  type Media,
+  type TaggedEndpoint,
+} from './endpoint.ts'
 import { problemKinds } from './problems.ts'
 
 const commonProblemFields = {
@@ -91,13 +99,13 @@ function getResponseHeaders({ caller }: EndpointMetadata): z.ZodObject {
 
 function successes(shop: AppContext, endpoint: EndpointMetadata): RouteConfig['responses'] {
   const headers = getResponseHeaders(endpoint).extend(endpoint.responseHeaders?.shape ?? {})
-  const response = (body: EndpointSpec['responses'][number]): RouteConfig['responses'][string] => {
+  const response = (body: EndpointSpec['response']): RouteConfig['responses'][string] => {
     if (typeof body === 'string') return { description: body, headers }
     if (typeof body === 'function') return response(body(shop))
     const media = body instanceof z.ZodType ? { 'application/json': body } : body
     return { description: endpoint.summary, headers, content: toContent(media) }
   }
-  return mapValues(endpoint.responses, response)
+  return mapValues({ [getStatus(endpoint)]: endpoint.response, ...endpoint.otherResponses }, response)
 }
 
 /** The errors that any endpoint can return. */
@@ -136,7 +144,7 @@ function toRoute(shop: AppContext, tag: string, endpoint: EndpointMetadata, prob
   }
 }
 
-const page = { method: 'get', caller: 'anybody', responses: { 200: { 'text/html': z.string() } } } as const
+const page = { method: 'get', caller: 'anybody', response: textResponse('text/html') } as const
 const documentedPages: readonly EndpointMetadata[] = [
   { ...page, path: '/docs', summary: 'Show this document as a page' },
   { ...page, path: '/problems/{name}', summary: 'Explain a problem type', problems: ['not-found'] },

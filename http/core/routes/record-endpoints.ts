@@ -39,7 +39,7 @@ function listEndpoint<Value>(path: string, kind: RecordKind<Value>, read: Permis
   return administrator(read).get(path, {
     summary: `List the ${kind.plural}, in order`,
     query: pageQuery,
-    responses: { 200: createListSchema(response) },
+    response: createListSchema(response),
     handler: ({ shop: { node }, query: { cursor, limit } }) => {
       const all = node.records.list(kind)
       const first = cursor === undefined ? 0 : all.findIndex((one) => getId(kind, one) === cursor) + 1
@@ -66,7 +66,7 @@ export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, op
     ...(hasList ? [listEndpoint(path, kind, read, response)] : []),
     administrator(read).get(itemPath, {
       summary: `Get one ${noun}`,
-      responses: { 200: response },
+      response,
       handler: ({ shop, context }) => {
         const found = shop.node.records.find(kind, context.req.param(idField))
         if (found === null) throw notFound()
@@ -78,7 +78,7 @@ export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, op
       summary: `Create or replace one ${noun}. Another \`${idField}\` in the body renames it`,
       body: requestObject(`${name}Input`, { ...fields, [idField]: idSchema.optional() }),
       bodySizeBytesMax: largeJsonSizeBytesMax,
-      responses: { 200: response },
+      response,
       handler: async ({ shop: { node }, context, body }) => {
         const inPath = check(z.object({ [idField]: idSchema }), context.req.param(), 'path')
         const previousId = getId(kind, inPath)
@@ -101,7 +101,7 @@ export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, op
     administrator(write).delete(itemPath, {
       summary: `Delete one ${noun}`,
       headers: ifMatchHeader,
-      responses: { 204: 'Deleted' },
+      response: 'Deleted',
       problems: ['not-found', ...replaceSpec.problems],
       handler: async ({ shop, context }) => {
         await shop.node.records.write((batch) => {

@@ -45,14 +45,14 @@ export function singletonEndpoints<Stored extends SettingValue<unknown>, Body ex
   path: string,
   singleton: Singleton<Stored, Body>,
 ) {
-  const { get, put, listField, body, read, write, serialize = ({ value }) => value } = singleton
-  const responses = { 200: singleton.response }
+  const { get, put, listField, body, response, read, write, serialize = ({ value }) => value } = singleton
+
   const toResult = (shop: AppContext, stored: Stored): JsonResult =>
     new JsonResult(serialize(stored, shop), toEtagHeader(stored.revision))
   return [
     administrator(get.permission).get(path, {
       ...get,
-      responses,
+      response,
       handler: async ({ shop }) => {
         const result = toResult(shop, await read(shop))
         if (listField === undefined) return result
@@ -63,7 +63,7 @@ export function singletonEndpoints<Stored extends SettingValue<unknown>, Body ex
       ...replaceSpec,
       ...put,
       body,
-      responses,
+      response,
       handler: async (request) => toResult(request.shop, await write(request, readIfMatch(request.context))),
     }),
   ]

@@ -212,16 +212,17 @@ const labelFields = {
  */
 export function sharedEndpoint<Query extends z.ZodObject = z.ZodObject<{}>>(
   path: string,
-  { handler, responses, isAlreadyTranslated, ...spec }: EndpointDefinition<Query>,
+  { handler, response, isAlreadyTranslated, ...spec }: EndpointDefinition<Query>,
 ): Endpoint {
   const needsTranslation = spec.isTranslated !== false && !isAlreadyTranslated
-  const labeled = needsTranslation && { 200: (responses[200] as z.ZodObject).extend(labelFields) }
+
   return anybody.get(path, {
     isDeferrable: true,
     isTranslated: true,
     ...spec,
     cacheControl: 'no-cache',
-    responses: { ...responses, ...labeled, 304: 'Not modified since the ETag in If-None-Match' },
+    response: needsTranslation ? (response as z.ZodObject).extend(labelFields) : response,
+    otherResponses: { 304: 'Not modified since the ETag in If-None-Match' },
     handler: ({ shop, context, query }) =>
       shop.cache.respond(context, () => {
         const result = handler({ shop, params: context.req.param(), query })

@@ -1,12 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
+import { textResponse } from './endpoint.ts'
 import type { Channel, EventStream, ServerSentEvent, StreamClient } from './event-streams.ts'
 
 /** The part of an endpoint definition that all event streams share. */
 export const streamEndpoint = {
   headers: z.object({ 'Last-Event-ID': z.string().optional() }),
-  responses: { 200: { 'text/event-stream': z.string() } },
+  response: textResponse('text/event-stream'),
 } as const
 
 /**

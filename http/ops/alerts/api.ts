@@ -48,7 +48,7 @@ const testResponse = responseObject('AlertTest', {
 export const alertRoutes = [
   administrator('system').get('/api/admin/alerts', {
     summary: 'Get the open alerts, and who receives alerts',
-    responses: { 200: statusResponse },
+    response: statusResponse,
     handler: ({ shop }) => shop.node.alerts.status(),
   }),
   ...settingEndpoints('/api/admin/alerts/settings', alertSetting, {
@@ -63,7 +63,7 @@ export const alertRoutes = [
   }),
   administrator('system').post('/api/admin/alerts/test', {
     summary: 'Send a test alert and a heartbeat from this node, and wait for the responses',
-    responses: { 200: testResponse },
+    response: testResponse,
     problems: [],
     handler: ({ shop }) => shop.node.alerts.test(),
   }),

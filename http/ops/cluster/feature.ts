@@ -31,7 +31,10 @@ export const clusterFeature = defineFeature({
   ],
   assets: [
     consoleScript,
-    appendTo('admin.css', new URL('./console/cluster.css', import.meta.url)),
-    appendTo('admin.css', new URL('./console/docs.css', import.meta.url)),
+    appendTo(
+      'admin.css',
+      import.meta.resolve('./console/cluster.css'),
+      import.meta.resolve('./console/docs.css'),
+    ),
   ],
 })

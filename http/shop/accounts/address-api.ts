@@ -20,7 +20,7 @@ export const addressRoutes = [
   shopper.get('/api/account/addresses', {
     summary: 'List the account’s saved addresses; empty for a guest',
     cost: costs.remote,
-    responses: { 200: addressListResponse },
+    response: addressListResponse,
     problems: ['no-primary'],
     handler: async ({ shop, user }) => ({ items: await shop.node.addresses.list(user) }),
   }),
@@ -28,7 +28,7 @@ export const addressRoutes = [
     summary: 'Save an address under a client-chosen id, up to 20 per account',
     cost: costs.accountChange,
     body: addressBody,
-    responses: { 200: addressResponse },
+    response: addressResponse,
     handler: async ({ shop, context, user, body }) => {
       const { address, errors } = readAddress(shop, { ...omitUndefined(body), id: pathAddressId(context) })
       if (errors.length > 0) throw invalidAddress(errors)
@@ -40,7 +40,7 @@ export const addressRoutes = [
   shopper.delete('/api/account/addresses/{id}', {
     summary: 'Delete a saved address. Idempotent',
     cost: costs.accountChange,
-    responses: { 204: 'Deleted' },
+    response: 'Deleted',
     problems: commitProblems,
     handler: ({ shop, context, user }) => shop.node.addresses.delete(user, pathAddressId(context)),
   }),

@@ -1,5 +1,4 @@
-import { z } from '@hono/zod-openapi'
-import { administrator } from '#http/core/routes/endpoint.ts'
+import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 
 /**
  * Exports all accounts as JSON Lines: the initial load for an integration that then follows the event feed.
@@ -9,7 +8,7 @@ export const accountExportRoutes = [
     summary:
       'Export all accounts as JSON Lines: ' +
       '`id`, `email`, `name`, `createdAt`, `isEmailVerified` and `previousEmails`',
-    responses: { 200: { 'application/jsonl': z.string() } },
+    response: textResponse('application/jsonl'),
     problems: ['no-primary'],
     handler: async ({ shop, context }) => {
       const { users } = shop.node

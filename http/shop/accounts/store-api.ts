@@ -104,7 +104,8 @@ export const accountRoutes = [
   anybody.post('/api/guests', {
     summary: 'Create a guest session',
     cost: costs.remote,
-    responses: { 201: sessionResponse },
+    status: 201,
+    response: sessionResponse,
     problems: ['no-home', 'overloaded', 'too-many-requests'],
     handler: async (request) => startSession(request, await createGuest(request)),
   }),
@@ -112,7 +113,8 @@ export const accountRoutes = [
     summary: 'Register. Merges the guest’s cart and revokes the guest’s token',
     cost: costs.password,
     body: accountBody,
-    responses: { 201: sessionResponse },
+    status: 201,
+    response: sessionResponse,
     problems: ['email-taken', 'too-many-requests', 'no-primary', 'outcome-unknown'],
     handler: async (request) =>
       startSession(request, await register(request, request.body, idempotencyKey(request.context))),
@@ -121,7 +123,7 @@ export const accountRoutes = [
     summary: 'Log in. Merges the guest’s cart and revokes the guest’s token',
     cost: costs.password,
     body: loginBody,
-    responses: { 200: sessionResponse },
+    response: sessionResponse,
     problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home', 'outcome-unknown'],
     handler: async (request) => startSession(request, await logIn(request, request.body)),
   }),
@@ -131,7 +133,7 @@ export const accountRoutes = [
     cost: costs.remote,
     headers: keyHeader,
     body: resetRequestBody,
-    responses: { 204: 'Accepted. The response does not reveal whether the account exists' },
+    response: 'Accepted. The response does not reveal whether the account exists',
     problems: accountProblems,
     handler: (request) => requestPasswordReset(request, request.body.email, idempotencyKey(request.context)),
   }),
@@ -141,14 +143,14 @@ export const accountRoutes = [
       'Revokes all sessions and returns a new one, perhaps of a new account',
     cost: costs.password,
     body: resetBody,
-    responses: { 200: sessionResponse },
+    response: sessionResponse,
     problems: ['forbidden', 'unauthorized', ...accountProblems],
     handler: async (request) => startSession(request, await resetPassword(request, request.body)),
   }),
   shopper.get('/api/session', {
     summary: 'Get the session: user, home server and server set',
     cost: costs.remote,
-    responses: { 200: currentSessionResponse },
+    response: currentSessionResponse,
     problems: ['no-home', 'no-primary'],
     handler: async ({ shop, session: { token, claims, byCookie } }) => {
       const described = await shop.node.users.describe(claims.user)
@@ -159,7 +161,7 @@ export const accountRoutes = [
     summary: 'Log out: revoke this session, or all sessions of the user',
     cost: costs.remote,
     query: logoutQuery,
-    responses: { 204: 'Logged out' },
+    response: 'Logged out',
     problems: commitProblems,
     handler: async ({ shop, context, query, session: { claims } }) => {
       if (query.everywhere === true) await logOutEverywhere(shop, claims)
@@ -171,7 +173,7 @@ export const accountRoutes = [
     summary: 'Change the password. Revokes all sessions and returns a new one',
     cost: costs.password,
     body: passwordBody,
-    responses: { 200: currentSessionResponse },
+    response: currentSessionResponse,
     problems: accountProblems,
     handler: async (request) =>
       renewSession(request, await changePassword(request, request.body), 'the password was changed'),
@@ -181,7 +183,7 @@ export const accountRoutes = [
     isTranslated: true,
     cost: costs.password,
     body: emailBody,
-    responses: { 200: currentSessionResponse },
+    response: currentSessionResponse,
     problems: ['email-taken', ...accountProblems],
     handler: async (request) =>
       renewSession(request, await changeEmail(request, request.body), 'the email was changed'),
@@ -190,7 +192,7 @@ export const accountRoutes = [
     summary: 'Delete the account. Its orders remain, and lose their personal data once they are closed',
     cost: costs.password,
     body: deleteAccountBody,
-    responses: { 204: 'Erased' },
+    response: 'Erased',
     problems: accountProblems,
     handler: async (request) => {
       await deleteAccount(request, request.body.password)

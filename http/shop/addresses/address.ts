@@ -315,4 +315,4 @@ export function addressHtml(i18n: I18n, address: Address, from = i18n.shopCountr
 }
 
 /** The script of the address form. */
-export const addressScript = defineAsset('address-form.js', new URL('./address-form.js', import.meta.url))
+export const addressScript = defineAsset('address-form.js', import.meta.resolve('./address-form.js'))

@@ -58,7 +58,7 @@ export const auditRoutes = [
   administrator('audit:read').get('/api/admin/audit-log', {
     summary: 'List who has changed or exported what, newest first',
     query: auditQuery,
-    responses: { 200: createListSchema(entryResponse) },
+    response: createListSchema(entryResponse),
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const { items, next } = await listEntries(shop, query)

@@ -11,5 +11,5 @@ export const auditFeature = defineFeature({
   needs: [catalogFeature, ordersFeature],
   routes: [auditRoutes, auditPages],
   menu: [{ section: 'team', position: 35, href: '/admin/audit-log', label: msg('Audit log') }],
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],
 })

@@ -63,7 +63,7 @@ const changeEndpoint = {
   cost: costs.cartChange,
   isTranslated: true,
   headers: keyHeader,
-  responses: { 200: cartResponse },
+  response: cartResponse,
   problems: ['no-home', 'outcome-unknown', 'key-reused', 'conflict', 'overloaded', 'disk-full'],
 } as const
 const addEndpoint = {
@@ -77,7 +77,7 @@ export const cartRoutes = [
     summary: 'Get the shopping cart, with its estimated total',
     cost: costs.remote,
     isTranslated: true,
-    responses: { 200: cartResponse },
+    response: cartResponse,
     problems: ['no-home'],
     handler: async ({ shop, user }) => serializeCart(shop, await shop.node.carts.view(user)),
   }),

@@ -14,9 +14,12 @@ export const cartsFeature = defineFeature({
   needs: [addressesFeature, catalogFeature, discountsFeature, quotesFeature],
   routes: [tagged('cart', cartRoutes), cartPages],
   assets: [
-    appendTo('shop.css', new URL('./storefront/cart.css', import.meta.url)),
-    appendTo('shop.css', new URL('./storefront/page.css', import.meta.url)),
-    appendTo('shop.js', new URL('./storefront/cart.js', import.meta.url)),
+    appendTo(
+      'shop.css',
+      import.meta.resolve('./storefront/cart.css'),
+      import.meta.resolve('./storefront/page.css'),
+    ),
+    appendTo('shop.js', import.meta.resolve('./storefront/cart.js')),
   ],
   problemFields: cartProblemFields,
 })

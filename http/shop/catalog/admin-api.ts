@@ -85,7 +85,7 @@ const changeEndpoint = {
   }),
   bodySizeBytesMax: largeJsonSizeBytesMax,
   cacheControl: 'no-cache',
-  responses: { 200: productResponse },
+  response: productResponse,
   problems: catalogWriteProblems,
 } as const
 
@@ -95,7 +95,7 @@ export const productRoutes = [
     summary: 'List products of any status',
     search: 'either',
     query: adminProductsQuery,
-    responses: { 200: productListResponse },
+    response: productListResponse,
     handler: ({ shop, query, staff }) =>
       shop.responses.jsonText(
         serializeProductList(shop, query, toProductQuery(query, query.status), toAudience(staff)),
@@ -104,7 +104,8 @@ export const productRoutes = [
   administrator('catalog:read').get('/api/admin/products/{handle}', {
     summary: 'Get a product of any status',
     cacheControl: 'no-cache',
-    responses: { 200: productResponse, 304: 'Not modified' },
+    response: productResponse,
+    otherResponses: { 304: 'Not modified' },
     handler: (request) =>
       toProductResponse(request, requireProduct(request.shop, pathHandle(request.context))),
   }),
@@ -147,7 +148,7 @@ export const productRoutes = [
   administrator('catalog:write').delete('/api/admin/products/{handle}', {
     ...changeEndpoint,
     summary: 'Delete a product',
-    responses: { 204: 'Deleted' },
+    response: 'Deleted',
     handler: async (request) => {
       const handle = pathHandle(request.context)
       const change = { op: 'delete', handle, ...parsePrecondition(request, handle) } as const
@@ -158,14 +159,14 @@ export const productRoutes = [
   administrator('catalog:read').get('/api/admin/history', {
     summary: 'List catalog changes, newest first. The last 200,000 are retained',
     query: historyQuery,
-    responses: { 200: createListSchema(catalogHistoryResponse) },
+    response: createListSchema(catalogHistoryResponse),
     problems: ['no-primary'],
     handler: (request) => readHistory(request, omitUndefined(request.query)),
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}/history', {
     summary: 'List the changes of a product, even a deleted one, newest first',
     query: pageQuery,
-    responses: { 200: createListSchema(catalogHistoryResponse) },
+    response: createListSchema(catalogHistoryResponse),
     problems: ['not-found', 'no-primary'],
     handler: (request) =>
       readHistory(request, { ...omitUndefined(request.query), handle: pathHandle(request.context) }),

@@ -17,19 +17,19 @@ export const catalogRoutes = [
     cost: costs.search,
     search: 'either',
     query: productsQuery,
-    responses: { 200: productListResponse },
+    response: productListResponse,
     handler: ({ shop, query }) => new JsonText(serializeProductList(shop, query)),
   }),
   sharedEndpoint('/api/products/{handle}', {
     summary: 'Get an active product',
     cost: costs.local,
-    responses: { 200: productResponse },
+    response: productResponse,
     handler: ({ shop, params }) => serializeProduct(shop, requirePathProduct(shop, params)),
   }),
   sharedEndpoint('/api/products/{handle}/related', {
     summary: 'List up to four available products that are similar to a product, the most similar first',
     cost: costs.search,
-    responses: { 200: createItemsSchema(productResponse) },
+    response: createItemsSchema(productResponse),
     handler: ({ shop, params }) => ({
       items: listRelatedProducts(shop, requirePathProduct(shop, params)).map((one) =>
         toApiProduct(shop, one, 'shoppers'),
@@ -39,7 +39,7 @@ export const catalogRoutes = [
   sharedEndpoint('/api/categories', {
     summary: 'List the categories of active products, with their counts',
     cost: costs.search,
-    responses: { 200: categoriesResponse },
+    response: categoriesResponse,
     handler: ({ shop }) => ({ items: shop.node.search.categories() }),
   }),
 ]

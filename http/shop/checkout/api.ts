@@ -42,7 +42,9 @@ export const checkoutRoutes = [
     headers: keyHeader.required(),
     body: orderBody,
     findCurrency: ({ shop }) => getCurrency(shop),
-    responses: { 201: orderResponse, 202: orderResponse },
+    status: 201,
+    response: orderResponse,
+    otherResponses: { 202: orderResponse },
     problems: [
       'no-home',
       'no-primary',

@@ -32,5 +32,5 @@ export const checkoutFeature = defineFeature({
     quotesFeature,
   ],
   routes: [tagged('cart', quoteRoutes), tagged('orders', checkoutRoutes), checkoutPages],
-  assets: [checkoutScript, appendTo('shop.css', new URL('./checkout-form.css', import.meta.url))],
+  assets: [checkoutScript, appendTo('shop.css', import.meta.resolve('./checkout-form.css'))],
 })

@@ -94,7 +94,7 @@ export const quoteRoutes = [
     isTranslated: true,
     body: quoteBody,
     isBodyOptional: true,
-    responses: { 200: quoteResponse },
+    response: quoteResponse,
     problems: ['no-home', 'no-primary'],
     handler: async ({ shop, context, user, body }) => {
       const { address: contact, errors } = readContact(shop, body.contact ?? {}, { isForQuote: true })
@@ -143,7 +143,7 @@ export const quoteRoutes = [
   anybody.get('/api/shipping-countries', {
     summary: 'List the countries that the shop ships to',
     cost: costs.local,
-    responses: { 200: countriesResponse },
+    response: countriesResponse,
     handler: ({ shop }) => {
       const settings = shop.node.quotes.settings().value
       const countries = (listShippingCountries(settings) ?? countryCodes).toSorted()

@@ -49,7 +49,7 @@ import {
 } from './summary.ts'
 
 /** The script of the checkout form. */
-export const checkoutScript = defineAsset('checkout.js', new URL('./checkout.js', import.meta.url))
+export const checkoutScript = defineAsset('checkout.js', import.meta.resolve('./checkout.js'))
 
 /** The errors and messages that the checkout page shows after a submission. */
 export type Feedback = {

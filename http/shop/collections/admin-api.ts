@@ -61,7 +61,7 @@ async function put({ shop, context, body }: AdminRequest<typeof collectionBody>)
 export const adminCollectionRoutes = [
   administrator('catalog:read').get(listPath, {
     summary: 'List all collections, in menu order',
-    responses: { 200: createItemsSchema(collectionResponse) },
+    response: createItemsSchema(collectionResponse),
     handler: async ({ shop }) => {
       const { value } = await shop.node.records.readAll(collectionRecords)
       const items = value.map((collection, index) => ({ ...collection, position: index + 1 }))
@@ -70,7 +70,7 @@ export const adminCollectionRoutes = [
   }),
   administrator('catalog:read').get(`${listPath}/{handle}`, {
     summary: 'Get a collection',
-    responses: { 200: collectionResponse },
+    response: collectionResponse,
     handler: ({ shop, context }) =>
       toResult(shop, shop.node.collections.require(context.req.param('handle'))),
   }),
@@ -79,13 +79,13 @@ export const adminCollectionRoutes = [
     summary: 'Create or replace a collection: a saved filter, or chosen products in order',
     body: collectionBody,
     bodySizeBytesMax,
-    responses: { 200: collectionResponse },
+    response: collectionResponse,
     handler: put,
   }),
   administrator('catalog:write').delete(`${listPath}/{handle}`, {
     summary: 'Delete a collection, and take it off the home page. Its products stay',
     headers: ifMatchHeader,
-    responses: { 204: 'Deleted' },
+    response: 'Deleted',
     problems: ['not-found', ...replaceSpec.problems],
     handler: ({ shop, context }) =>
       shop.node.collections.delete(pathParameter(context, 'handle'), readIfMatch(context)),

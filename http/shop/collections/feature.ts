@@ -36,8 +36,8 @@ export const collectionsFeature = defineFeature({
     },
   ],
   assets: [
-    appendTo('admin.css', new URL('./admin/collections.css', import.meta.url)),
-    appendTo('shop.css', new URL('./storefront/collections.css', import.meta.url)),
+    appendTo('admin.css', import.meta.resolve('./admin/collections.css')),
+    appendTo('shop.css', import.meta.resolve('./storefront/collections.css')),
   ],
   fills: [collectionBreadcrumbs, collectionsInSitemap],
 })

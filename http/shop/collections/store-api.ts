@@ -23,7 +23,7 @@ export const collectionRoutes = [
     summary: 'List the published collections, in menu order',
     cost: costs.local,
     query: pageQuery.pick({ cursor: true }),
-    responses: { 200: createListSchema(collectionResponse) },
+    response: createListSchema(collectionResponse),
     handler: ({ shop, query: { cursor } }) => {
       const all = shop.node.collections.published
       const first = cursor === undefined ? 0 : all.findIndex(({ handle }) => handle === cursor)
@@ -38,7 +38,7 @@ export const collectionRoutes = [
   sharedEndpoint('/api/collections/{handle}', {
     summary: 'Get a published collection',
     cost: costs.local,
-    responses: { 200: collectionResponse },
+    response: collectionResponse,
     handler: ({ shop, params }) =>
       serializeCollection(shop.node.collections.requirePublished(params['handle'])),
   }),
@@ -48,7 +48,7 @@ export const collectionRoutes = [
     cost: costs.search,
     search: 'either',
     query: productsQuery,
-    responses: { 200: productListResponse },
+    response: productListResponse,
     handler: ({ shop, params, query }) => {
       const wanted = toScopedQuery(shop.node.collections.requirePublished(params['handle']), query)
       return new JsonText(serializeProductList(shop, query, wanted))

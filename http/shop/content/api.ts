@@ -127,7 +127,7 @@ export const legalTextRoutes = [
     summary: 'Get the shop’s legal texts, and whether it offers the withdrawal function',
     cost: costs.local,
     isTranslated: true,
-    responses: { 200: legalResponse },
+    response: legalResponse,
     handler: ({ shop: { node, i18n } }) => {
       const pages = []
       for (const kind of legalPageKinds) {

@@ -30,6 +30,6 @@ export const contentFeature = defineFeature({
     { section: 'store', position: 40, href: '/admin/legal', label: msg('Legal') },
     { section: 'store', position: 50, href: '/admin/texts', label: msg('Storefront text') },
   ],
-  assets: [logoScript, appendTo('admin.css', new URL('./admin/content.css', import.meta.url))],
+  assets: [logoScript, appendTo('admin.css', import.meta.resolve('./admin/content.css'))],
   fills: [storefrontNavigation.fill({ read: contentLinks }), legalUsages],
 })

@@ -55,7 +55,7 @@ function respond({ node }: AppContext, code: string): JsonResult {
 export const currencyRoutes = [
   administrator('settings:read').get(path, {
     summary: 'List the further currencies, including those that are switched off',
-    responses: { 200: createListSchema(currencyResponse) },
+    response: createListSchema(currencyResponse),
     handler: ({ shop }) => ({
       items: shop.node.currency.listFurther().map((one) => pickFields(currencyResponse, one)),
       next: null,
@@ -63,14 +63,14 @@ export const currencyRoutes = [
   }),
   administrator('settings:read').get(`${path}/{code}`, {
     summary: 'Get a further currency',
-    responses: { 200: currencyResponse },
+    response: currencyResponse,
     handler: (request) => respond(request.shop, readCode(request)),
   }),
   administrator('settings:write').patch(`${path}/{code}`, {
     ...replaceSpec,
     summary: 'Change the given fields of a currency. With both rates, `step` and `less`, it adds a new one',
     body: currencyBody,
-    responses: { 200: currencyResponse },
+    response: currencyResponse,
     async handler({ shop, context, body: { confirm: isConfirmed = false, ...change } }) {
       const code = readCode({ context })
       await shop.node.currency.put(
@@ -82,8 +82,7 @@ export const currencyRoutes = [
   }),
   administrator('settings:write').delete(`${path}/{code}`, {
     summary: 'Delete a currency that has never been used',
-    responses: { 204: 'Deleted' },
-    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    response: 'Deleted',
     handler: (request) => request.shop.node.currency.delete(readCode(request)),
   }),
 ]

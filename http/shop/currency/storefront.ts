@@ -37,12 +37,10 @@ export const currencyListRoute = sharedEndpoint('/api/currencies', {
   summary: 'List the currencies in which the shop takes orders, its own first',
   cost: costs.local,
   isAlreadyTranslated: true,
-  responses: {
-    200: responseObject('OfferedCurrencies', {
-      items: z.array(z.object({ code: z.string(), digits: z.int() })),
-      default: z.string().describe('The currency in which the built-in storefront first shows `language`'),
-    }),
-  },
+  response: responseObject('OfferedCurrencies', {
+    items: z.array(z.object({ code: z.string(), digits: z.int() })),
+    default: z.string().describe('The currency in which the built-in storefront first shows `language`'),
+  }),
   handler: ({ shop: { node, i18n } }) => ({
     items: node.currency.listOffered().map((code) => ({ code, digits: node.currency.resolve(code).digits })),
     default: node.currency.findDefault(i18n.locale),

@@ -13,6 +13,6 @@ export const dashboardFeature = defineFeature({
   needs: [catalogFeature, ordersFeature, stockFeature],
   routes: [dashboardPages, searchPages, menuPages],
   menu: [{ section: 'home', position: 10, href: '/admin', label: msg('menu|Home') }],
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],
   fills: ownSearchResults,
 })

@@ -210,7 +210,7 @@ export const discountRoutes = [
   administrator('discounts:read').get(listPath, {
     summary: 'List the discount codes and promotions, by code',
     query: pageQuery.extend({ cursor: z.string().min(1).max(discountCodeLengthMax).optional() }),
-    responses: { 200: createListSchema(discountResponse) },
+    response: createListSchema(discountResponse),
     problems: ['no-primary'],
     handler: async ({ shop, query: { cursor = '', limit } }) => {
       const { items, next } = await shop.node.discounts.list(cursor, limit)
@@ -220,7 +220,8 @@ export const discountRoutes = [
   administrator('discounts:write').post(listPath, {
     summary: 'Create a discount code or a promotion. Fails if the code exists',
     body: discountBody.extend({ code: codeField }),
-    responses: { 201: discountResponse },
+    status: 201,
+    response: discountResponse,
     handler: async ({ shop, body }) => {
       const discount = await shop.node.discounts.put(toFields(shop, body.code, body), 0)
       return toResult(shop, discount, { Location: `${listPath}/${encodeURIComponent(discount.code)}` })
@@ -228,7 +229,7 @@ export const discountRoutes = [
   }),
   administrator('discounts:read').get(`${listPath}/{code}`, {
     summary: 'Get a discount code',
-    responses: { 200: discountResponse },
+    response: discountResponse,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) => toResult(shop, await requireDiscount(shop, context)),
   }),
@@ -236,7 +237,7 @@ export const discountRoutes = [
     ...replaceSpec,
     summary: 'Create or replace a discount code. Its uses stay',
     body: discountBody,
-    responses: { 200: discountResponse },
+    response: discountResponse,
     handler: async ({ shop, context, body }) => {
       const code = pathCode(context)
       requireSameAsPath('code', code, body.code)
@@ -246,7 +247,7 @@ export const discountRoutes = [
   administrator('discounts:write').delete(`${listPath}/{code}`, {
     summary: 'Delete a discount code. The orders that used it keep their totals',
     headers: ifMatchHeader,
-    responses: { 204: 'Deleted' },
+    response: 'Deleted',
     problems: ['not-found', 'precondition-failed', ...writeProblems],
     handler: ({ shop, context }) => shop.node.discounts.delete(pathCode(context), readRevision(context)),
   }),

@@ -14,5 +14,5 @@ export const discountsFeature = defineFeature({
   menu: [{ section: 'products', position: 40, href: '/admin/discounts', label: msg('Discounts') }],
   fills: [discountUsages],
   events: discountEvents,
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],
 })

@@ -46,7 +46,7 @@ export const erasureRoutes = [
   administrator('customers:erase').post('/api/admin/erasures/preview', {
     summary: 'Preview an erasure, without changing anything',
     body: erasureBody,
-    responses: { 200: erasureReportSchema },
+    response: erasureReportSchema,
     problems: ['not-found', 'conflict', 'no-primary'],
     handler: async ({ shop, body }) =>
       serializeReport(await previewErasure(shop, await findPerson(shop, body))),
@@ -54,7 +54,7 @@ export const erasureRoutes = [
   administrator('customers:erase').post('/api/admin/erasures', {
     summary: 'Erase the account and the personal data in all orders of a person. Idempotent',
     body: erasureBody,
-    responses: { 200: erasureReportSchema },
+    response: erasureReportSchema,
     problems: ['not-found', ...writeProblems],
     handler: async ({ shop, staff, body }) =>
       serializeReport(await erasePerson(shop, staff, await findPerson(shop, body))),

@@ -116,16 +116,14 @@ export const feedRoutes = [
       'Streams with `Accept: text/event-stream`',
     query: feedQuery,
     headers: streamEndpoint.headers,
-    responses: {
-      200: ({ events }) => ({
-        'application/json': z.object({
-          items: z.array(events.schema),
-          next: z.string().describe('The next `after`, also if `items` is empty'),
-          more: z.boolean().describe('Whether more events are available now'),
-        }),
-        ...streamEndpoint.responses[200],
+    response: ({ events }) => ({
+      'application/json': z.object({
+        items: z.array(events.schema),
+        next: z.string().describe('The next `after`, also if `items` is empty'),
+        more: z.boolean().describe('Whether more events are available now'),
       }),
-    },
+      ...streamEndpoint.response,
+    }),
     problems: ['too-old', 'other-timeline', 'conflict', 'no-primary', 'overloaded'],
     handler: async ({ shop, context, staff, query: { after: given, types, limit } }) => {
       checkEventFilters(shop, { types }, 'query')

@@ -8,7 +8,8 @@ export const imageUploadRoute = administrator('catalog:write').post('/api/admin/
   uploadSizeBytesMax: imageUploadSizeBytesMax,
   body: z.string().openapi({ format: 'binary' }),
   bodyTypes: imageTypes,
-  responses: { 201: uploadedImageSchema },
+  status: 201,
+  response: uploadedImageSchema,
   problems: ['disk-full', 'no-primary'],
   handler: async ({ shop, context }) => {
     const added = await getUploader(shop).addBody(context)

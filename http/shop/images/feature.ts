@@ -8,7 +8,7 @@ import { imageFiles } from './storefront.ts'
 export const imagesFeature = defineFeature({
   routes: [imageUploadRoute, imageUploadPages, imageFiles],
   assets: [
-    appendTo('admin.css', new URL('./admin/images.css', import.meta.url)),
-    appendTo('admin.js', new URL('./admin/focal-point.js', import.meta.url)),
+    appendTo('admin.css', import.meta.resolve('./admin/images.css')),
+    appendTo('admin.js', import.meta.resolve('./admin/focal-point.js')),
   ],
 })

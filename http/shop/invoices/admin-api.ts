@@ -1,6 +1,4 @@
-import { z } from '@hono/zod-openapi'
-import { administrator } from '#http/core/routes/endpoint.ts'
-import { writeProblems } from '#http/core/routes/problems.ts'
+import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { reissueInvoice, requireInvoice } from './actions.ts'
 import { downloadPdf } from './attachments.ts'
@@ -21,7 +19,7 @@ export const adminInvoiceRoutes = [
   administrator('finances:read').get('/api/admin/invoices', {
     summary: 'List invoices and credit notes by time of issue',
     query: invoicesQuery,
-    responses: { 200: invoiceListResponse },
+    response: invoiceListResponse,
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const { items, next } = await shop.node.invoices.list(toInvoiceQuery(query, shop.i18n.timeZone))
@@ -32,13 +30,13 @@ export const adminInvoiceRoutes = [
   administrator('finances:read').get('/api/admin/invoices/export', {
     summary: 'Export invoices and credit notes as CSV (one row per document and tax rate) or JSON Lines',
     query: invoiceExportQuery,
-    responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
+    response: textResponse('text/csv', 'application/jsonl'),
     problems: ['no-primary'],
     handler: (request) => exportInvoices(request, request.query),
   }),
   administrator('finances:read').get('/api/admin/invoices/{number}', {
     summary: 'Get an invoice or credit note',
-    responses: { 200: invoiceResponse },
+    response: invoiceResponse,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) =>
       serializeInvoiceForStaff(shop, await requireInvoice(shop, context.req.param('number'))),
@@ -47,7 +45,7 @@ export const adminInvoiceRoutes = [
     summary:
       'Download an invoice or credit note as PDF. It is a Factur-X e-invoice if the buyer has a VAT ID',
     query: pdfQuery,
-    responses: { 200: pdfResponse },
+    response: pdfResponse,
     problems: ['not-found', 'conflict', 'no-primary', 'overloaded'],
     handler: async (request) =>
       await downloadPdf(
@@ -61,8 +59,7 @@ export const adminInvoiceRoutes = [
     summary:
       'Withdraw an invoice by a credit note, issue it anew, and return the order’s current invoice. ' +
       'Idempotent',
-    responses: { 200: invoiceResponse },
-    problems: ['not-found', 'conflict', ...writeProblems],
+    response: invoiceResponse,
     handler: async ({ shop, context }) => {
       const number = await reissueInvoice(shop, context.req.param('number'))
       return serializeInvoiceForStaff(shop, await requireInvoice(shop, number))
@@ -70,7 +67,7 @@ export const adminInvoiceRoutes = [
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/invoice', {
     summary: 'Issue an order’s invoice unless it has one, and return it. Idempotent',
-    responses: { 200: invoiceResponse },
+    response: invoiceResponse,
     handler: async ({ shop, context }) => {
       const [number] = await shop.node.orders.issueInvoice(pathOrder(context), shop.branding.brand.name)
       return serializeInvoiceForStaff(shop, await requireInvoice(shop, number))

@@ -21,7 +21,7 @@ export const invoiceRoutes = [
     summary: 'List the invoice and the credit notes of an order of the user, oldest first',
     cost: costs.orderList,
     query: invoicePageQuery,
-    responses: { 200: invoiceListResponse },
+    response: invoiceListResponse,
     problems: ['not-found', 'no-primary', 'no-home'],
     handler: async ({ shop, context, user, query }) => {
       const { invoices, catalog } = shop.node
@@ -37,7 +37,7 @@ export const invoiceRoutes = [
   shopper.get('/api/orders/{id}/invoices/{number}', {
     summary: 'Get an invoice or credit note of an order of the user',
     cost: costs.remote,
-    responses: { 200: invoiceResponse },
+    response: invoiceResponse,
     problems: ['not-found', 'no-primary', 'no-home'],
     handler: async ({ shop, context, user }) => {
       const { order } = await requireOrder(shop, user, pathOrder(context))
@@ -49,7 +49,7 @@ export const invoiceRoutes = [
     summary: 'Download an invoice or credit note of an order of the user as PDF',
     cost: costs.remote,
     query: pdfQuery,
-    responses: { 200: pdfResponse },
+    response: pdfResponse,
     problems: ['not-found', 'conflict', 'no-primary', 'no-home', 'overloaded'],
     handler: async ({ shop, context, user, query }) => {
       const { order } = await requireOrder(shop, user, pathOrder(context))

@@ -80,7 +80,7 @@ function serializeSummary({ event, audience, mail }: Preview): z.input<typeof su
 export const mailRoutes = [
   administrator('customers:read').get('/api/admin/mail', {
     summary: 'Get the state of email delivery, with recent attempts',
-    responses: { 200: statusResponse },
+    response: statusResponse,
     handler: async ({ shop }) => {
       const { isOn, problem, nodes, queues, deliveries } = await shop.node.mail.status()
       return {
@@ -112,20 +112,20 @@ export const mailRoutes = [
   administrator('system').post('/api/admin/mail/test', {
     summary: 'Send a test email from this node, and wait up to a minute for the SMTP server',
     body: requestObject('TestMail', { to: emailField }),
-    responses: { 200: deliveryResponse },
+    response: deliveryResponse,
     problems: [],
     handler: async ({ shop, body: { to } }) =>
       serializeDelivery(await shop.node.mail.test(to, shop.branding.brand.name)),
   }),
   administrator('system').post('/api/admin/mail/discard', {
     summary: 'Discard the waiting and failed emails. Without an SMTP server, this turns email off',
-    responses: { 204: 'Discarded' },
+    response: 'Discarded',
     handler: ({ shop }) => shop.node.mail.discard(),
   }),
   administrator('customers:read').get('/api/admin/mail/messages', {
     summary: 'List the emails of past events, newest first, whether or not they were sent',
     query: z.object({ cursor: eventIdField.optional().describe('`next` of the previous page') }),
-    responses: { 200: createListSchema(summaryResponse) },
+    response: createListSchema(summaryResponse),
     problems: ['no-primary'],
     handler: async ({ shop, query: { cursor } }) => {
       const { items, next } = await shop.node.mail.previews.list(cursor ? Number(cursor) : undefined)
@@ -135,7 +135,7 @@ export const mailRoutes = [
   administrator('customers:read').get('/api/admin/mail/messages/{event}/{audience}', {
     summary:
       'Render an email as it would be sent now. Emails about accounts need the role `owner` or `operator`',
-    responses: { 200: summaryResponse.extend({ text: z.string(), html: z.string() }) },
+    response: summaryResponse.extend({ text: z.string(), html: z.string() }),
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, staff }) => {
       const preview = await requireMail(shop, context, staff)
@@ -144,7 +144,7 @@ export const mailRoutes = [
   }),
   administrator('orders:write').post('/api/admin/mail/messages/{event}/{audience}/resend', {
     summary: 'Queue an email again, with the same Message-ID',
-    responses: { 204: 'Queued' },
+    response: 'Queued',
     handler: ({ shop, context }) => shop.node.mail.resend(...pathMail(context)),
   }),
 ]

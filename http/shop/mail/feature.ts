@@ -16,7 +16,7 @@ export const mailFeature = defineFeature({
   needs: [contentFeature, dashboardFeature, eventsFeature, imagesFeature, ordersFeature],
   routes: [mailRoutes, mailPages],
   menu: [{ section: 'settings', position: 90, href: '/admin/mail', label: msg('Email') }],
-  assets: [appendTo('admin.css', new URL('./admin/mail.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin/mail.css'))],
   mails: [queuedMails],
   // The `mail.*` events have no data fields, because an email's recipient and content are personal data.
   events: { subject: 'mail', fields: {}, serialize: () => ({}) },

@@ -69,10 +69,13 @@ export const ordersFeature = defineFeature({
     { section: 'orders', position: 10, href: '/admin/orders', label: msg('Orders'), count: countOpenOrders },
   ],
   assets: [
-    appendTo('shop.css', new URL('./storefront/orders.css', import.meta.url)),
-    appendTo('admin.css', new URL('./admin/orders.css', import.meta.url)),
-    appendTo('admin.css', new URL('./admin/print.css', import.meta.url)),
-    appendTo('admin.js', new URL('./admin/scanner.js', import.meta.url)),
+    appendTo('shop.css', import.meta.resolve('./storefront/orders.css')),
+    appendTo(
+      'admin.css',
+      import.meta.resolve('./admin/orders.css'),
+      import.meta.resolve('./admin/print.css'),
+    ),
+    appendTo('admin.js', import.meta.resolve('./admin/scanner.js')),
   ],
   events: orderEvents,
   problemFields: orderProblemFields,

@@ -437,7 +437,7 @@ export const orderChangeSpec = {
   headers: changeHeaders.omit({ 'Idempotency-Key': true }).extend({
     'If-Match': z.string().optional().describe('The `ETag` of the order that you read'),
   }),
-  responses: { 200: orderResponse },
+  response: orderResponse,
   problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
 } as const
 

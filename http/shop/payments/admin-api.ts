@@ -167,7 +167,7 @@ async function readRecord({ node }: AppContext, id: OrderId, only?: string) {
 export const gatewayRoutes = [
   administrator('finances:read').get('/api/admin/gateways', {
     summary: 'Get each node’s payment gateways, and the refunds, disputes and payments that need attention',
-    responses: { 200: statusResponse },
+    response: statusResponse,
     handler: async ({ shop }) => {
       const { nodes, backlog } = await readStatus(shop)
       return { nodes, backlog }
@@ -175,14 +175,14 @@ export const gatewayRoutes = [
   }),
   administrator('finances:read').get('/api/admin/orders/{id}/gateways', {
     summary: 'Get an order’s sessions, refunds and disputes at all gateways, oldest first',
-    responses: { 200: recordResponse },
+    response: recordResponse,
     problems: ['not-found', 'no-primary'],
     handler: ({ shop, context }) => readRecord(shop, pathOrder(context)),
   }),
   administrator('finances:read').get('/api/admin/stripe', {
     summary:
       'Get each node’s connection to Stripe, and the refunds, disputes and payments that need attention',
-    responses: { 200: stripeStatusResponse },
+    response: stripeStatusResponse,
     handler: async ({ shop }) => {
       const { nodes, backlog, unmatchedPayments } = await readStatus(shop, 'stripe')
       const connections = nodes.map(({ gateways, ...node }) => {
@@ -202,13 +202,13 @@ export const gatewayRoutes = [
   }),
   administrator('finances:read').get('/api/admin/orders/{id}/stripe', {
     summary: 'Get an order’s Checkout sessions, refunds and disputes at Stripe, oldest first',
-    responses: { 200: responseObject('StripeOrder', recordFields) },
+    response: responseObject('StripeOrder', recordFields),
     problems: ['not-found', 'no-primary'],
     handler: ({ shop, context }) => readRecord(shop, pathOrder(context), 'stripe'),
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/refunds/withdraw', {
     summary: 'Withdraw the order’s refunds that were not sent to the provider yet. Their money is due again',
-    responses: orderChangeSpec.responses,
+    response: orderChangeSpec.response,
     handler: async ({ shop, context, staff }) => {
       await shop.node.refunds.withdraw(pathOrder(context), staff.name)
       return respondWithOrder({ shop, staff }, (await shop.node.orders.get(pathOrder(context))).order)
@@ -217,7 +217,7 @@ export const gatewayRoutes = [
   ...['gateways', 'stripe'].map((name) =>
     administrator('payments:write').post(`/api/admin/${name}/unmatched-payments/{payment}/settle`, {
       summary: 'Take a payment without an order off the list, after you have refunded it or sent its goods',
-      responses: { 204: 'Settled' },
+      response: 'Settled',
       problems: ['not-found', 'no-primary', 'outcome-unknown'],
       handler: ({ shop, context, staff }) =>
         shop.node.gateways.settleUnmatched(pathPayment(context), staff.name),

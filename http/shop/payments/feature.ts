@@ -25,7 +25,7 @@ export const paymentsFeature = defineFeature({
     withdrawRefundsPage,
   ],
   menu: [{ section: 'settings', position: 50, href: '/admin/payments', label: msg('Payments') }],
-  assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
+  assets: [appendTo('shop.css', import.meta.resolve('./storefront.css'))],
   fills: [
     orderNotices.fill({ position: 10, permission: 'orders:read', render: gatewayNotices }),
     orderCards.fill({ permission: 'finances:read', render: gatewayCard }),

@@ -30,7 +30,7 @@ const webhookSpec = {
   // Pass the body on unparsed, because the provider's signature covers its exact bytes.
   isBodyRaw: true,
   bodySizeBytesMax: eventSizeBytesMax,
-  responses: { 200: z.object({ received: z.literal(true) }) },
+  response: z.object({ received: z.literal(true) }),
   problems: ['not-found', ...writeProblems, 'overloaded'],
 } as const
 
@@ -53,7 +53,7 @@ export const paymentRoutes = [
       'List the payment methods that the shop has in a currency. A cart’s quote lists those that can take it',
     cost: costs.local,
     isTranslated: true,
-    responses: { 200: z.object({ methods: z.array(methodResponse) }) },
+    response: z.object({ methods: z.array(methodResponse) }),
     handler: ({ shop }) => {
       const purchase = { currency: getCurrency(shop).code }
       return {

@@ -268,18 +268,16 @@ export const taxImportRoute = administrator('settings:write').post('/api/admin/t
     ),
     ...tableChoiceSchema.omit({ decimalMark: true }).shape,
   }),
-  responses: {
-    200: responseObject('TaxImport', {
-      rates: z.int().describe('How many rates are now in `taxRates` of the checkout settings'),
-      postalRates: z.int().describe('How many are in the table by postal code'),
-      repeated: z.int().describe('The skipped rows, which have the place and priority of an earlier one'),
-      created: z.int(),
-      updated: z.int(),
-      deleted: z.int().describe('The rates of the table’s countries and classes that it lacks'),
-      unchanged: z.int(),
-      ...readingFields,
-    }),
-  },
+  response: responseObject('TaxImport', {
+    rates: z.int().describe('How many rates are now in `taxRates` of the checkout settings'),
+    postalRates: z.int().describe('How many are in the table by postal code'),
+    repeated: z.int().describe('The skipped rows, which have the place and priority of an earlier one'),
+    created: z.int(),
+    updated: z.int(),
+    deleted: z.int().describe('The rates of the table’s countries and classes that it lacks'),
+    unchanged: z.int(),
+    ...readingFields,
+  }),
   problems: ['precondition-failed', 'no-primary', 'outcome-unknown'],
   handler: async ({ shop, query, body: { csv, file, ...choice } }) => {
     if ((csv === undefined) === (file === undefined)) throw invalidField('csv', 'give either csv or file')

@@ -18,7 +18,7 @@ export const quotesFeature = defineFeature({
     { section: 'settings', position: 60, href: '/admin/shipping', label: msg('Shipping') },
     { section: 'settings', position: 70, href: '/admin/tax', label: msg('settings|Tax') },
   ],
-  assets: [appendTo('admin.css', new URL('./admin/quotes.css', import.meta.url)), countryPickerScript],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin/quotes.css')), countryPickerScript],
   events: checkoutSettingsEvents,
   problemFields: quoteProblemFields,
 })

@@ -79,7 +79,7 @@ export const suggestionsRoute = sharedEndpoint('/api/suggestions', {
   cost: costs.search,
   search: 'nearest',
   query: suggestionsQuery,
-  responses: { 200: suggestionsSchema },
+  response: suggestionsSchema,
   handler: ({ shop, query }) => {
     const found = suggest(shop.node, query.q)
     return { ...found, products: found.products.map((one) => serializeSuggestion(shop, one)) }

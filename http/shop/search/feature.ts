@@ -13,7 +13,7 @@ export const searchFeature = defineFeature({
   routes: [tagged('catalog', [suggestionsRoute]), suggestionsPage, synonymRoutes, synonymPages],
   menu: [{ section: 'store', position: 60, href: '/admin/synonyms', label: msg('Synonyms') }],
   assets: [
-    appendTo('shop.css', new URL('./search.css', import.meta.url)),
-    appendTo('shop.js', new URL('./search.js', import.meta.url)),
+    appendTo('shop.css', import.meta.resolve('./search.css')),
+    appendTo('shop.js', import.meta.resolve('./search.js')),
   ],
 })

@@ -37,7 +37,7 @@ export const staffFeature = defineFeature({
     { section: 'system', position: 30, href: '/admin/keys', label: msg('API keys') },
     { section: 'team', position: 70, href: '/admin/profile', label: msg('Profile') },
   ],
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url)), passkeyScript],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin.css')), passkeyScript],
   fills: [
     dashboardNotices.fill({ position: 10, permission: 'system', render: staffNotices }),
     confirmationFill,

@@ -79,7 +79,7 @@ function keyName(context: Context): string {
 export const keyRoutes = [
   administrator('system').get('/api/admin/keys', {
     summary: 'List API keys, without their secrets',
-    responses: { 200: createListSchema(apiKeySchema) },
+    response: createListSchema(apiKeySchema),
     handler: ({ shop }) => ({
       items: shop.apiKeys.list().map((key) => serializeApiKey(shop, key)),
       next: null,
@@ -90,7 +90,8 @@ export const keyRoutes = [
     summary: 'Create an API key, or update the role and expiry of an existing one',
     headers: keyHeader,
     body: keyBody,
-    responses: { 200: createdApiKeySchema, 201: createdApiKeySchema },
+    response: createdApiKeySchema,
+    otherResponses: { 201: createdApiKeySchema },
     problems: writeProblems,
     handler: async ({ shop, context, staff, body }) => {
       const name = parseNewName(context.req.param('name'))
@@ -109,7 +110,7 @@ export const keyRoutes = [
     summary:
       'Revoke an API key, and the keys and invitations that it made: ' +
       'at once on this node, and within a second on all connected nodes',
-    responses: { 204: 'Revoked, or did not exist' },
+    response: 'Revoked, or did not exist',
     problems: commitProblems,
     handler: ({ shop: { apiKeys }, context }) => apiKeys.revoke(keyName(context)),
   }),

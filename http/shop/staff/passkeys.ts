@@ -19,7 +19,7 @@ import { minuteMs } from '#util/durations.ts'
 import { SoukError } from '#util/errors.ts'
 
 /** The script of `passkeyForm`. */
-export const passkeyScript = defineAsset('passkeys.js', new URL('./passkeys.js', import.meta.url))
+export const passkeyScript = defineAsset('passkeys.js', import.meta.resolve('./passkeys.js'))
 /** Where the script gets a challenge. */
 export const challengePath = '/admin/login/challenge'
 

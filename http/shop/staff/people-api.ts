@@ -70,14 +70,15 @@ function serializeSettings({ people }: AppContext): z.infer<typeof settingsSchem
 export const peopleRoutes = [
   owners.get(path, {
     summary: 'List the people who can log in to the admin',
-    responses: { 200: createListSchema(personSchema) },
+    response: createListSchema(personSchema),
     handler: ({ shop }) => ({ items: shop.people.list().map(serialize), next: null }),
   }),
   owners.post(path, {
     isSensitive: true,
     summary: 'Invite a person. If the response is lost, reset them for a new link',
     body: requestObject('StaffInvitation', { name, email: emailField, role, sendEmail }),
-    responses: { 201: invitedSchema },
+    status: 201,
+    response: invitedSchema,
     handler: async (request) => {
       const { shop, staff, body } = request
       const person = await shop.people.invite(
@@ -89,14 +90,14 @@ export const peopleRoutes = [
   }),
   owners.get(`${path}/{id}`, {
     summary: 'Get a staff member',
-    responses: { 200: personSchema },
+    response: personSchema,
     handler: ({ shop, context }) => serialize(shop.people.get(pathParameter(context, 'id'))),
   }),
   owners.patch(`${path}/{id}`, {
     isSensitive: true,
     summary: 'Change a person’s name or role. It applies to their open sessions too',
     body: requestObject('StaffChange', { name: name.optional(), role: role.optional() }),
-    responses: { 200: personSchema },
+    response: personSchema,
     handler: async ({ shop, context, staff, body }) => {
       const fields = {
         ...(body.name !== undefined && { name: parseNewName(body.name) }),
@@ -109,7 +110,7 @@ export const peopleRoutes = [
     isSensitive: true,
     summary: 'End a person’s password, passkeys, sessions and links, and invite them again',
     body: requestObject('StaffReset', { sendEmail }),
-    responses: { 200: invitedSchema },
+    response: invitedSchema,
     handler: async (request) => {
       const { shop, context, staff, body } = request
       const person = await shop.people.reset(pathParameter(context, 'id'), staff)
@@ -121,20 +122,20 @@ export const peopleRoutes = [
     summary:
       'Remove a person or revoke their invitation: ' +
       'at once on this node, and within a second on all connected nodes',
-    responses: { 204: 'Removed, or did not exist' },
+    response: 'Removed, or did not exist',
     problems: writeProblems,
     handler: ({ shop, context }) => shop.people.remove(pathParameter(context, 'id')),
   }),
   owners.get(`${path}-settings`, {
     summary: 'Get whether passkeys are required, and whether the staff list needs a review',
-    responses: { 200: settingsSchema },
+    response: settingsSchema,
     handler: ({ shop }) => serializeSettings(shop),
   }),
   owners.put(`${path}-settings`, {
     isSensitive: true,
     summary: 'Require passkeys, or make them optional. An owner must have one first',
     body: requestObject('StaffSettingsChange', { requirePasskeys: z.boolean(), needsReview: readOnlyField }),
-    responses: { 200: settingsSchema },
+    response: settingsSchema,
     handler: async ({ shop, staff, body }) => {
       await shop.people.setRequiresPasskeys(body.requirePasskeys, staff)
       return serializeSettings(shop)
@@ -143,7 +144,7 @@ export const peopleRoutes = [
   owners.post(`${path}-settings/finish-review`, {
     isSensitive: true,
     summary: 'Confirm the staff and the API keys after a restore or recovery. It needs the admin token',
-    responses: { 200: settingsSchema },
+    response: settingsSchema,
     handler: async ({ shop, staff }) => {
       await shop.people.finishReview(staff)
       return serializeSettings(shop)

@@ -223,7 +223,7 @@ export const stockRoutes = [
   administrator('stock:read').get('/api/admin/stock', {
     summary: 'List variants with their stock',
     query: stockQuery,
-    responses: { 200: createListSchema(stockResponse) },
+    response: createListSchema(stockResponse),
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const { items, next } = await listStock(shop, query)
@@ -235,7 +235,7 @@ export const stockRoutes = [
     headers: keyHeader,
     body: batchBody,
     bodySizeBytesMax: largeJsonSizeBytesMax,
-    responses: { 200: createItemsSchema(stockResponse) },
+    response: createItemsSchema(stockResponse),
     problems: catalogWriteProblems,
     handler: async (request) => {
       const requested = await findCurrent(request.shop, () => findInBatch(request.shop, request.body))
@@ -244,7 +244,7 @@ export const stockRoutes = [
   }),
   administrator('stock:read').get('/api/admin/stock/{variant}', {
     summary: 'Get the stock of a variant, by its id or its SKU',
-    responses: { 200: stockResponse },
+    response: stockResponse,
     problems: ['not-found', 'conflict', 'no-primary'],
     handler: async ({ shop, context }) => {
       const [item] = await readLevels(shop, [toStockItem(await findInPath(shop, context), null)])
@@ -255,7 +255,7 @@ export const stockRoutes = [
     summary: 'Set or adjust the stock of a variant, by its id or its SKU',
     headers: keyHeader,
     body: changeBody,
-    responses: { 200: stockResponse },
+    response: stockResponse,
     problems: catalogWriteProblems,
     handler: async (request) => {
       const info = await findInPath(request.shop, request.context)

@@ -17,7 +17,7 @@ export const stockFeature = defineFeature({
     { section: 'products', position: 30, href: '/admin/stock', label: msg('Stock') },
     { section: 'settings', position: 80, href: '/admin/backorders', label: msg('Backorders') },
   ],
-  assets: [appendTo('admin.css', new URL('./admin/stock.css', import.meta.url)), stockScript],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin/stock.css')), stockScript],
   events: stockEvents,
   problemFields: stockProblemFields,
   fills: [stockSection, productColumns.fill({ label: msg('Stock'), render: listStockCells })],

@@ -45,7 +45,7 @@ export const homeRoutes = [
     summary: 'Get the home page: its welcome, and the handles of its published collections',
     cost: costs.local,
     isAlreadyTranslated: true,
-    responses: { 200: homeResponse },
+    response: homeResponse,
     handler: ({ shop }) => {
       const welcome = readWelcome(shop)
       const isShown = (handle: string): boolean => shop.node.collections.find(handle)?.published === true
@@ -58,12 +58,12 @@ export const homeRoutes = [
 export const themeRoutes = [
   administrator('catalog:read').get(path, {
     summary: 'Get the published theme: style, menus, sections, `theme.css` and fonts',
-    responses: { 200: themeResponse },
+    response: themeResponse,
     handler: ({ shop }) => shop.branding.theme,
   }),
   administrator('catalog:read').get(`${path}/draft`, {
     summary: 'Get the theme with its unpublished changes',
-    responses: { 200: draftResponse },
+    response: draftResponse,
     handler: ({ shop }) => toDraftResult(shop),
   }),
   administrator('catalog:write').patch(`${path}/draft`, {
@@ -71,7 +71,7 @@ export const themeRoutes = [
     summary: 'Replace the given fields in the draft. The role `catalog` may change only the style and `home`',
     body: themeBody,
     bodySizeBytesMax: largeJsonSizeBytesMax,
-    responses: { 200: draftResponse },
+    response: draftResponse,
     handler: async ({ shop, staff, context, body }) => {
       const ifMatch = readIfMatch(context)
       await editDraft(shop, staff, () => {
@@ -85,13 +85,13 @@ export const themeRoutes = [
   administrator('catalog:write').delete(`${path}/draft`, {
     ...replaceSpec,
     summary: 'Discard the unpublished changes that your role may make',
-    responses: { 204: 'Discarded' },
+    response: 'Discarded',
     handler: ({ shop, staff, context }) => discardDraft({ shop, context, staff }, readIfMatch(context)),
   }),
   administrator('catalog:write').post(`${path}/publish`, {
     ...replaceSpec,
     summary: 'Publish the changes that your role may make. If-Match takes the ETag of the draft',
-    responses: { 200: draftResponse },
+    response: draftResponse,
     handler: async ({ shop, staff, context }) => {
       await publishDraft({ shop, context, staff }, readIfMatch(context))
       return toDraftResult(shop)
@@ -99,7 +99,7 @@ export const themeRoutes = [
   }),
   administrator('catalog:read').get(`${path}/export`, {
     summary: 'Download the published theme as a ZIP archive, with its fonts and images',
-    responses: { 200: { [zipType]: binary } },
+    response: { [zipType]: binary },
     handler: exportTheme,
   }),
   administrator('settings:write').post(`${path}/import`, {
@@ -111,7 +111,7 @@ export const themeRoutes = [
     uploadSizeBytesMax: archiveSizeBytesMax,
     body: binary,
     bodyTypes: [zipType],
-    responses: { 200: responseObject('ThemeImport', report) },
+    response: responseObject('ThemeImport', report),
     handler: async (request) => {
       await requireBody(request.context)
       requireType(request.context, [zipType])

@@ -44,8 +44,8 @@ export const themeFeature = defineFeature({
     { section: 'store', position: 25, href: '/admin/menus', label: msg('Menus') },
   ],
   assets: [
-    appendTo('shop.css', new URL('./storefront/sections.css', import.meta.url)),
-    appendTo('admin.css', new URL('./admin/editor.css', import.meta.url)),
+    appendTo('shop.css', import.meta.resolve('./storefront/sections.css')),
+    appendTo('admin.css', import.meta.resolve('./admin/editor.css')),
     editorScript,
   ],
   fills: [storefrontNavigation.fill({ read: navigation }), productRows, themeUsages],

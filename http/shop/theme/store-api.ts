@@ -33,7 +33,7 @@ export const storefrontRoutes = [
   sharedEndpoint('/api/shop', {
     ...common,
     summary: 'Get the shop’s name, logo and menus',
-    responses: { 200: shopResponse },
+    response: shopResponse,
     handler: ({ shop }) => {
       const { name, description = '', logo } = shop.branding.brand
       return {
@@ -48,7 +48,7 @@ export const storefrontRoutes = [
   sharedEndpoint('/api/pages', {
     ...common,
     summary: 'List the content pages, without their texts',
-    responses: { 200: z.object({ items: z.array(pageSummary) }) },
+    response: z.object({ items: z.array(pageSummary) }),
     handler: ({ shop: { node, i18n } }) => ({
       items: node.content.pages.map(({ name, title }) => ({ name, title: i18n.translate(title, 'page') })),
     }),
@@ -56,7 +56,7 @@ export const storefrontRoutes = [
   sharedEndpoint('/api/pages/{name}', {
     ...common,
     summary: 'Get a content page',
-    responses: { 200: pageSummary.extend({ text: z.string().describe('Sanitized HTML') }) },
+    response: pageSummary.extend({ text: z.string().describe('Sanitized HTML') }),
     handler: ({ shop: { node, i18n }, params }) => {
       const page = node.content.findPage(params['name'])
       if (page === null) throw new SoukError('not-found', 'there is no such page')

@@ -68,12 +68,12 @@ function serializeWebhook(view: WebhookView): z.input<typeof webhookResponseSche
 export const webhookRoutes = [
   administrator('system').get('/api/admin/webhooks', {
     summary: 'List webhooks with their delivery state',
-    responses: { 200: createItemsSchema(webhookResponseSchema) },
+    response: createItemsSchema(webhookResponseSchema),
     handler: async ({ shop }) => ({ items: (await shop.node.webhooks.list()).map(serializeWebhook) }),
   }),
   administrator('system').get('/api/admin/webhooks/{name}', {
     summary: 'Get a webhook with its recent deliveries',
-    responses: { 200: webhookResponseSchema.extend({ deliveries: z.array(deliveryResponseSchema) }) },
+    response: webhookResponseSchema.extend({ deliveries: z.array(deliveryResponseSchema) }),
     handler: async ({ shop, context }) => {
       const found = await requireWebhook(shop, webhookName(context))
       const deliveries = found.deliveries.map(serializeDelivery)
@@ -84,7 +84,8 @@ export const webhookRoutes = [
     isSensitive: true,
     summary: 'Create or update a webhook. Names use lowercase letters, digits and dashes',
     body: webhookBody,
-    responses: { 200: webhookResponseSchema, 201: webhookResponseSchema.extend(secretResponseSchema.shape) },
+    response: webhookResponseSchema,
+    otherResponses: { 201: webhookResponseSchema.extend(secretResponseSchema.shape) },
     handler: async ({ shop, context, body }) => {
       const { url, events, enabled } = body
       checkEventFilters(shop, { events }, 'body')
@@ -98,14 +99,14 @@ export const webhookRoutes = [
   administrator('system').delete('/api/admin/webhooks/{name}', {
     isSensitive: true,
     summary: 'Delete a webhook. Idempotent',
-    responses: { 204: 'Deleted' },
+    response: 'Deleted',
     problems: writeProblems,
     handler: ({ shop, context }) => shop.node.webhooks.delete(webhookName(context)),
   }),
   administrator('system').post('/api/admin/webhooks/{name}/secret', {
     isSensitive: true,
     summary: 'Rotate the signing secret. The old secret also signs for 24 hours',
-    responses: { 200: secretResponseSchema },
+    response: secretResponseSchema,
     handler: async ({ shop, context }) => ({
       secret: await shop.node.webhooks.rotateSecret(webhookName(context)),
     }),
@@ -113,14 +114,14 @@ export const webhookRoutes = [
   administrator('system').post('/api/admin/webhooks/{name}/replay', {
     summary: 'Redeliver all events after a cursor, with their original ids',
     body: replayBody,
-    responses: { 204: 'The replay has started' },
+    response: 'The replay has started',
     problems: ['not-found', 'too-old', 'other-timeline', ...writeProblems],
     handler: ({ shop, context, body: { after } }) =>
       shop.node.webhooks.replay(webhookName(context), parseFeedCursor(after)),
   }),
   administrator('system').post('/api/admin/webhooks/{name}/test', {
     summary: 'Send a `webhook.test` event, and wait up to 15 seconds for the response',
-    responses: { 200: deliveryResponseSchema },
+    response: deliveryResponseSchema,
     problems: ['not-found'],
     handler: async ({ shop, context }) =>
       serializeDelivery(await shop.node.webhooks.test(webhookName(context))),

@@ -10,5 +10,5 @@ export const webhooksFeature = defineFeature({
   needs: [eventsFeature],
   routes: [webhookRoutes, webhookPages],
   menu: [{ section: 'system', position: 40, href: '/admin/webhooks', label: msg('Webhooks') }],
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],
 })

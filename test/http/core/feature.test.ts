@@ -26,7 +26,7 @@ test.each<[string, Partial<Feature>]>([
     { routes: [{ ...page, path: '/admin/orders/:other' }] },
   ],
   ['the staff route /example is below /admin', { routes: [{ ...page, path: '/example' }] }],
-  ['missing.css exists', { assets: [appendTo('shop.css', new URL('missing.css', import.meta.url))] }],
+  ['missing.css exists', { assets: [appendTo('shop.css', import.meta.resolve('./missing.css'))] }],
 ])('an invalid feature fails at startup with the assertion “%s”', (message, parts) => {
   expect(() => add(parts)).toThrow(message)
 })
@@ -70,7 +70,7 @@ test('a menu item requires the same permission as its page, and comes last if it
 })
 
 test('a public route must declare a rate limit cost, and a public endpoint also an OpenAPI tag', () => {
-  const spec = { summary: 'Example', responses: {}, handler: empty }
+  const spec = { summary: 'Example', response: 'Done', handler: empty }
   const routes: Feature['routes'] = [
     // @ts-expect-error It has no options.
     visitors.get('/a', empty),

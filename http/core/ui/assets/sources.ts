@@ -26,30 +26,30 @@ export function defineAsset(name: string, ...files: AssetSource['files']): Asset
  */
 export function appendTo(
   name: 'shop.css' | 'shop.js' | 'admin.css' | 'admin.js',
-  ...files: readonly URL[]
+  ...files: AssetSource['files']
 ): AssetSource {
   return { name, files }
 }
 
-const css = (name: string): URL => new URL(`../layouts/${name}.css`, import.meta.url)
-const js = (name: string): URL => new URL(`../layouts/${name}.js`, import.meta.url)
+const css = (name: string): string => import.meta.resolve(`../layouts/${name}.css`)
+const js = (name: string): string => import.meta.resolve(`../layouts/${name}.js`)
 
 /** The assets of the layouts, and the script of printable pages. */
 export const coreAssets = {
-  icon: defineAsset('souk.svg', new URL('../layouts/souk.svg', import.meta.url)),
+  icon: defineAsset('souk.svg', import.meta.resolve('../layouts/souk.svg')),
   shopStyles: defineAsset(
     'shop.css',
     import.meta.resolve('@picocss/pico/css/pico.min.css'),
     ...['base', 'patterns', 'layout', 'header', 'footer'].map(css),
-    new URL('../components.css', import.meta.url),
-    new URL('../crop.css', import.meta.url),
-    new URL('../description/description.css', import.meta.url),
+    import.meta.resolve('../components.css'),
+    import.meta.resolve('../crop.css'),
+    import.meta.resolve('../description/description.css'),
   ),
   adminStyles: defineAsset(
     'admin.css',
     ...['admin', 'admin-menu'].map(css),
-    new URL('../admin-lists.css', import.meta.url),
-    new URL('../forms/forms.css', import.meta.url),
+    import.meta.resolve('../admin-lists.css'),
+    import.meta.resolve('../forms/forms.css'),
   ),
   shopScript: defineAsset(
     'shop.js',
@@ -60,9 +60,9 @@ export const coreAssets = {
   adminScript: defineAsset(
     'admin.js',
     js('admin'),
-    new URL('../forms/editor.js', import.meta.url),
-    new URL('../forms/unsaved.js', import.meta.url),
+    import.meta.resolve('../forms/editor.js'),
+    import.meta.resolve('../forms/unsaved.js'),
   ),
-  printScript: defineAsset('print.js', new URL('../print.js', import.meta.url)),
-  worker: defineAsset('worker.js', new URL('./worker.js', import.meta.url)),
+  printScript: defineAsset('print.js', import.meta.resolve('../print.js')),
+  worker: defineAsset('worker.js', import.meta.resolve('./worker.js')),
 }

@@ -35,7 +35,7 @@ export const clusterEvents: Endpoint = anybody.get('/api/cluster/events', {
   cost: costs.system,
   query: clusterEventsQuery,
   headers: streamEndpoint.headers,
-  responses: { 200: { 'application/json': clusterEventsResponse, ...streamEndpoint.responses[200] } },
+  response: { 'application/json': clusterEventsResponse, ...streamEndpoint.response },
   problems: ['overloaded', 'too-many-requests'],
   handler: ({ shop, context, query: { after, limit } }) => {
     const { clusterEvents: events } = shop.node

@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { administrator, anybody } from '#http/core/routes/endpoint.ts'
+import { administrator, anybody, textResponse } from '#http/core/routes/endpoint.ts'
 import { pathId, pathParameter } from '#http/core/routes/input.ts'
 import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
@@ -62,13 +62,13 @@ export const clusterRoutes = [
   anybody.get('/api/cluster', {
     summary: 'Get the cluster status, as this node sees it',
     cost: costs.system,
-    responses: { 200: clusterResponse },
+    response: clusterResponse,
     handler: ({ shop }) => shop.node.cluster.view(),
   }),
   operators.get('/api/admin/backup', {
     isSensitive: true,
     summary: 'Download a backup of the whole shop, for `souk restore`',
-    responses: { 200: { 'application/octet-stream': z.string() } },
+    response: textResponse('application/octet-stream'),
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, context }) =>
       shop.responses.download(context, 'shop.backup', await shop.node.backups.take(), {
@@ -79,22 +79,20 @@ export const clusterRoutes = [
   anybody.get('/api/cluster/history', {
     summary: 'Get the statistics of all members for the last hour',
     cost: costs.system,
-    responses: { 200: clusterHistoryResponse },
+    response: clusterHistoryResponse,
     handler: ({ shop }) => shop.node.statsHistory.read(),
   }),
   operators.post('/api/admin/cluster/primary', {
     summary: 'Transfer the primary role to the given voter, or to the best candidate',
     body: primaryTransferBody,
     isBodyOptional: true,
-    responses: { 200: primaryTransferResponse },
+    response: primaryTransferResponse,
     problems: ['not-found', ...writeProblems],
     handler: ({ shop, body }) => shop.node.cluster.handOver(body.node ?? null),
   }),
   operators.post('/api/admin/cluster/certificate-replacement', {
     summary: 'Order new certificates, with new keys and a new account, before they are due',
-    responses: {
-      200: z.object({ requestedAt: z.iso.datetime().describe('Each `renewsAt` passes it when done') }),
-    },
+    response: z.object({ requestedAt: z.iso.datetime().describe('Each `renewsAt` passes it when done') }),
     handler: async ({ shop }) => ({
       requestedAt: new Date(await shop.node.certificates.replace()).toISOString(),
     }),
@@ -103,13 +101,13 @@ export const clusterRoutes = [
     summary:
       'Confirm that the members’ clocks are right after a long downtime or a jump, ' +
       'and issue the held invoices',
-    responses: { 200: z.object({ now: z.iso.datetime().describe('The shop’s date and time from now on') }) },
+    response: z.object({ now: z.iso.datetime().describe('The shop’s date and time from now on') }),
     problems: commitProblems,
     handler: async ({ shop }) => ({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
   }),
   operators.post('/api/admin/cluster/upgrade-finalization', {
     summary: 'Put the rules of the members’ release into effect now. After that, no host can go back',
-    responses: { 200: upgradeResponse },
+    response: upgradeResponse,
     handler: ({ shop }) => shop.node.cluster.finalizeUpgrade(),
   }),
   operators.put('/api/admin/cluster/restart-lease', {
@@ -120,13 +118,13 @@ export const clusterRoutes = [
         .optional()
         .describe('Accept that orders wait, with fewer than three voters'),
     }),
-    responses: { 204: 'Acquired' },
+    response: 'Acquired',
     problems: ['conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
     handler: ({ shop, query }) => shop.node.restartLease.acquire(query.confirm !== undefined),
   }),
   operators.delete('/api/admin/cluster/restart-lease', {
     summary: 'Release this node’s restart lease, so that the next node can restart',
-    responses: { 204: 'Released' },
+    response: 'Released',
     problems: commitProblems,
     handler: ({ shop }) => shop.node.restartLease.release(),
   }),
@@ -134,7 +132,7 @@ export const clusterRoutes = [
     ...memberChangeSpec,
     summary: 'Update a member',
     body: memberBody,
-    responses: { 200: memberResponse },
+    response: memberResponse,
     handler: async ({ shop, context, query, body }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')
       const confirmed = [query.confirm !== undefined, query.confirm === 'data-loss'] as const
@@ -144,7 +142,7 @@ export const clusterRoutes = [
   operators.put('/api/admin/cluster/members/{node}/log-level', {
     summary: 'Set a member’s log level until it restarts or reloads its configuration',
     body: logLevelBody,
-    responses: { 200: logLevelBody },
+    response: logLevelBody,
     handler: async ({ shop, context, body: { level } }) => {
       await shop.node.cluster.setLogLevel(pathId(context, 'node', parseNodeName, 'member'), level)
       return { level }
@@ -154,7 +152,7 @@ export const clusterRoutes = [
     ...memberChangeSpec,
     summary:
       'Remove a member permanently. Returns `conflict` with `awaitedBy` while others still copy its data',
-    responses: { 204: 'Removed' },
+    response: 'Removed',
     handler: async ({ shop, context, query }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')
       await shop.node.cluster.removeMember(node, query.confirm !== undefined, query.confirm === 'data-loss')
@@ -162,7 +160,7 @@ export const clusterRoutes = [
   }),
   operators.get('/api/admin/cluster/join-tokens', {
     summary: 'List the valid join tokens, without their secrets',
-    responses: { 200: createListSchema(joinTokenResponse) },
+    response: createListSchema(joinTokenResponse),
     handler: ({ shop }) => ({ items: shop.node.joinTokens.list().map(serializeToken), next: null }),
   }),
   operators.post('/api/admin/cluster/join-tokens', {
@@ -171,13 +169,14 @@ export const clusterRoutes = [
     body: requestObject('JoinTokenInput', {
       ttlSeconds: positiveInt.max(ttlSecondsMax, 'at most 30 days'),
     }),
-    responses: { 201: joinTokenResponse },
+    status: 201,
+    response: joinTokenResponse,
     handler: async ({ shop, body }) =>
       serializeToken(await shop.node.joinTokens.create(body.ttlSeconds * 1_000)),
   }),
   operators.delete('/api/admin/cluster/join-tokens/{id}', {
     summary: 'Revoke a join token',
-    responses: { 204: 'Revoked, or did not exist' },
+    response: 'Revoked, or did not exist',
     problems: commitProblems,
     handler: ({ shop, context }) => shop.node.joinTokens.revoke(pathParameter(context, 'id')),
   }),

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { isRestricted } from '#http/core/routes/audience.ts'
-import { administrator, anybody } from '#http/core/routes/endpoint.ts'
+import { administrator, anybody, textResponse } from '#http/core/routes/endpoint.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Collector } from '#util/metrics.ts'
@@ -40,14 +40,14 @@ export const systemRoutes = [
     // Exempt the probe from rate limits, because a 429 would make the load balancer take a healthy node out
     // of service.
     cost: 'free',
-    responses: { 200: z.object({ status: z.literal('ok') }) },
+    response: z.object({ status: z.literal('ok') }),
     handler: () => ({ status: 'ok' }),
   }),
   anybody.get('/readyz', {
     summary: 'Readiness probe: the node is a member, up to date, and not shutting down',
     cost: 'free',
     query: readyQuery,
-    responses: { 200: z.object({ status: z.literal('ready') }) },
+    response: z.object({ status: z.literal('ready') }),
     problems: ['no-primary'],
     handler: ({ shop, query }) => {
       const { ready, reason, isRemoved } = shop.node.cluster.ready()
@@ -64,7 +64,7 @@ export const systemRoutes = [
   anybody.get('/statusz', {
     summary: 'Probe for an uptime monitor: no live node sees a technical trouble. It never says which',
     cost: 'free',
-    responses: { 200: z.object({ status: z.literal('ok') }) },
+    response: z.object({ status: z.literal('ok') }),
     problems: ['unhealthy'],
     handler: ({ shop }) => {
       if (shop.node.alerts.hasTrouble()) throw new SoukError('unhealthy', 'the shop needs attention')
@@ -74,7 +74,7 @@ export const systemRoutes = [
   anybody.get('/metrics', {
     summary: 'Get metrics in the Prometheus text format',
     cost: { budget: 'system', ms: 5 },
-    responses: { 200: { 'text/plain': z.string() } },
+    response: textResponse('text/plain'),
     handler: async ({ shop }) => {
       const registry = shop.metrics.scrape(httpCollector(shop))
       const headers = { 'Content-Type': registry.contentType, 'Cache-Control': 'no-store' }
@@ -83,13 +83,13 @@ export const systemRoutes = [
   }),
   administrator('system').get('/api/admin/log-level', {
     summary: 'Get this node’s log level',
-    responses: { 200: logLevelBody },
+    response: logLevelBody,
     handler: ({ shop }) => ({ level: shop.logger.level }),
   }),
   administrator('system').put('/api/admin/log-level', {
     summary: 'Set this node’s log level until it restarts or reloads its configuration',
     body: logLevelBody,
-    responses: { 200: logLevelBody },
+    response: logLevelBody,
     problems: [],
     handler: ({ shop, body: { level } }) => {
       shop.logger.level = level
@@ -100,7 +100,7 @@ export const systemRoutes = [
     summary: 'Get this document',
     cost: costs.system,
     isDeferrable: true,
-    responses: { 200: z.looseObject({ openapi: z.string() }) },
+    response: z.looseObject({ openapi: z.string() }),
     handler: ({ shop }) => shop.openApiDocument(),
   }),
 ]

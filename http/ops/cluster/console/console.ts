@@ -14,7 +14,7 @@ import { troubleKinds } from '#util/trouble-kinds.ts'
 import { chartsHtml } from './charts.ts'
 
 /** The script of the console. */
-export const consoleScript = defineAsset('cluster.js', new URL('./cluster.js', import.meta.url))
+export const consoleScript = defineAsset('cluster.js', import.meta.resolve('./cluster.js'))
 
 const eventsMax = 50
 /**

@@ -13,7 +13,7 @@ import type { Variant } from '#node/shop/catalog/variant.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 
 /** The script of the gallery. */
-export const galleryScript = defineAsset('gallery.js', new URL('./gallery.js', import.meta.url))
+export const galleryScript = defineAsset('gallery.js', import.meta.resolve('./gallery.js'))
 
 type Photo = Product['images'][number]
 

@@ -29,7 +29,7 @@ import type { ByName } from '#util/objects.ts'
 import { localeInput } from './locale-input.ts'
 
 /** The script that turns a chosen SVG logo into a PNG. */
-export const logoScript = defineAsset('logo.js', new URL('./logo.js', import.meta.url))
+export const logoScript = defineAsset('logo.js', import.meta.resolve('./logo.js'))
 
 /**
  * Renders a warning if the storefront's language has no built-in translation, or if no native speaker has

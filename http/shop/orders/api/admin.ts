@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
-import { administrator } from '#http/core/routes/endpoint.ts'
+import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { staleHeader, responseObject } from '#http/core/routes/response-schemas.ts'
@@ -127,7 +127,7 @@ export const adminOrderRoutes = [
   administrator('orders:read').get('/api/admin/orders', {
     summary: 'List the orders of all users. With `local=true`, read this node’s replica',
     query: adminOrdersQuery,
-    responses: { 200: orderListResponse },
+    response: orderListResponse,
     responseHeaders: staleHeader,
     problems: ['no-primary'],
     handler: async ({ shop, staff, query: { local, ...query } }) => {
@@ -144,14 +144,14 @@ export const adminOrderRoutes = [
   administrator('finances:read').get('/api/admin/orders/export', {
     summary: 'Export orders as CSV (one row per order line) or JSON Lines, newest first',
     query: orderExportQuery,
-    responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
+    response: textResponse('text/csv', 'application/jsonl'),
     responseHeaders: staleHeader,
     problems: ['no-primary'],
     handler: (request) => exportOrders(request, request.query),
   }),
   administrator('orders:read').get('/api/admin/orders/{id}', {
     summary: 'Get an order. Its ETag is its revision',
-    responses: { 200: orderReadResponse },
+    response: orderReadResponse,
     responseHeaders: staleHeader,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, staff }) =>
@@ -193,13 +193,13 @@ export const adminOrderRoutes = [
   administrator('orders:write').delete('/api/admin/orders/{id}', {
     summary:
       'Delete an order as spam: cancel it without an email, erase its contact, and take it off all lists',
-    responses: { 204: 'Deleted' },
+    response: 'Deleted',
     handler: ({ shop, context, staff }) => shop.node.orders.delete(pathOrder(context), staff.name),
   }),
   administrator('customers:read').get('/api/admin/carts/{user}', {
     summary: 'Get a cart from its home server. With `local=true`, read this node’s replica',
     query: adminOrdersQuery.pick({ local: true }),
-    responses: { 200: cartResponse },
+    response: cartResponse,
     problems: ['not-found', 'no-home'],
     handler: async ({ shop, context, query }) => {
       const user = pathId(context, 'user', parseUserId, 'user')
@@ -211,20 +211,20 @@ export const adminOrderRoutes = [
   }),
   administrator('orders:read').get('/api/admin/review', {
     summary: 'Get the state of the review after a restore or recovery',
-    responses: { 200: reviewResponse },
+    response: reviewResponse,
     problems: ['no-primary'],
     handler: ({ shop }) => shop.node.review.get(),
   }),
   administrator('orders:write').post('/api/admin/review/finish', {
     ...releaseSpec,
     summary: 'Release up to 2,000 orders, and end the review if none is left. Repeat it while `isOpen`',
-    responses: { 200: reviewResponse },
+    response: reviewResponse,
     handler: ({ shop, body }) => shop.node.review.finish(toRelease(body)),
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/release', {
     ...releaseSpec,
     summary: 'Release an order from the review. Releasing it again can only issue its withheld documents',
-    responses: { 200: orderResponse },
+    response: orderResponse,
     handler: async ({ shop, context, staff, body }) => {
       const id = pathOrder(context)
       await shop.node.review.release([id], toRelease(body))

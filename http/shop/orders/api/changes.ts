@@ -209,7 +209,7 @@ export async function findOrderCurrency({ shop: { node }, context }: AppRequest)
 
 const amountSpec = { ...orderChangeSpec, findCurrency: findOrderCurrency }
 const markSpec = {
-  responses: orderChangeSpec.responses,
+  response: orderChangeSpec.response,
   problems: ['not-found', 'no-primary', 'outcome-unknown'],
 } as const
 
@@ -260,7 +260,8 @@ export const orderChangeRoutes = [
       'Refund lines, shipping or an amount. A payment through a gateway is refunded there (202); ' +
       'any other refund is recorded, which for an exchange needs `manual`',
     body: refundBody,
-    responses: { 200: orderResponse, 202: orderResponse },
+    response: orderResponse,
+    otherResponses: { 202: orderResponse },
     handler: async (request) => {
       const { shop, context, body } = request
       const change = { ...toChange('refunded', body), ...readAuthorship(request) }
@@ -273,7 +274,7 @@ export const orderChangeRoutes = [
     summary: 'Compute a refund without recording it. Send the ETag as If-Match of the refund',
     body: previewBody,
     findCurrency: findOrderCurrency,
-    responses: { 200: previewResponse },
+    response: previewResponse,
     problems: ['not-found', 'conflict', 'no-primary'],
     handler: async ({ shop, context, body }) => {
       const change = toChange('refunded', { ...body, reference: '' })

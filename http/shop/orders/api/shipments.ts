@@ -6,7 +6,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { tableChoiceSchema, workbookType } from '#http/core/csv/choices.ts'
 import { createColumnsSchema } from '#http/core/csv/columns.ts'
 import { formatReading, readingFields } from '#http/core/csv/small-table.ts'
-import { administrator } from '#http/core/routes/endpoint.ts'
+import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { pathId, readUpload, requireType } from '#http/core/routes/input.ts'
 import { dryRunQuery, flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -195,7 +195,7 @@ export const shipmentRoutes = [
   packer.get('/api/admin/shipments/pick-list', {
     summary: 'Sum the units that are left to ship, by variant, and mark their orders as being packed',
     query: selectionQuery,
-    responses: { 200: pickListResponse },
+    response: pickListResponse,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, query }) => {
       const list = await createPickList(shop, await loadSelection(shop, query.orders))
@@ -211,7 +211,7 @@ export const shipmentRoutes = [
         .optional()
         .describe('Give a parcel that crosses a customs border a row for each item'),
     }),
-    responses: { 200: { 'text/csv': z.string() } },
+    response: textResponse('text/csv'),
     problems: ['not-found', 'conflict', 'no-primary'],
     handler: async (request) => {
       const { shop, query } = request
@@ -238,7 +238,7 @@ export const shipmentRoutes = [
     }),
     body: z.string(),
     bodyTypes: ['text/csv', workbookType],
-    responses: { 200: trackingResponse },
+    response: trackingResponse,
     handler: async ({ shop, context, staff, query }) => {
       requireType(context, ['text/csv', workbookType])
       const file = await openTrackingFile(await readUpload(context), query)

@@ -28,7 +28,7 @@ export const orderRoutes = [
     summary: 'List the user’s orders, newest first',
     cost: costs.orderList,
     query: ordersQuery,
-    responses: { 200: orderListResponse },
+    response: orderListResponse,
     responseHeaders: staleHeader,
     problems: ['no-primary', 'no-home'],
     handler: async ({ shop, user, query }) => {
@@ -43,7 +43,7 @@ export const orderRoutes = [
   shopperOrAdministrator('orders:read').get('/api/orders/{id}', {
     summary: 'Get an order of the user. Staff can get any order',
     cost: costs.remote,
-    responses: { 200: orderReadResponse },
+    response: orderReadResponse,
     responseHeaders: staleHeader,
     problems: ['not-found', 'no-primary', 'no-home'],
     handler: async ({ shop, context, user }) => {
@@ -56,7 +56,7 @@ export const orderRoutes = [
     summary: 'Choose another payment method, after an online payment has failed or was abandoned',
     cost: costs.accountChange,
     body: requestObject('PaymentMethodChoice', { paymentMethod: otherMethodSchema }),
-    responses: { 200: orderReadResponse },
+    response: orderReadResponse,
     handler: async ({ shop, context, user, body }) => {
       const read = () => requireOrder(shop, user, pathOrder(context))
       await chooseMethod(shop, (await read()).order, body.paymentMethod)
@@ -66,7 +66,8 @@ export const orderRoutes = [
   shopper.post('/api/orders/{id}/cancel', {
     summary: 'Cancel an order that has not shipped. If it is being packed, ask the shop to (202)',
     cost: costs.accountChange,
-    responses: { 200: orderResponse, 202: orderResponse },
+    response: orderResponse,
+    otherResponses: { 202: orderResponse },
     handler: async ({ shop, context, user }) => {
       const order = await shop.node.orders.cancel(user, pathOrder(context))
       const serialized = getShopperSerializer(shop)(order, shop.node.catalog.currency())

@@ -18,10 +18,7 @@ import { otherCountries } from '#node/shop/quotes/places.ts'
 import { countryName, euCountries, listCountryChoices } from './places.ts'
 
 /** The script of the country picker. */
-export const countryPickerScript = defineAsset(
-  'countries.js',
-  new URL('./country-picker.js', import.meta.url),
-)
+export const countryPickerScript = defineAsset('countries.js', import.meta.resolve('./country-picker.js'))
 
 const prefix = 'country.'
 

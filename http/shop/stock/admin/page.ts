@@ -30,7 +30,7 @@ import { lowQuantityMax } from '#node/shop/stock/stock.ts'
 import { checkRows, readRows, rowsMax, stockTable, toRow, withConflicts, type StockRow } from './rows.ts'
 
 /** The script of the stock form. */
-export const stockScript = defineAsset('admin-stock.js', new URL('./stock.js', import.meta.url))
+export const stockScript = defineAsset('admin-stock.js', import.meta.resolve('./stock.js'))
 
 const path = '/admin/stock'
 

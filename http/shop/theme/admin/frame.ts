@@ -30,8 +30,8 @@ import { toPreviewHref } from './preview.ts'
 /** The script that adds and reorders rows, and saves the draft. */
 export const editorScript = defineAsset(
   'theme-editor.js',
-  new URL('./editor.js', import.meta.url),
-  new URL('./autosave.js', import.meta.url),
+  import.meta.resolve('./editor.js'),
+  import.meta.resolve('./autosave.js'),
 )
 
 /** The admin page that edits the collapsible rows below a product's description, such as a size guide. */

@@ -65,8 +65,8 @@ import { applyPatch } from './patch.ts'
 /** The script of the product form. */
 export const productFormScript = defineAsset(
   'product-form.js',
-  new URL('../../../images/admin/images.js', import.meta.url),
-  new URL('./product-form.js', import.meta.url),
+  import.meta.resolve('../../../images/admin/images.js'),
+  import.meta.resolve('./product-form.js'),
 )
 
 const scripts = [productFormScript]

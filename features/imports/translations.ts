@@ -21,7 +21,7 @@ const batchLength = 500
 /**
  * Collects the translations while a file is read, and writes them once the catalog has accepted or rejected
  * their products. The texts wait in a spool. Memory holds only a checksum of each text, for one language at a
- * time, and the ids of the texts that a preview found translated.
+ * time, and the versions of the entries that a preview found.
  */
 export class Translations {
   readonly #shop: AppContext
@@ -29,10 +29,10 @@ export class Translations {
   readonly #options: SendOptions & Importer
   readonly #tally: ImportTally
   #languages = new Set<string>()
-  /** The revision of each dictionary when the file was first compared with it, by locale. */
-  #revisions = new Map<string, number>()
-  /** The texts that had a translation in the preview, by locale. A deleted translation leaves no revision. */
-  #translated = new Map<string, Set<string>>()
+  /** The version of each entry that this run has found as a preview, by its locale and its id. */
+  readonly #versions = new Map<string, string>()
+  /** The `#versions` of the preview that this run confirms. */
+  #previewed: ReadonlyMap<string, string> | undefined
 
   constructor(shop: AppContext, spool: Spool, options: SendOptions & Importer, tally: ImportTally) {
     this.#shop = shop
@@ -41,12 +41,11 @@ export class Translations {
     this.#tally = tally
   }
 
-  /** Returns the same translations for another run of the import, such as the one that confirms a preview. */
+  /** Returns the same translations for the run that confirms this preview. */
   copy(options: SendOptions & Importer, tally: ImportTally): Translations {
     const copy = new Translations(this.#shop, this.#spool, options, tally)
     copy.#languages = this.#languages
-    copy.#revisions = this.#revisions
-    copy.#translated = this.#translated
+    copy.#previewed = this.#versions
     return copy
   }
 
@@ -123,17 +122,14 @@ export class Translations {
   /** Writes the texts that the file has in `language` to the dictionary of `locale`, and counts them. */
   async #writeLanguage(language: string, locale: string): Promise<number> {
     const shop = this.#shop
-    const dictionary = getDictionary(shop, locale)
-    const previewed = this.#revisions.get(locale) ?? Infinity
-    this.#revisions.getOrInsert(locale, shop.node.records.revision(dictionary.kind))
-    const translated = this.#translated.getOrInsert(locale, new Set())
+    const { table } = getDictionary(shop, locale)
+    const { dryRun } = this.#options
     const checksums = new Map<string, number>()
     const batch: EntryChange[] = []
     let count = 0
     const flush = async (): Promise<void> => {
       const entries = batch.splice(0)
-      count += entries.length
-      if (!this.#options.dryRun) await retryBatch(false, () => writeEntries(shop, locale, entries))
+      count += dryRun ? entries.length : await retryBatch(false, () => writeEntries(shop, locale, entries))
     }
     for await (const text of this.#spool.lines()) {
       const { handle, line, isNew, entries, ...product } = JSON.parse(text) as ProductTranslation
@@ -150,23 +146,25 @@ export class Translations {
           continue
         }
         checksums.set(id, crc32(translation))
+        const key = `${locale} ${id}`
+        const version = dryRun && table.getVersion(locale, source, context)
+        if (version) this.#versions.set(key, version)
+        const canReplace = (): boolean => {
+          const seen = this.#previewed
+          const isAsSeen = !seen || (seen.get(key) ?? '') === table.getVersion(locale, source, context)
+          if (!isAsSeen) warn('Translations that have changed since the preview were left as they are.')
+          return isAsSeen
+        }
         // The file's translation also replaces the translation of an earlier wording.
-        const match = dictionary.table.match(locale, source, context)
+        const match = table.match(locale, source, context)
         const before = match?.isOutdated === false ? match.translation : null
-        const isDeleted = match === null && translated.has(id)
-        if (before !== null && this.#options.dryRun) translated.add(id)
-        if (before === translation) continue
+        if (before === translation || !canReplace()) continue
         if (!isCleanText(translation)) warn('Translations with invalid characters were left out.')
-        else if (
-          isDeleted ||
-          dictionary.table.isWrittenAfter(locale, dictionary.table.toId(source, context), previewed)
-        )
-          warn('Translations that have changed since the preview were left as they are.')
         else if (before !== null && isNew && findProduct(context) === undefined)
           warn('Texts that were already translated keep their translation.')
         else {
           if (before !== null && !isNew) warn('The file replaces existing translations.')
-          if (batch.push(entry) === batchLength) await flush()
+          if (batch.push({ ...entry, canReplace }) === batchLength) await flush()
         }
       }
     }

@@ -16,6 +16,8 @@ export type EntryChange = {
   readonly context: string
   /** An empty translation deletes the translation. */
   readonly translation: string
+  /** The change is skipped if this returns false. No other write comes between that call and the change. */
+  readonly canReplace?: () => boolean
 }
 
 function* toBatches(changes: Iterable<EntryChange>): Generator<EntryChange[]> {
@@ -66,6 +68,7 @@ export async function writeEntries(
         const fallback = fallbackIds.map((one) => batch.get(kind, one)).find(Boolean)
         const stored = batch.get(kind, id) ?? fallback
         const before = !stored || stored.isDeleted ? '' : stored.translation
+        if (before !== translation && change.canReplace?.() === false) return []
         const isLinked = hidesShared || hasEdit(sharedId)
         // A product that gets the shared translation needs no entry, and so follows later changes again.
         const isShared = id !== sharedId && !fallback?.isDeleted && fallback?.translation === translation

@@ -117,12 +117,16 @@ export class DictionaryTable {
   }
 
   /**
-   * Returns whether a log entry after `revision` has written a text's entry, or the entry that it inherits.
+   * Returns a text that changes whenever the entry of a merchant's text, or an entry that it may inherit, is
+   * written or deleted. It is empty if there is no such entry.
    */
-  isWrittenAfter(locale: string, id: string, revision: number): boolean {
-    return [id, toSharedId(id)].some(
-      (one) => (this.#records.getHead(toKindName(locale), one)?.revision ?? 0) > revision,
-    )
+  getVersion(locale: string, source: string, context: string): string {
+    const id = this.toId(source, context)
+    const ids = [id, toSharedId(id), toGeneralId(id)]
+    return ids
+      .map((one) => this.#records.getHead(toKindName(locale), one)?.revision)
+      .join(' ')
+      .trimEnd()
   }
 
   getEdit(id: string): Edit | null {

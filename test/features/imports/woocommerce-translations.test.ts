@@ -1,6 +1,6 @@
 /** The translations in the export of a multilingual WooCommerce shop. */
 
-import { expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { Dictionary } from '#features/languages/dictionary.ts'
 import { languagesSetting } from '#features/languages/settings.ts'
 import { redirectsModule } from '#features/redirects/node/module.ts'
@@ -193,3 +193,44 @@ test.each(['Pichet', 'Cruche'])(
     expect({ title: find('Jug'), tag: find('summer') }).toEqual({ title: null, tag: 'été' })
   },
 )
+
+describe('a translation that changes after the preview', () => {
+  /** Previews the title "Cruche" for a product that has its own translation beside a shared one. */
+  async function startWithPreview(title = 'Jug') {
+    const shop = await start()
+    await setLanguages(shop.app, { fr: false })
+    await shop.load(header + toRows('J', 'Jug', 'Pichet'))
+    await translate(shop.app, 'fr', { Jug: 'Pot', JUG: 'POT' }, 'product')
+    const { preview } = await shop.load(header + toRows('J', title, 'Cruche'), '?dryRun=true&retain=true')
+    const write = (translation: string) =>
+      writeTexts(shop.app, [{ source: 'Jug', context: 'product:jug', translation }])
+    const find = (source: string) => new Dictionary(shop.app.node, 'fr').find(source, 'product:jug')
+    return { ...shop, find, write, confirm: () => shop.confirm(preview!) }
+  }
+  const warning = 'since the preview were left as they are. jug'
+
+  test('stays if it was reset to the translation that products share', async () => {
+    const { write, confirm, find } = await startWithPreview()
+    await write('Pot')
+    expect(listWarnings(await confirm())).toContain(warning)
+    expect(find('Jug')).toBe('Pot')
+  })
+
+  test('stays if it is edited just before the import writes it', async () => {
+    const { app, write, confirm, find } = await startWithPreview()
+    const { records } = app.node
+    vi.spyOn(records, 'write').mockImplementationOnce(async (build) => {
+      await write('Carafe')
+      return await records.write(build)
+    })
+    const report = await confirm()
+    expect(listWarnings(report)).toContain(warning)
+    expect({ title: find('Jug'), counts: report.translations }).toEqual({ title: 'Carafe' })
+  })
+
+  test('is not suspected if the import itself rewords the original', async () => {
+    const { confirm, find } = await startWithPreview('JUG')
+    expect(listWarnings(await confirm())).not.toContain(warning)
+    expect(find('JUG')).toBe('Cruche')
+  })
+})

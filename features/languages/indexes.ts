@@ -6,6 +6,8 @@
  */
 
 import { type AppContext, defineService } from '#http/core/context.ts'
+import { withVendorAttributes } from '#http/shop/catalog/attributes.ts'
+import { vendorRecords } from '#node/shop/catalog/vendors.ts'
 import { minuteMs } from '#util/durations.ts'
 import type { Handle } from '#util/ids.ts'
 import type { ChangedRow } from './node/entries.ts'
@@ -36,7 +38,7 @@ export function hasLetter(source: string): boolean {
   return /\p{L}/u.test(source)
 }
 
-/** The distinct texts of all products. */
+/** The distinct texts of all products, with the attributes of their vendors. */
 export class ProductTexts {
   /** The handle of the first product that has each text, by the text's id, in the catalog's order. */
   readonly handles = new Map<string, Handle>()
@@ -57,7 +59,7 @@ export class ProductTexts {
       let known = previous && previous.#products.get(handle)
       if (known?.hash !== hash) {
         const product = node.catalog.product(handle)
-        const texts = product ? listProductTexts(product) : []
+        const texts = product ? listProductTexts(withVendorAttributes(node, product)) : []
         const ids = texts.map(({ source, context }) => toEntryId(source, context))
         known = {
           hash,
@@ -98,9 +100,11 @@ export async function readProductTexts(shop: AppContext): Promise<ProductTexts> 
   const state = getIndex(shop, 'products', () => ({ version: '' }) as ProductsState)
   // Don't use the catalog's `changeCount`, which also increases with each saved translation.
   const { generation } = shop.node.servicesOf(languagesModule).dictionaries
-  const version = `${shop.node.catalog.version()} ${generation}`
+  const vendors = `/${shop.node.records.revision(vendorRecords)}`
+  const version = `${shop.node.catalog.version()} ${generation}${vendors}`
   if (state.version !== version) {
-    const previous = state.texts?.catch(() => undefined)
+    // A product's hash does not cover its vendor, so all products are read again after a change of vendors.
+    const previous = state.version.endsWith(vendors) ? state.texts?.catch(() => undefined) : undefined
     state.version = version
     state.texts = (async () => await ProductTexts.build(shop, await previous))()
     state.texts.catch(() => (state.version = ''))

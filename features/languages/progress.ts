@@ -147,9 +147,9 @@ export class Progress {
     return { ...entry, context, state: 'unused', permission: getPermission(context) }
   }
 
-  /** Returns whether several products, or a vendor's products, have the text with this id. */
+  /** Returns whether several products have the text with this id. */
   isShared(id: string): boolean {
-    return this.#products.sharedIds.has(toSharedId(id)) || this.#others.has(id)
+    return this.#products.sharedIds.has(toSharedId(id))
   }
 
   /**
@@ -169,7 +169,9 @@ export class Progress {
   /** Returns the texts that have the same original as the general entry with this id, in any context. */
   findAll(generalId: string): Text[] {
     const others = this.#othersByGeneralId.get(generalId) ?? []
-    return [...others, ...this.#products.listIds(generalId)].flatMap((id) => this.find(id) ?? [])
+    return [...new Set([...others, ...this.#products.listIds(generalId)])].flatMap(
+      (id) => this.find(id) ?? [],
+    )
   }
 
   /** Returns the texts that match a filter in all but their state. */

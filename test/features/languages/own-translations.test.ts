@@ -97,6 +97,19 @@ test('a name that other products have is changed only if staff choose all produc
   expect(await readTexts(app, 'q=oak')).toMatchObject([{ translation: 'Chêne' }])
 })
 
+test('a vendor’s attribute needs that choice only while several products have it', async () => {
+  const { app, translate } = await start({ vendor: 'Acme' })
+  const json = { attributes: [{ name: 'Wood', values: ['Oak'] }] }
+  await readTexts(app, 'q=oak')
+  await fetchFrom(app, '/api/admin/vendors/Acme', { method: 'PUT', headers: asAdmin, json })
+  expect((await translate('bench', 'Chêne', [], 'Oak')).status).toBe(400)
+  await putProduct(app, 'box', { vendor: 'Other' })
+  expect((await translate('bench', 'Chêne', [], 'Oak')).status).toBe(303)
+  expect(await readTexts(app, 'q=oak')).toMatchObject([{ translation: 'Chêne' }])
+  await putProduct(app, 'box', { vendor: 'Other', ...json })
+  expect((await translate('bench', 'Rouvre', [], 'Oak')).status).toBe(400)
+})
+
 test('an own translation follows a new handle, and not the next product with the old handle', async () => {
   const { app, translate, readTitle, saveProduct } = await start()
   await translate('bench', 'Banc')

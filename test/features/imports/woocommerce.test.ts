@@ -1,5 +1,6 @@
 import { stringify } from 'csv-stringify/sync'
 import { expect, test } from 'vitest'
+import { addParagraphs } from '#features/imports/formats/woocommerce-text.ts'
 import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
@@ -139,6 +140,19 @@ test('a line break inside a tag of a WooCommerce description does not break the 
   const { load, product } = await startImportingShop()
   await load('ID,Name,Regular price,Description\n1,Mug,1,"See <a\\nhref=""/care"">care</a>\\nfirst"\n')
   expect(product('mug')).toMatchObject({ description: '<p>See <a href="/care">care</a><br>\nfirst</p>' })
+})
+
+test.each([
+  ['One\n\nTwo<hr>Three\nFour', '<p>One</p>\n<p>Two</p><hr>Three<br>\nFour'],
+  ['One<br>\nTwo\n<DIV>Three</DIV>\nFour', '<p>One<br>\nTwo\n</p><DIV>Three</DIV>\nFour'],
+  ['<!-- wp:list -->\n<p>One</p>\n<!-- /wp:list -->', '<!-- wp:list -->\n<p>One</p>\n<!-- /wp:list -->'],
+  ['1 < 2 &amp; 3\n<b', '<p>1 < 2 &amp; 3<br>\n<b</p>'],
+  ['<img alt="a > b\nc">\nOne', '<p><img alt="a > b c"><br>\nOne</p>'],
+  ['<img alt="<p>">\nOne', '<p><img alt="<p>"><br>\nOne</p>'],
+  ['One\n<nav-icon></nav-icon>', '<p>One<br>\n<nav-icon></nav-icon></p>'],
+  ['<!-- One\n\nTwo -->\nThree', '<!-- One  Two -->\nThree'],
+])('the lines of the description %j become %j', (text, html) => {
+  expect(addParagraphs(text)).toBe(html)
 })
 
 test('WooCommerce products with the same name get distinct handles, and a later file with only one of them updates the right product', async () => {

@@ -45,9 +45,14 @@ function isVariation(columns: WooColumns, row: Row): boolean {
 /**
  * Assigns each row to a product. A WooCommerce export has no handles, so they are derived from the product
  * names. A variation finds its product by the parent's ID or SKU, or else by looking up its own SKU in the
- * catalog.
+ * catalog. A simple product with a known SKU belongs to the product that has that SKU.
  */
 class Parents {
+  /**
+   * The lines of the simple products that change only the variant with their SKU, as the rows of a price list
+   * do. That variant's product has another name, or further variants.
+   */
+  readonly variantLines = new Set<number>()
   readonly #columns: WooColumns
   readonly #context: FormatContext
   readonly #handles = new UniqueHandles()
@@ -79,17 +84,25 @@ class Parents {
       return { parent: key }
     }
     if (columns.name === undefined) return identifyBySku(this.#context, row, columns.sku)
-    const name = row.text(columns.name)
-    if (!name) throw new LineError(row.line, 'the name is empty')
-    const plain = deriveHandle(decodeName(name))
+    const name = decodeName(row.text(columns.name) ?? '')
+    const plain = deriveHandle(name)
     // If an earlier product in the file has the same name, append the WooCommerce ID to the handle: the
     // second "Mug" becomes `mug-42`. Also use `mug-42` if the catalog already has a "Mug" under that handle.
     // A later file may contain only the second mug, and must not overwrite the first.
     const withId = `${plain}-${id}` as Handle
     const needsId =
-      id !== undefined &&
-      (this.#handles.has(plain) || this.#context.current(withId)?.title === decodeName(name))
-    const handle = this.#handles.claim(needsId ? withId : plain)
+      id !== undefined && (this.#handles.has(plain) || this.#context.current(withId)?.title === name)
+    const owners = readType(columns, row) === 'simple' ? listSkuOwners(this.#context, row, columns.sku) : []
+    const owner = owners.length === 1 ? owners[0] : undefined
+    if (owner !== undefined) {
+      const { title, variants } = this.#context.current(owner)!
+      if (variants.length > 1 || (title !== name && owner !== plain && owner !== withId)) {
+        this.variantLines.add(row.line)
+        return owner
+      }
+    }
+    if (!name) throw new LineError(row.line, 'the name is empty')
+    const handle = this.#handles.claim(owner ?? (needsId ? withId : plain))
     for (const reference of [key, ...references]) this.#byReference.getOrInsert(reference, handle)
     return handle
   }
@@ -247,11 +260,21 @@ function listOldPaths(columns: WooColumns, row: FileRow): string[] {
   return [...(/^\d{1,20}$/.test(id) ? [`/?p=${id}`] : []), ...slugs.map((slug) => `/products/${slug}`)]
 }
 
-function readProduct(reading: WooReading, rows: Rows, before: ProductFields | null): FileProduct {
+function readProduct(
+  reading: WooReading,
+  rows: Rows,
+  before: ProductFields | null,
+  { variantLines }: Parents,
+): FileProduct {
   const { columns } = reading
-  const row = rows.find((one) => !isVariation(columns, one))
-  if (row === undefined || columns.name === undefined)
+  const named = rows.filter((one) => !isVariation(columns, one))
+  const row = named.find(({ line }) => !variantLines.has(line))
+  if (row === undefined || columns.name === undefined) {
+    for (const one of named) reading.values.ignore(one, columns.name)
     return { fields: {}, images: [], optionNames: [], variants: readKnownVariants(reading, rows) }
+  }
+  if (named.length > 1)
+    throw new LineError(row.line, 'another line changes this product by its SKU; import the two separately')
   const variations = rows.filter((one) => one !== row)
   const type = readType(columns, row)
   if (type === 'grouped')
@@ -310,7 +333,7 @@ function checkSkusAreNew({ findBySku }: FormatContext, { variants }: FileProduct
       throw new LineError(
         line,
         withValues(
-          'the product {handle} already has this SKU; delete that product, or use its title as the name',
+          'the product {handle} already has this SKU; to update its variants, delete the line of their parent',
           { handle },
         ),
       )
@@ -337,7 +360,7 @@ export function openWooCommerce(header: Header, context: FormatContext): FormatR
     findParent: (reference) => parents.find(reference),
     pairTexts: (...parameters) => pairTexts(columns, ...parameters),
     read(rows, values, before) {
-      const product = readProduct({ ...context, columns, values }, rows, before)
+      const product = readProduct({ ...context, columns, values }, rows, before, parents)
       if (before === null) checkSkusAreNew(context, product)
       return keepSkuSpellings(product, before)
     },

@@ -1,6 +1,6 @@
 /** Files that name variants by SKU alone, and products that have no price. */
 
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
 const catalog = `ID,Type,SKU,Name,Regular price,Weight (g),Parent,Attribute 1 name,Attribute 1 value(s)
@@ -48,4 +48,43 @@ test('a WooCommerce product without a price is a draft until it has one', async 
   await load(file(''))
   expect(product('vase').status).toBe('active')
   expect(prices('vase')).toEqual([500])
+})
+
+describe('a WooCommerce file with names', () => {
+  async function start() {
+    const shop = await startImportingShop()
+    await shop.load(catalog)
+    await shop.load('Handle,Title,SKU,Price\nscarf-grey,Wool scarf,SC-1,20\nmug,Mug,MUG,4\n')
+    return shop
+  }
+
+  test('updates the product that has a row’s SKU and name, whatever its handle is', async () => {
+    const { load, product, prices } = await start()
+    const report = await load('SKU,Name,Regular price,Description\nsc-1,Wool scarf,25,Warm\n')
+    expect(report).toMatchObject({ created: 0, updated: 1, rejected: [] })
+    expect(product('scarf-grey')).toMatchObject({ description: 'Warm', variants: [{ sku: 'SC-1' }] })
+    expect(prices('scarf-grey')).toEqual([2_500])
+  })
+
+  test.each(['Schal', 'Mug'])('changes only the variant if its product is not called %s', async (name) => {
+    const { load, exported } = await start()
+    const before = await exported()
+    const report = await load(`SKU,Name,Regular price,Description\nSC-1,${name},25,Warm\n`)
+    expect(report).toMatchObject({ updated: 1, rejected: [], ignoredColumns: ['Name', 'Description'] })
+    expect(await exported()).toBe(before.replace(',20.00,', ',25.00,'))
+  })
+
+  test('changes several variants of a product, although the rows name no parent', async () => {
+    const { load, prices } = await start()
+    const report = await load('SKU,Name,Regular price\n007,Jar,8\nJAR-S,Jar - S,7\n')
+    expect(report).toMatchObject({ created: 0, updated: 1, rejected: [] })
+    expect(prices('jar')).toEqual([700, 800])
+  })
+
+  test('rejects a product if one row has its name, and another only the SKU of its variant', async () => {
+    const { load, prices } = await start()
+    const { rejected } = await load('SKU,Name,Regular price\nNEW,Mug,8\nMUG,Cup,7\n')
+    expect(rejected).toEqual([{ line: 2, reason: expect.stringContaining('by its SKU') }])
+    expect(prices('mug')).toEqual([400])
+  })
 })

@@ -10,7 +10,14 @@ import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
 import { chooseColumns } from '#http/core/csv/columns.ts'
 import { openTable, type Table } from '#http/core/csv/open.ts'
 import { dropZeroDecimals, listIgnored, readAllRows, type FileChoice } from '#http/core/csv/small-table.ts'
-import { checkRow, LineError, unreadable, type Column, type Row } from '#http/core/csv/table.ts'
+import {
+  checkErrorValues,
+  checkRow,
+  LineError,
+  unreadable,
+  type Column,
+  type Row,
+} from '#http/core/csv/table.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { parsePrice } from '#http/core/ui/i18n/price.ts'
@@ -87,6 +94,7 @@ function readCard(shop: AppContext, table: Table, row: Row, columns: Columns): F
   const read = (name: keyof Columns): string => row.text(columns[name]) ?? ''
   const malformed = checkRow(table, row)
   if (malformed !== null) throw new LineError(line, malformed)
+  checkErrorValues(table.header, row)
   const [isActive, isExpired] = [parseBoolean(read('active') || '1'), parseBoolean(read('expired') || '0')]
   if (isActive === undefined || isExpired === undefined)
     throw new LineError(line, 'write yes or no for whether the card is active or expired')

@@ -1,9 +1,10 @@
-/** Finds the currency that a file states for its prices: in a column of its own, or in a price's title. */
+/** Finds the currency that a file states for its prices: in a column of its own, in a title or in the price. */
 
 import { quote } from '#http/core/csv/cells.ts'
 import { Header, LineError, normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
 import { findIsoCurrency } from '#util/currencies.ts'
 import { withValues } from '#util/message.ts'
+import type { ByName } from '#util/objects.ts'
 
 const currencyTitles = [
   'Currency',
@@ -16,6 +17,26 @@ const currencyTitles = [
 ]
 /** The currency codes that are also words, as in "Price per cup". They count only in brackets. */
 const commonWord = /^(?:all|bob|cup|gel|mad|mop|pen|top|try)$/i
+
+/**
+ * The signs that people write for a currency, and that `Intl` lacks, by its code. The Japanese and Korean code
+ * pages have their sign at the byte of the backslash.
+ */
+const localSigns: ByName<string> = {
+  AUD: 'au$',
+  BGN: 'лв',
+  CAD: 'c$',
+  CHF: 'fr sfr',
+  CNY: '元',
+  INR: 'rs',
+  JPY: '\\ 円',
+  KRW: '\\ 원',
+  RUB: 'руб р',
+  SGD: 's$',
+  TRY: 'tl',
+  TWD: '元',
+  UAH: 'грн',
+}
 
 /** Returns the code or the sign of a currency in a column's title, such as `Price (USD)` or `Price €`. */
 function findInTitle(title: string): string | undefined {
@@ -34,7 +55,10 @@ function listSpellings(currency: string): Set<string> {
       return [1, 2].flatMap((count) => format.formatToParts(count)).filter(({ type }) => type === 'currency')
     }),
   )
-  return new Set(spellings.map(({ value }) => value.toLowerCase()))
+  return new Set([
+    ...spellings.map(({ value }) => value.toLowerCase()),
+    ...(localSigns[currency]?.split(' ') ?? []),
+  ])
 }
 
 /**
@@ -51,15 +75,22 @@ export function namePriceColumn(header: Header, titles: readonly string[]): Head
   return new Header(header.titles, header.line, names)
 }
 
+/** Checks the price in a cell. `sign` is the currency that the cell itself names. */
+export type CurrencyCheck = (row: Row, column: Column, sign: string | undefined) => void
+
 /**
  * Returns a function that throws a `LineError` if the file states another currency than `code` for a price.
  */
-export function createCurrencyCheck(header: Header, code: string): (row: Row, column: Column) => void {
+export function createCurrencyCheck(header: Header, code: string): CurrencyCheck {
   const currencyColumn = header.keepFirst(...currencyTitles)
   const inTitles = header.titles.map(findInTitle)
   let spellings: Set<string> | undefined
-  return (row, column) => {
-    for (const stated of [row.text(currencyColumn), column === undefined ? undefined : inTitles[column]]) {
+  return (row, column, sign) => {
+    for (const stated of [
+      row.text(currencyColumn),
+      column === undefined ? undefined : inTitles[column],
+      sign,
+    ]) {
       if (!stated || (spellings ??= listSpellings(code)).has(stated.toLowerCase())) continue
       throw new LineError(
         row.line,

@@ -19,19 +19,9 @@ const floatingPointNoise = /^(?:0000|9999)\d\d/
  */
 const currencySign = /^(?:[A-Z]{0,3}\p{Sc}|\\|kr|zł|kč|ft|lei|лв|руб|р|грн|rs|rp|rm|r|s?fr|tl|円|元|원)$/iu
 
-const signsByCode = new Map<string, string | undefined>()
-
 /** Returns whether a text is a currency's sign, abbreviation or code. */
 export function isCurrency(unit: string): boolean {
   return currencySign.test(unit) || findIsoCurrency(unit) !== null
-}
-
-/** Returns the sign that stands for a currency internationally, such as € for EUR, unless others share it. */
-function findSign(currency: string): string | undefined {
-  return signsByCode.getOrInsertComputed(currency, () => {
-    const parts = new Intl.NumberFormat('en', { style: 'currency', currency }).formatToParts(0)
-    return parts.find(({ type, value }) => type === 'currency' && !/^[$¥]$/.test(value))?.value
-  })
 }
 
 /**
@@ -46,15 +36,7 @@ export function toPrice(
 ): Money | Message {
   if (number === null || number.isNegative || (number.unit !== '' && !isCurrency(number.unit)))
     return withValues('{value} is not a price', { value: quote(text) })
-  const { whole, fraction, unit } = number
-  if (unit !== '' && unit !== code && unit !== findSign(code))
-    warn(
-      'assumption',
-      withValues('Prices marked {sign} were read as {currency}, without conversion.', {
-        sign: quote(unit),
-        currency: code,
-      }),
-    )
+  const { whole, fraction } = number
   const excess = fraction.slice(digits)
   const isNoise = floatingPointNoise.test(excess)
   const isRounded = (rounds || isNoise) && /[^0]/.test(excess)

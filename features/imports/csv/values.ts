@@ -3,7 +3,7 @@ import { isFormulaError, quote, parseBoolean, parseCode } from '#http/core/csv/c
 import { toInstant, type FileDate } from '#http/core/csv/dates.ts'
 import { toNumber, type Decimal } from '#http/core/csv/numbers.ts'
 import type { Table } from '#http/core/csv/open.ts'
-import { LineError, normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
+import { checkErrorValues, LineError, normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
 import { isErrorValue } from '#http/core/csv/values-in-text.ts'
 import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import { parseUnit } from '#http/shop/catalog/unit-price.ts'
@@ -19,6 +19,7 @@ import type { Currency } from '#util/currencies.ts'
 import { parseSku, type Sku } from '#util/ids.ts'
 import { isMessage, nested, withValues, type Message } from '#util/message.ts'
 import type { Money } from '#util/money.ts'
+import type { CurrencyCheck } from './currencies.ts'
 import { isCurrency, toPrice } from './prices.ts'
 
 const gramsByUnit = new Map(
@@ -39,13 +40,15 @@ type MeasureColumns = Readonly<Record<`${'total' | 'base'}Measure${'' | 'Unit'}`
 export type FileValues = {
   readonly table: Table
   readonly currency: Currency
-  /** See `createCurrencyCheck`. */
-  readonly checkCurrency: (row: Row, column: Column) => void
+  readonly checkCurrency: CurrencyCheck
   readonly timeZone: string
   readonly sellsGiftCards: boolean
   /** The first ambiguous cell of each column. It stands for the others, so that a column gets one warning. */
   readonly ambiguities: Map<Column, Message>
 }
+
+/** Matches a sign that several currencies have, so that it may mean another than the shop's. */
+const sharedSign = /^(?:[$¥\\元]|kr|rs)$/i
 
 /** The day that stands for all later ones. They mean "never", and may not fit the stored format. */
 const lastDay = '2999-12-31'
@@ -80,22 +83,12 @@ export class ValueReader {
    * @throws LineError if a formula's error value, such as #N/A, was taken as text
    */
   checkErrorValues(rows: readonly Row[]): void {
-    const { header } = this.#file.table
-    for (const { line, cells } of rows) {
-      const column = cells.findIndex(
-        (cell, at) =>
-          isErrorValue(cell) &&
-          header.isKept(at) &&
-          !this.#reported.has(at) &&
-          !this.#reported.has(`${line},${at}`),
+    for (const row of rows)
+      checkErrorValues(
+        this.#file.table.header,
+        row,
+        (column) => this.#reported.has(column) || this.#reported.has(`${row.line},${column}`),
       )
-      if (column < 0) continue
-      const values = { column: this.#name(column), value: cells[column]!.trim() }
-      throw new LineError(
-        line,
-        withValues('{column} has the error value {value}; correct the formula, or enter a value', values),
-      )
-    }
   }
 
   /**
@@ -140,21 +133,24 @@ export class ValueReader {
 
   #price(row: Row, column: Column, text: string, rounds: boolean): Money | Message {
     const { currency, checkCurrency } = this.#file
-    checkCurrency(row, column)
     // In a currency without minor units, 1,500 has only one reading that is a price.
     const number = this.#number(row, column, currency.digits === 0 ? 'thousands' : undefined)
     const value = row.value(column)
-    if (value === undefined || value === text) return toPrice({ text, number }, currency, this.warn, rounds)
+    const isText = value === undefined || value === text
     // A workbook's format names the currency, and hides the further decimals of a formula's result.
-    const sign = text.replace(/[\d\s()-]|[.,](?=\d)|\.$/g, '')
-    const marked = number?.unit === '' && isCurrency(sign) ? { ...number, unit: sign } : number
+    const sign = isText ? (number?.unit ?? '') : text.replace(/[\d\s().,-]/g, '')
+    checkCurrency(row, column, isCurrency(sign) ? sign : undefined)
+    if (sharedSign.test(sign))
+      this.warn(
+        'assumption',
+        withValues('Prices marked {sign} were read as {currency}, without conversion.', {
+          sign: quote(sign),
+          currency: currency.code,
+        }),
+      )
+    if (isText) return toPrice({ text, number }, currency, this.warn, rounds)
     const shownDigits = /\d\.(\d+)/.exec(text)?.[1]?.length ?? 0
-    return toPrice(
-      { text: value, number: marked },
-      currency,
-      this.warn,
-      rounds || shownDigits <= currency.digits,
-    )
+    return toPrice({ text: value, number }, currency, this.warn, rounds || shownDigits <= currency.digits)
   }
 
   /**

@@ -12,7 +12,7 @@ import { Spool } from '#features/imports/spool.ts'
 import type { Warn } from '#features/imports/warnings.ts'
 import { importProductsMax } from '#http/core/csv/limits.ts'
 import type { CsvFile } from '#http/core/csv/records.ts'
-import { checkRow, LineError, Row, type Column } from '#http/core/csv/table.ts'
+import { checkErrorValues, checkRow, LineError, Row, type Column } from '#http/core/csv/table.ts'
 import { SoukError } from '#util/errors.ts'
 import { parseCommandId, type CommandId } from '#util/ids.ts'
 import { withValues, type Message } from '#util/message.ts'
@@ -87,6 +87,8 @@ async function spoolItems<Item>(
       if (reason !== null) throw new LineError(line, reason)
       const warnings: Parameters<Warn>[] = []
       const item = reader.read(row, { ignore, warn: (...warning) => void warnings.push(warning) })
+      // The reader's own errors come first. They quote no title, which may be an address if there is no header.
+      checkErrorValues(header, row)
       if (item !== null) {
         const first = lines.getOrInsert(
           createHash('sha256').update(reader.toKey(item)).digest('base64'),

@@ -3,7 +3,7 @@
  * spreadsheet program neither runs it as a formula (CSV injection) nor rounds it as a number.
  */
 
-import { looksLikeValue } from './values-in-text.ts'
+import { isErrorValue, looksLikeValue } from './values-in-text.ts'
 
 /** Matches an integer that every spreadsheet program keeps as it is. Longer ones turn into 4.00638E+12. */
 const plainInteger = /^(?:0|[1-9]\d{0,10})$/
@@ -40,7 +40,7 @@ export function normalizeCell(text: string): string {
   return text.replaceAll(/\r\n?/g, '\n').trim()
 }
 
-const errorValue = /^(?:#[\p{L}¿¡/ ]{2,12}[?!]|#N\/[AD]|#NV|Err:5\d\d)$/u
+const errorValue = /^#[\p{L}¿¡/ ]{2,12}[?!]$/u
 const shortDate = new RegExp(
   String.raw`^(?:\d\d?(?:-|\. )` +
     '(?:jan|f[eé][bv]|m[aä]r|mrz|a[pbv]r|ma[iy]|jun|jul|jui|aug|ago|aoû|sep|o[ck]t|nov|d[eéi][cz])' +
@@ -50,7 +50,7 @@ const shortDate = new RegExp(
 
 /** Returns whether a cell has the error of a formula, such as #N/A from a lookup that found nothing. */
 export function isFormulaError(cell: string): boolean {
-  return cell === '#DIV/0!' || errorValue.test(cell)
+  return isErrorValue(cell) || errorValue.test(cell)
 }
 
 /**

@@ -3,6 +3,7 @@ import { groupDigits } from '#util/format-count.ts'
 import { isCleanText } from '#util/ids.ts'
 import { formatMessage, nested, withValues, type Message } from '#util/message.ts'
 import { quote, unescapeText } from './cells.ts'
+import { isErrorValue } from './values-in-text.ts'
 
 /** The 0-based position of a column, or undefined if the file lacks it. */
 export type Column = number | undefined
@@ -218,4 +219,22 @@ export function checkRow(
   const unsaved = cells.findIndex((cell, column) => cell === missingResult && file.header.isKept(column))
   if (unsaved >= 0) return describeMissingResult(unsaved)
   return cells.every(isCleanText) ? null : 'the line contains a NUL character'
+}
+
+/**
+ * Checks the columns of a row that are imported, except those of which staff are already told.
+ * @throws LineError if a cell has a formula's error value, such as #N/A
+ */
+export function checkErrorValues(
+  header: Header,
+  { line, cells }: Row,
+  isReported?: (column: number) => boolean,
+): void {
+  const column = cells.findIndex((cell, at) => isErrorValue(cell) && header.isKept(at) && !isReported?.(at))
+  if (column < 0) return
+  const values = { column: quote(header.describe(column)), value: cells[column]!.trim() }
+  throw new LineError(
+    line,
+    withValues('{column} has the error value {value}; correct the formula, or enter a value', values),
+  )
 }

@@ -15,11 +15,14 @@ const lettersOfNumber =
 const word = /[^\d\s.,/:'’()%+\-−\p{Sc}年月日]+/gu
 const currencyWords = ['eur', 'usd', 'gbp', 'chf', 'kr', 'zł', 'kč']
 
-/** The error values of formulas, in English, German, French, Spanish, Italian, Dutch and Portuguese. */
+/** The error values of formulas, in the `languages`. */
 const errorNames =
   'NULL|DIV/0|VALUE|REF|NAME|NUM|SPILL|CALC|ERROR|FIELD|WERT|BEZUG|ZAHL|ÜBERLAUF|VALEUR|NOM|NOMBRE|NUL|' +
-  'VALOR|NULO|VALORE|RIF|NOME|WAARDE|VERW|NAAM|GETAL|DEEL/0|NÚM'
-const errorValue = new RegExp(String.raw`^\s*(?:#[¡¿]?(?:${errorNames})[!?]|#N/[ABD]|#NV|Err:5\d\d)\s*$`)
+  'VALOR|NULO|VALORE|RIF|NOME|WAARDE|VERW|NAAM|GETAL|DEEL/0|NÚM|ARG|ADR|NAZWA|LICZBA|DZIEL/0|' +
+  'SAKNAS|VÄRDEFEL|REFERENS|NAMN|OGILTIGT|DIVISION/0|VÆRDI|REFERENCE|NAVN'
+const errorValue = new RegExp(
+  String.raw`^\s*(?:#[¡¿]?(?:${errorNames})[!?]|#N/[ABD]|#N/D!|#NV|#I/T|Err:5\d\d)\s*$`,
+)
 
 /** Returns whether a cell is certainly the error value of a formula. A text such as "#SALE!" is none. */
 export function isErrorValue(cell: string): boolean {

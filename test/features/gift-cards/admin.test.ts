@@ -274,6 +274,7 @@ describe('imports', () => {
     ['1.23457E+15,5', 'needs its whole code'],
     ['"OTHER-CODE-1\tOTHER-CODE-2",5', 'needs its whole code'],
     ['"OTHER-CODE-1\nOTHER-CODE-2",5', 'needs its whole code'],
+    ['#N/A,5', 'error value'],
     ['GOOD-CODE-1,6', 'also in line 2'],
     ['OTHER-CODE-1,-5', 'not an amount'],
     ['OTHER-CODE-1,$5', 'currency'],

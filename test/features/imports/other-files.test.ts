@@ -196,3 +196,42 @@ test('a redirect with an unknown status is imported with a warning', async () =>
   const { warnings } = await load('From,To,Status\n/a,/products,maybe\n/b,/products,active\n')
   expect(warnings).toMatchObject([{ count: 1, message: expect.stringContaining('unknown status') }])
 })
+
+describe('the error value of a formula', () => {
+  const reason = expect.stringContaining('has the error value')
+
+  test.each([
+    ['customers', '', 'Email,First Name,Visits\na@example.org,#N/A,1\nb@example.org,Bo,#N/A\n'],
+    ['customers', '', "Email,First Name,Note\na@example.org,Ada,#SAKNAS!\nb@example.org,Bo,'#N/A\n"],
+    [
+      'subscribers',
+      '?consent=by-column&wording=Form',
+      'Email,Subscribed,Confirmed At\na@example.org,yes,#NV\nb@example.org,yes,\n',
+    ],
+    ['redirects', '', 'From,To,Status\n/a,/products,#REF!\n/b,/products,\n'],
+  ])('rejects its line of %s, unless it is ignored or marked as text (%#)', async (kind, query, file) => {
+    const { load } = await startImportingShop()
+    expect(await load(file, query)).toMatchObject({ kind, created: 1, rejected: [{ line: 2, reason }] })
+  })
+
+  test('is reported without the address in the first line of a file without a header', async () => {
+    const { load } = await startImportingShop()
+    const report = await load('a@example.org\n#N/A\n', '?consent=agreed&wording=Form')
+    expect(report.rejected).toEqual([{ line: 2, reason: 'the email address is not valid' }])
+  })
+
+  test.each(['Tax class', 'Tax name', 'City'])('is no %s of a tax rate', async (title) => {
+    const { app } = await openAdmin()
+    const file = Buffer.from(`Country,Rate,${title}\nUS,8,#N/A\n`).toString('base64')
+    const { status, text } = await createClient(app, '')('POST', 'tax-rates/import', { file })
+    expect({ status, text }).toEqual({ status: 400, text: expect.stringContaining('error value') })
+  })
+
+  test('is no carrier', async () => {
+    const app = await mailingShop()
+    await order(app, { paymentMethod: 'on-delivery' })
+    const request = { headers: asAdmin, type: 'text/csv', body: 'Order,Tracking,Carrier\n1,0034,#N/A\n' }
+    const { json } = await fetchFrom(app, '/api/admin/shipments/tracking', request)
+    expect(json).toMatchObject({ rows: [{ outcome: 'invalid' }] })
+  })
+})

@@ -186,6 +186,41 @@ test('prices that a column or a title states in another currency are rejected', 
   expect(prices('scarf-grey')).toEqual([600])
 })
 
+test.each([
+  ['USD', 'Price', '5 CHF'],
+  ['USD', 'Price', '"5,00 €"'],
+  ['USD', 'Cost', 'Fr. 5'],
+  ['USD', 'Compare-at price', 'CA$30'],
+  ['EUR', 'Regular price', '$5'],
+  ['EUR', 'Price', '5 kr'],
+])('a shop in %s rejects the %s %s', async (currency, title, cell) => {
+  const { load, prices } = await startImportingShop(currency)
+  await load(catalog)
+  expect(await load(`SKU,${title}\nSC-1,${cell}\n`)).toMatchObject({
+    updated: 0,
+    rejected: [{ line: 2, reason: expect.stringContaining(`but the shop’s currency is ${currency}`) }],
+  })
+  expect(prices('scarf-grey')).toEqual([2_000])
+})
+
+test.each([
+  ['CHF', 'Fr. 5.–'],
+  ['CHF', 'SFr 5'],
+  ['CAD', 'C$5'],
+  ['CAD', '$5'],
+  ['USD', 'US$5'],
+  ['SEK', '5 kr'],
+  ['PLN', '5 zł'],
+  ['INR', 'Rs. 5'],
+  ['TRY', '5 TL'],
+  ['JPY', '\\500'],
+  ['JPY', '500円'],
+])('a shop in %s takes the price %s', async (currency, cell) => {
+  const { load, prices } = await startImportingShop(currency)
+  await load(`Handle,Title,Price\nmug,Mug,${cell}\n`)
+  expect(prices('mug')).toEqual([500])
+})
+
 test('an error value is not stored as text, unless an apostrophe marks it as text', async () => {
   const { load, product, exported } = await startShop()
   const rows = ['a,#N/A,V,1,', 'b,B,#BEZUG!,1,', 'c,#SALE!,V,1,#REF!', "d,D,'#N/A,1,"]
@@ -287,16 +322,25 @@ describe('in a workbook', () => {
     expect([prices('hat'), rejected]).toEqual([[700, 700], []])
   })
 
-  test('a price is rounded if its format hides decimals, and another currency gets a warning', async () => {
+  test('a price is rounded if its format hides decimals', async () => {
     const { prices, warnings } = await loadSheet([
       ['SKU', 'Price'],
       ['SC-1', { value: 19.99 * 1.19, format: '#,##0.00\\ [$€-407]' }],
-      ['HAT-1', { value: 5, format: '[$$-409]0.00' }],
-      ['HAT-2', { value: 5, format: '0.00" CHF"' }],
     ])
     expect(prices('scarf-grey')).toEqual([2_379])
-    expect(warnings.match(/rounded|marked \S+/g)).toEqual(['rounded', 'marked "$"', 'marked "CHF"'])
+    expect(warnings).toContain('rounded')
   })
+
+  test.each(['[$$-409]0.00', '0.00" CHF"', '"Fr. "0.00'])(
+    'a price is rejected if its format %s names another currency',
+    async (format) => {
+      const { rejected } = await loadSheet([
+        ['SKU', 'Price'],
+        ['SC-1', { value: 5, format }],
+      ])
+      expect(rejected).toEqual([{ line: 2, reason: expect.stringContaining('currency is EUR') }])
+    },
+  )
 
   test('a barcode has no marks of a number format, and is no error of a formula', async () => {
     const { product, warnings } = await loadSheet([

@@ -10,6 +10,7 @@ import { chooseColumns, type ColumnFields } from '#http/core/csv/columns.ts'
 import { openTable, type Table } from '#http/core/csv/open.ts'
 import { dropZeroDecimals, listIgnored, readAllRows, type FileChoice } from '#http/core/csv/small-table.ts'
 import { unreadable, type Column, type Row } from '#http/core/csv/table.ts'
+import { isErrorValue } from '#http/core/csv/values-in-text.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { fitsTracking, parseLink, splitTracking, toTracking } from '#http/shop/orders/carriers.ts'
@@ -170,7 +171,7 @@ function readNumbers({ tracking, carrier, url }: TrackingRow): string[] | Outcom
     return 'no-tracking'
   if (url !== '' && (parseLink(url) === null || !fitsTracking(url) || !isCleanText(url)))
     return 'invalid-link'
-  const isValid = numbers.every(fitsTracking) && carrier.length <= textLengthMax
+  const isValid = numbers.every(fitsTracking) && carrier.length <= textLengthMax && !isErrorValue(carrier)
   return isValid && [...numbers, carrier].every(isCleanText) ? numbers : 'invalid'
 }
 

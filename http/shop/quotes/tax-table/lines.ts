@@ -5,6 +5,7 @@ import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
 import { toNumber } from '#http/core/csv/numbers.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { dropZeroDecimals } from '#http/core/csv/small-table.ts'
+import { isErrorValue } from '#http/core/csv/values-in-text.ts'
 import { formatDecimal, readPercent } from '#http/core/ui/forms/numbers.ts'
 import type { Exemption } from '#node/shop/quotes/exemption.ts'
 import type { TaxPart, TaxRate } from '#node/shop/quotes/tax-rate.ts'
@@ -102,6 +103,8 @@ export function readRate(line: Line, readers: Readers): Row | FieldError {
   const { row, columns, isWooCommerce } = line
   const text = (field: Field): string => row.text(columns?.[field])?.replace(/[\t\r\n]+/g, ' ') ?? ''
   const place = (field: Field): string => (text(field) === '*' ? '' : text(field))
+  const [failed] = Object.entries(columns ?? {}).find(([, at]) => isErrorValue(row.cell(at) ?? '')) ?? []
+  if (failed !== undefined) return { path: failed, message: 'is the error value of a formula' }
   const unclear = (['deductsHomeTax', 'compound'] as const).find(
     (field) => parseBoolean(text(field) || 'no') === undefined,
   )

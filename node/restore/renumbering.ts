@@ -18,7 +18,7 @@ import { parseOrder } from '#node/shop/orders/stored-order.ts'
  */
 export function applyRenumbered(shop: ShopStores['shop'], connection: Connection, apply: () => void): void {
   const { id, forkOrder, forkEvent, firstEvent } = shop.timelines.current<ShopTimeline>()!
-  const readLast = (table: string) => connection.numbers(`SELECT ifnull(max(rowid), 0) FROM ${table}`)[0]!
+  const readLast = (table: string) => connection.number(`SELECT ifnull(max(rowid), 0) FROM ${table}`)
   const { index } = shop.applied()
   const lastInvoice = readLast('invoices')
   const lastAuditEntry = readLast('audit_log')

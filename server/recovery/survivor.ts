@@ -38,7 +38,7 @@ export function readMarker(stores: RecoveryStores): RecoveryMarker | null {
 
 /** Returns the number of rows in a table. */
 export function countRows({ connections }: RecoveryStores, name: 'shop' | 'local', table: string): number {
-  return connections[name].numbers(`SELECT count(*) FROM ${table}`)[0] ?? 0
+  return connections[name].number(`SELECT count(*) FROM ${table}`)
 }
 
 /** Throws the `StorageError` which says that a recovery from this node is impossible. */

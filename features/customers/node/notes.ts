@@ -38,7 +38,7 @@ export class NoteTable {
 
   /** Returns an unused negative id. One command imports many notes, so their ids can't be log indexes. */
   nextImportedId(): number {
-    const [lowest = 0] = this.#connection.numbers('SELECT id FROM staff_notes ORDER BY id LIMIT 1')
+    const lowest = this.#connection.number('SELECT id FROM staff_notes ORDER BY id LIMIT 1')
     return Math.min(lowest, 0) - 1
   }
 

@@ -64,7 +64,7 @@ export class GiftCardTable {
     const { id, currency } = card
     const balance = card.balance + movement.amount
     assert(balance >= 0, 'a gift card is never overdrawn')
-    const number = (this.#connection.oneValue<number>('SELECT max(number) FROM gift_card_movements') ?? 0) + 1
+    const number = this.#connection.number('SELECT max(number) FROM gift_card_movements') + 1
     const json = JSON.stringify({ number, card: id, currency, balance, ...movement })
     const sql = 'INSERT INTO gift_card_movements (number, card, reference, json) VALUES (?, ?, ?, ?)'
     if (movement.amount !== 0) this.#connection.run(sql, number, id, movement.reference ?? null, json)
@@ -119,7 +119,7 @@ export class GiftCardTable {
   /** Returns whether any card has a balance in a currency. */
   hasOpen(currency: string): boolean {
     const sql = `SELECT 1 FROM gift_cards WHERE json ->> '$.currency' = ? AND balance > 0 LIMIT 1`
-    return this.#connection.numbers(sql, currency).length > 0
+    return this.#connection.exists(sql, currency)
   }
 
   /** Returns a sorted page of the ids of the cards with a recipient. */

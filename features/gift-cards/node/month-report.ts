@@ -12,7 +12,7 @@ export const monthReport: Report<{ from: string; to: string }, MovementSum[]> = 
   url: import.meta.url,
   *read(reader, { from, to }) {
     const sums = new Map<string, MovementSum>()
-    const [count = 0] = reader.numbers('SELECT ifnull(max(number), 0) FROM gift_card_movements')
+    const count = reader.number('SELECT max(number) FROM gift_card_movements')
     for (let start = 0; start < count; start += movementsPerStep) {
       for (const row of reader.all<MovementSum>(sumSql, from, to, start, start + movementsPerStep))
         sums.getOrInsert(row.currency + row.reason, { ...row, amount: 0 }).amount += row.amount

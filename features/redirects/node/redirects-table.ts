@@ -17,7 +17,7 @@ export class RedirectTable {
   constructor(connection: Connection, meta: Meta) {
     this.#connection = connection
     this.#meta = meta
-    this.#newest = new CachedMax(connection, 'SELECT max(revision) AS max FROM redirects')
+    this.#newest = new CachedMax(connection, 'SELECT max(revision) FROM redirects')
   }
 
   get(id: string): Redirect | null {

@@ -44,7 +44,7 @@ export class SubscriberTable {
   }
 
   countRequests(): number {
-    return this.#connection.numbers('SELECT count(*) FROM subscribers WHERE requested_at IS NOT NULL')[0]!
+    return this.#connection.number('SELECT count(*) FROM subscribers WHERE requested_at IS NOT NULL')
   }
 
   /** Returns the subscriber with the oldest unconfirmed request, or null. */

@@ -9,7 +9,6 @@ export class CachedMax {
   readonly #sql: string
   #value: number | null = null
 
-  /** `sql` must name its result `max`. */
   constructor(connection: Connection, sql: string) {
     this.#connection = connection
     this.#sql = sql
@@ -19,8 +18,7 @@ export class CachedMax {
 
   /** Returns the maximum, or 0 if there are no rows. */
   get(): number {
-    this.#value ??= this.#connection.one<{ max: number | null }>(this.#sql)?.max ?? 0
-    return this.#value
+    return (this.#value ??= this.#connection.number(this.#sql))
   }
 
   invalidate(): void {

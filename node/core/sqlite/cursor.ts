@@ -28,3 +28,11 @@ export function decodeCursor(list: string, keyType: 'string' | 'number', cursor:
   if (name !== list || typeof id !== 'string' || typeof key !== keyType) throw invalidCursor()
   return { key: key as string | number, id }
 }
+
+/**
+ * Yields the rows of one page after another, until a page is empty. `readAfter` gets the last row of the
+ * previous page. No statement is open between two rows, so the caller may pause or write.
+ */
+export function* readPages<Row>(readAfter: (last?: Row) => Row[]): Generator<Row> {
+  for (let page = readAfter(); page.length > 0; page = readAfter(page.at(-1))) yield* page
+}

@@ -67,7 +67,7 @@ function readRows(database: Database.Database): Row[] {
 
 /** Returns how many migrations a file has had. Every release that changes the schema increases the number. */
 export function countMigrations(connection: Connection): number {
-  return connection.numbers('SELECT sum(version) FROM migrations')[0] ?? 0
+  return connection.number('SELECT sum(version) FROM migrations')
 }
 
 /**

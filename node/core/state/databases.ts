@@ -153,8 +153,8 @@ export function createStores<Modules extends StateModules>(
 /** Returns the cluster id that a database holds, bypassing all caches. */
 export function readClusterId(connections: Connections, name: StoreName): ClusterId | null {
   if (name === 'log') return readNode(connections.log).cluster_id as ClusterId | null
-  const sql = "SELECT value ->> '$' AS id FROM meta WHERE key = 'cluster_id'"
-  return connections[name].one<{ id: ClusterId | null }>(sql)?.id ?? null
+  const sql = "SELECT value ->> '$' FROM meta WHERE key = 'cluster_id'"
+  return connections[name].oneValue(sql)
 }
 
 /**

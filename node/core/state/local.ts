@@ -87,7 +87,7 @@ export class LocalDatabase {
   }
 
   isErased(user: UserId): boolean {
-    return this.#connection.one('SELECT 1 FROM erased_users WHERE user = ?', user) !== undefined
+    return this.#connection.exists('SELECT 1 FROM erased_users WHERE user = ?', user)
   }
 
   /**

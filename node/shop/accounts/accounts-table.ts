@@ -63,10 +63,10 @@ export class AccountTable {
     this.#erasures = erasures
     const loggedOut = `SELECT max(
       ifnull((SELECT max(${sessionsSince}) FROM accounts WHERE ${sessionsSince} IS NOT NULL), 0),
-      ifnull((SELECT max(replaced_index) FROM replaced_accounts), 0)) AS max`
-    this.#newestErased = new CachedMax(connection, 'SELECT max(erased_index) AS max FROM erased_accounts')
+      ifnull((SELECT max(replaced_index) FROM replaced_accounts), 0))`
+    this.#newestErased = new CachedMax(connection, 'SELECT max(erased_index) FROM erased_accounts')
     this.#newestLoggedOut = new CachedMax(connection, loggedOut)
-    this.#newestRevoked = new CachedMax(connection, 'SELECT max("index") AS max FROM revoked_tokens')
+    this.#newestRevoked = new CachedMax(connection, 'SELECT max("index") FROM revoked_tokens')
   }
 
   digest(): Digest {
@@ -180,7 +180,7 @@ export class AccountTable {
   }
 
   isErased(id: UserId): boolean {
-    return this.#connection.one('SELECT 1 FROM erased_accounts WHERE user = ?', id) !== undefined
+    return this.#connection.exists('SELECT 1 FROM erased_accounts WHERE user = ?', id)
   }
 
   /**

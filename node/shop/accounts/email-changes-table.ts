@@ -20,8 +20,7 @@ export class EmailChangeTable {
   /** Records a change, appends its event, and deletes the account's oldest change beyond the limit. */
   append(account: UserId, previous: string, atMs: number): void {
     const connection = this.#connection
-    const [last] = connection.numbers('SELECT max(number) FROM email_changes WHERE account = ?', account)
-    const number = (last ?? 0) + 1
+    const number = connection.number('SELECT max(number) FROM email_changes WHERE account = ?', account) + 1
     const sql = 'INSERT INTO email_changes VALUES (?, ?, ?, ?, ?)'
     connection.run(sql, account, number, atMs, previous, normalizeEmail(previous))
     const trimSql = 'DELETE FROM email_changes WHERE account = ? AND number <= ?'
@@ -31,7 +30,7 @@ export class EmailChangeTable {
 
   countSince(account: UserId, timeMs: number): number {
     const sql = 'SELECT count(*) FROM email_changes WHERE account = ? AND at_ms > ?'
-    return this.#connection.numbers(sql, account, timeMs)[0] ?? 0
+    return this.#connection.number(sql, account, timeMs)
   }
 
   /** Returns the address before a change, or null if it is no longer stored. */

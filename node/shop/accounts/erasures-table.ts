@@ -18,7 +18,7 @@ export class ErasureTable {
 
   constructor(connection: Connection) {
     this.#connection = connection
-    this.#newest = new CachedMax(connection, 'SELECT max("index") AS max FROM erasures')
+    this.#newest = new CachedMax(connection, 'SELECT max("index") FROM erasures')
   }
 
   /**

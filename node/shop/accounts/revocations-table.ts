@@ -33,8 +33,8 @@ export class RevocationTable {
     if (cached?.user === user && cached.since === since) return cached.isRevoked
     const sql = `SELECT EXISTS (SELECT 1 FROM revoked_tokens WHERE id = ?)
       OR EXISTS (SELECT 1 FROM sessions_since WHERE user = ? AND "index" > ?)
-      OR EXISTS (SELECT 1 FROM erased_users WHERE user = ?) AS over`
-    const isRevoked = this.#connection.one<{ over: number }>(sql, id, user, since, user)?.over === 1
+      OR EXISTS (SELECT 1 FROM erased_users WHERE user = ?)`
+    const isRevoked = this.#connection.number(sql, id, user, since, user) === 1
     this.#cache.set(id, { user, since, isRevoked })
     return isRevoked
   }

@@ -44,7 +44,7 @@ function findCandidates(reader: Reader, { words, type, from, to }: Filter, befor
   const tail = measureTail(reader)
   if (before > tail.first) return { first: tail.first, last: Math.min(before - 1, tail.last) }
   const afterSql = 'SELECT last_id FROM audit_ranges WHERE last_id < ? ORDER BY last_id DESC LIMIT 1 OFFSET ?'
-  const [after = 0] = reader.numbers(afterSql, before, rangesPerStep)
+  const after = reader.number(afterSql, before, rangesPerStep)
   const sql = `SELECT first_id AS first, min(last_id, ?) AS last FROM audit_ranges
     WHERE last_id > ? AND last_id <= (SELECT min(last_id) FROM audit_ranges WHERE last_id >= ?)
       AND latest_at >= ? AND earliest_at < ? AND instr(nouns, ?)

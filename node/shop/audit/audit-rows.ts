@@ -22,8 +22,8 @@ export function readEntry(reader: Reader, id: number): { entry: AuditEntry; size
 
 /** Returns the entries that no row of `audit_ranges` covers yet. */
 export function measureTail(reader: Reader): IdRange {
-  const [through = 0] = reader.numbers('SELECT last_id FROM audit_ranges ORDER BY last_id DESC LIMIT 1')
-  const [last = 0] = reader.numbers('SELECT id FROM audit_log ORDER BY id DESC LIMIT 1')
+  const through = reader.number('SELECT last_id FROM audit_ranges ORDER BY last_id DESC LIMIT 1')
+  const last = reader.number('SELECT id FROM audit_log ORDER BY id DESC LIMIT 1')
   return { first: through + 1, last }
 }
 

@@ -28,7 +28,7 @@ export class CopyRequestTable {
 
   /** Returns the cluster time of the newest queued request to copy images, or 0 if there is none. */
   newestAtMs(): number {
-    return this.#connection.numbers('SELECT at_ms FROM image_copy_requests ORDER BY id DESC LIMIT 1')[0] ?? 0
+    return this.#connection.number('SELECT at_ms FROM image_copy_requests ORDER BY id DESC LIMIT 1')
   }
 
   /** Removes the first `count` products from a request, and deletes it if none is left. */

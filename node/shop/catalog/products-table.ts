@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import type { Connection } from '#node/core/sqlite/connection.ts'
+import { readPages } from '#node/core/sqlite/cursor.ts'
 import { Emitter } from '#util/emitter.ts'
-import { assert } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
 import { encodeProduct, parseProduct, needsNoShipping } from './canonical.ts'
 import { titleKey } from './normalize.ts'
@@ -65,13 +65,13 @@ export class ProductTable {
   }
 
   has(handle: Handle): boolean {
-    return this.#connection.numbers('SELECT id FROM products WHERE handle = ?', handle).length > 0
+    return this.#connection.exists('SELECT id FROM products WHERE handle = ?', handle)
   }
 
   /** Returns whether an active product has a variant that needs no shipping. */
   hasItemWithoutShipping(): boolean {
     const sql = `SELECT id FROM products WHERE status = 'active' AND ${needsNoShipping} LIMIT 1`
-    return this.#connection.numbers(sql).length > 0
+    return this.#connection.exists(sql)
   }
 
   get(handle: Handle): Product | null {
@@ -118,8 +118,7 @@ export class ProductTable {
       hashProductRow({ handle, title, category, vendor, status, price, tags, json: text }),
       text,
     )
-    const [id] = this.#connection.numbers('SELECT id FROM products WHERE handle = ?', product.handle)
-    assert(id !== undefined, 'the row was inserted or updated')
+    const id = this.#connection.number('SELECT id FROM products WHERE handle = ?', handle)
     this.#variants.replace(before, product)
     this.#emitWritten(id)
   }
@@ -173,13 +172,9 @@ export class ProductTable {
   }
 
   /** Iterates over all handles in order, each with the `row_hash` of its product. */
-  *rowHashes(): Iterable<{ handle: Handle; hash: number }> {
+  rowHashes(): Iterable<{ handle: Handle; hash: number }> {
     const sql = 'SELECT handle, row_hash AS hash FROM products WHERE handle > ? ORDER BY handle LIMIT 500'
-    for (let after: string | undefined = ''; after !== undefined;) {
-      const page: { handle: Handle; hash: number }[] = this.#connection.all(sql, after)
-      yield* page
-      after = page.at(-1)?.handle
-    }
+    return readPages((last) => this.#connection.all(sql, last?.handle ?? ''))
   }
 
   /** Returns the handles that follow `after`, in order. */
@@ -192,13 +187,10 @@ export class ProductTable {
    * Iterates over the stored JSON of the products whose handles follow `from`, in that order. Reads in pages,
    * because an open cursor would block writes.
    */
-  *texts(from = ''): Iterable<string> {
-    for (let after = from; ;) {
-      const page = this.page(after, textsPageSize)
-      for (const row of page) yield row.json
-      const last = page.at(-1)
-      if (last === undefined || page.length < textsPageSize) return
-      after = last.handle
-    }
+  texts(from = ''): Iterable<string> {
+    const rows = readPages<{ handle: Handle; json: string }>((last) =>
+      this.page(last?.handle ?? from, textsPageSize),
+    )
+    return rows.map(({ json }) => json)
   }
 }

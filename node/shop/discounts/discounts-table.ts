@@ -148,7 +148,7 @@ export class DiscountTable {
   listWithCollections(): string[] {
     const sql = `SELECT code FROM discounts INDEXED BY discounts_with_collections
       WHERE json ->> 'collections' IS NOT NULL ORDER BY code`
-    return this.#connection.all<Key>(sql).map(({ code }) => code)
+    return this.#connection.column(sql)
   }
 
   /** Returns the codes of the discounts that name a collection. */
@@ -156,7 +156,7 @@ export class DiscountTable {
     const sql = `SELECT code FROM discounts INDEXED BY discounts_with_collections
       WHERE json ->> 'collections' IS NOT NULL
       AND ? IN (SELECT value FROM json_each(discounts.json, '$.collections')) ORDER BY code`
-    return this.#connection.all<Key>(sql, collection).map(({ code }) => code)
+    return this.#connection.column(sql, collection)
   }
 
   /** Changes a collection's handle in the discounts that name it. */
@@ -200,7 +200,7 @@ export class DiscountTable {
   hasUsed({ id }: Key, user: UserId): boolean {
     const sql = `SELECT 1 FROM discount_uses WHERE discount = ? AND customer IN (
       SELECT ? UNION ALL SELECT guest FROM linked_guests WHERE account = ?)`
-    return this.#connection.one(sql, id, user, user) !== undefined
+    return this.#connection.exists(sql, id, user, user)
   }
 
   /**
@@ -212,14 +212,11 @@ export class DiscountTable {
    * stranger's address.
    */
   hasEmailUsed({ id }: Key, { user, email }: Customer): boolean {
-    const own = this.#connection.one<{ email: string }>(
-      'SELECT email_key AS email FROM accounts WHERE id = ?',
-      user,
-    )
-    const [given = null, registered = null] = [email, own?.email].map((one) => one && hashEmail(one))
+    const own = this.#connection.oneValue<string>('SELECT email_key FROM accounts WHERE id = ?', user)
+    const [given = null, registered = null] = [email, own].map((one) => one && hashEmail(one))
     const sql = `SELECT 1 FROM discount_uses WHERE discount = ? AND is_confirmed = 1 AND customer IN (
       SELECT ? UNION ALL SELECT ? UNION ALL SELECT id FROM accounts WHERE email_key = ?)`
-    return this.#connection.one(sql, id, given, registered, foldEmail(email ?? '')) !== undefined
+    return this.#connection.exists(sql, id, given, registered, foldEmail(email ?? ''))
   }
 
   /**

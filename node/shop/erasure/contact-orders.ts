@@ -18,8 +18,8 @@ export const contactOrdersReport: Report<Request, Page> = {
   url: import.meta.url,
   // oxlint-disable-next-line require-yield -- One lookup in an index needs only one step.
   *read(reader, { order, afterIndex, limit }) {
-    const key = reader.one<{ key: string }>(selectContactKey, order)?.key
-    if (key === undefined) return { ids: [], next: null }
+    const key = reader.oneValue<string>(selectContactKey, order)
+    if (key === null) return { ids: [], next: null }
     const sql = `SELECT id, log_index AS at FROM ${byContactKey} CROSS JOIN orders USING (log_index)
       WHERE ${lacksEmail} AND ${contactKey} = ? AND log_index > ? AND id != ? ORDER BY log_index LIMIT ?`
     const rows = reader.all<{ id: OrderId; at: LogIndex }>(sql, key, afterIndex, order, limit)

@@ -34,7 +34,7 @@ export const personOrdersReport: Report<Request, Page> = {
       const last = slice.at(-1) ?? after
       const found = reader.filter(isPerson, matchSql, after, last, account, account, limit - ids.length)
       const idSql = 'SELECT id FROM orders WHERE log_index = ?'
-      ids.push(...found.flatMap((index) => reader.one<{ id: OrderId }>(idSql, index)?.id ?? []))
+      ids.push(...found.flatMap((index) => reader.oneValue<OrderId>(idSql, index) ?? []))
       if (ids.length === limit) return { ids, next: found.at(-1) ?? last }
       if (slice.length < contactsPerStep) return { ids, next: null }
       if (steps === stepsMax || (yield)) return { ids, next: last }

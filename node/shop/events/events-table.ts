@@ -83,17 +83,17 @@ export class EventTable {
    */
   hasCursor(number: number): boolean {
     const sql = 'SELECT 1 FROM shop_events WHERE number IN (?, ?)'
-    return this.#connection.one(sql, number, number + 1) !== undefined
+    return this.#connection.exists(sql, number, number + 1)
   }
 
   /** Returns the number of the newest event, or 0 if there is none. */
   newest(): number {
-    return this.#connection.numbers('SELECT max(number) FROM shop_events')[0] ?? 0
+    return this.#connection.number('SELECT max(number) FROM shop_events')
   }
 
   /** Returns the number of the oldest event, or 0 if there is none. */
   oldest(): number {
-    return this.#connection.numbers('SELECT min(number) FROM shop_events')[0] ?? 0
+    return this.#connection.number('SELECT min(number) FROM shop_events')
   }
 
   /**

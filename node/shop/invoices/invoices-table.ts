@@ -136,7 +136,7 @@ export class InvoiceTable {
     const { logo } = this.letterhead()
     if (logo === null) return undefined
     const { hash, type, base64 } = logo
-    if (this.#connection.one('SELECT 1 FROM invoice_logos WHERE hash = ?', hash) === undefined)
+    if (!this.#connection.exists('SELECT 1 FROM invoice_logos WHERE hash = ?', hash))
       this.#connection.run(
         'INSERT INTO invoice_logos (hash, type, base64) VALUES (?, ?, ?)',
         hash,
@@ -157,7 +157,7 @@ export class InvoiceTable {
   /** Ends the hold on an order's documents. Returns false if there is none. */
   release(order: OrderId): boolean {
     const sql = 'DELETE FROM held_invoices WHERE "order" = ? RETURNING 1'
-    return this.#connection.one(sql, order) !== undefined
+    return this.#connection.exists(sql, order)
   }
 
   listHeld(limit: number, skipped: readonly string[] = []): OrderId[] {
@@ -220,14 +220,8 @@ export class InvoiceTable {
   findSeries(prefix: string): { series: string; first: number; last: number } {
     const timeline = this.#rows.timelines.current()?.id.slice(0, seriesDigits).toUpperCase()
     const series = timeline === undefined ? prefix : `${prefix}-${timeline}`
-    const [first = 0] = this.#connection.numbers(
-      'SELECT ifnull(min(sequence), 0) FROM invoices WHERE series = ?',
-      series,
-    )
-    const [last = 0] = this.#connection.numbers(
-      'SELECT ifnull(max(sequence), 0) FROM invoices WHERE series = ?',
-      series,
-    )
+    const first = this.#connection.number('SELECT min(sequence) FROM invoices WHERE series = ?', series)
+    const last = this.#connection.number('SELECT max(sequence) FROM invoices WHERE series = ?', series)
     return { series, first, last }
   }
 
@@ -331,7 +325,7 @@ export class InvoiceTable {
    * customer.
    */
   hasExpiredBuyers(issuedBefore: string): boolean {
-    return this.#connection.numbers(expiredBuyers, issuedBefore, 1).length > 0
+    return this.#connection.exists(expiredBuyers, issuedBefore, 1)
   }
 
   /**

@@ -78,10 +78,10 @@ function findRanges(reader: Reader, monthOrYear: string): string {
   const [first, last] = toMonths(monthOrYear)
   const { from } = getWidestRange(first)
   const { to } = getWidestRange(last)
-  const sql = 'SELECT DISTINCT time_zone AS zone FROM invoice_totals WHERE period >= ? AND period < ?'
-  const zones = reader.all<{ zone: string }>(sql, from, to)
+  const sql = 'SELECT DISTINCT time_zone FROM invoice_totals WHERE period >= ? AND period < ?'
+  const zones = reader.column<string>(sql, from, to)
   return JSON.stringify(
-    zones.map(({ zone }) => [zone, findStart(first, zone), findStart(addMonths(last, 1), zone)]),
+    zones.map((zone) => [zone, findStart(first, zone), findStart(addMonths(last, 1), zone)]),
   )
 }
 

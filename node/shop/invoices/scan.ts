@@ -67,10 +67,7 @@ export const buyerReport: Report<InvoiceQuery, { ids: number[]; next: string | n
       const found = new Set(reader.filter(matches, sql, JSON.stringify(slice)))
       ids.push(...slice.filter((id) => found.has(id)))
       if (ids.length > query.limit || slice.length < documentsPerStep) return { ids, next: null }
-      cursor = reader.one<{ number: string }>(
-        'SELECT number FROM invoices WHERE id = ?',
-        slice.at(-1)!,
-      )!.number
+      cursor = reader.oneValue<string>('SELECT number FROM invoices WHERE id = ?', slice.at(-1)!)!
       if (yield) return { ids, next: cursor }
     }
   },

@@ -167,7 +167,7 @@ export class OrderTable {
     this.#appendEvent = appendEvent
     this.#meta = meta
     this.#timelines = timelines
-    this.#newest = new CachedMax(connection, 'SELECT max(changed_index) AS max FROM orders')
+    this.#newest = new CachedMax(connection, 'SELECT max(changed_index) FROM orders')
   }
 
   state(): OrdersState {
@@ -199,7 +199,7 @@ export class OrderTable {
   endLocale(locale: string, endIndex: LogIndex): void {
     const earlier = this.#meta.get<{ locale: string; endIndex: LogIndex }[]>('former_locales', [])
     const sql = 'SELECT 1 FROM orders WHERE log_index > ? LIMIT 1'
-    if (this.#connection.numbers(sql, earlier.at(-1)?.endIndex ?? 0).length > 0)
+    if (this.#connection.exists(sql, earlier.at(-1)?.endIndex ?? 0))
       this.#meta.set('former_locales', [...earlier, { locale, endIndex }])
   }
 
@@ -301,8 +301,7 @@ export class OrderTable {
 
   /** Returns an order without its personal data. */
   #readStored(id: OrderId): OrderRecord | null {
-    const json = this.#connection.oneValue<string>('SELECT json FROM orders WHERE id = ?', id)
-    return json ? parseOrder(json) : null
+    return this.#connection.oneJson('SELECT json FROM orders WHERE id = ?', id)
   }
 
   /** Stores a changed order, and appends its event. */
@@ -316,15 +315,15 @@ export class OrderTable {
    * other nodes don't see the order as changed.
    */
   rewrite(order: OrderRecord, index: LogIndex | null): void {
-    const stored = this.#connection.one<{ json: string }>('SELECT json FROM orders WHERE id = ?', order.id)
-    assert(stored !== undefined, 'only a stored order changes')
-    const before = parseOrder(stored.json)
+    const stored = this.#connection.oneValue<string>('SELECT json FROM orders WHERE id = ?', order.id)
+    assert(stored !== null, 'only a stored order changes')
+    const before = parseOrder(stored)
     // An "offer" is a shipping rate or a tax exemption that an extension has supplied. Its texts may be
     // personal, so omit them if the order's contact has been erased. A command may have read the order,
     // erased its personal data, and now be storing the version that it read first.
     const isErased = hasOffer(order) && !this.hasContactRow(order.id)
     const json = JSON.stringify(omitPersonalData(isErased ? omitOfferedTexts(order) : order))
-    this.#tally(before, stored.json, -1)
+    this.#tally(before, stored, -1)
     this.#tally(order, json, 1)
     const sql =
       'UPDATE orders SET status = ?, changed_index = ifnull(?, changed_index), json = ? WHERE id = ?'
@@ -351,7 +350,7 @@ export class OrderTable {
 
   /** Returns whether an order has a row in `order_contacts`. An erasure deletes that row. */
   hasContactRow(id: OrderId): boolean {
-    return this.#connection.numbers(`SELECT 1 FROM order_contacts WHERE ${ofOrder}`, id).length > 0
+    return this.#connection.exists(`SELECT 1 FROM order_contacts WHERE ${ofOrder}`, id)
   }
 
   /** Marks an open order for erasure of its personal data when it closes. */

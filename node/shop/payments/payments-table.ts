@@ -115,7 +115,7 @@ export class PaymentsTable {
    */
   isOpen(gateway: string, order: OrderId): boolean {
     const sql = 'SELECT 1 FROM payment_open WHERE "order" = ? AND gateway = ?'
-    return this.#connection.one(sql, order, gateway) !== undefined
+    return this.#connection.exists(sql, order, gateway)
   }
 
   /** Returns a page of a gateway's open orders, by id. */
@@ -141,7 +141,7 @@ export class PaymentsTable {
     const count = 'SELECT count(*) FROM (SELECT 1 FROM payment_open WHERE gateway = ? LIMIT 10000)'
     return this.listOpenGateways().map((gateway) => ({
       gateway,
-      count: this.#connection.numbers(count, gateway)[0]!,
+      count: this.#connection.number(count, gateway),
     }))
   }
 

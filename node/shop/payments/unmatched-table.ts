@@ -39,7 +39,7 @@ export class UnmatchedTable {
   }
 
   hasSession(session: string): boolean {
-    return this.#connection.one('SELECT 1 FROM payment_unmatched WHERE session = ?', session) !== undefined
+    return this.#connection.exists('SELECT 1 FROM payment_unmatched WHERE session = ?', session)
   }
 
   /**
@@ -49,7 +49,7 @@ export class UnmatchedTable {
   settle(payment: string, by: string): boolean {
     const sql = 'UPDATE payment_unmatched SET settled_by = ifnull(settled_by, ?) WHERE payment = ?'
     this.#connection.run(sql, by, payment)
-    return this.#connection.one('SELECT 1 FROM payment_unmatched WHERE payment = ?', payment) !== undefined
+    return this.#connection.exists('SELECT 1 FROM payment_unmatched WHERE payment = ?', payment)
   }
 
   /** Marks the payment of a session as settled, if there is one. */

@@ -84,7 +84,7 @@ export class PersonalTable {
     const sql = 'SELECT id FROM personal_records WHERE email_key = ? AND id > ? ORDER BY id LIMIT ?'
     const page: PersonalRecord[] = []
     let length = 0
-    for (const { id } of this.#connection.all<Row>(sql, emailKey, afterId, personalPageLength)) {
+    for (const id of this.#connection.column<OrderId>(sql, emailKey, afterId, personalPageLength)) {
       const row = this.get(id)
       if (row === null) continue
       page.push({ id, kind: row.kind, json: row.json })
@@ -99,7 +99,7 @@ export class PersonalTable {
    * can't find such a record by its owner any more.
    */
   needsPurge(): boolean {
-    return this.#connection.numbers('SELECT 1 FROM personal_records WHERE id = ?', unpurgedId).length > 0
+    return this.#connection.exists('SELECT 1 FROM personal_records WHERE id = ?', unpurgedId)
   }
 
   /** Clears the flag that `needsPurge` reads. Call it in a command that starts a purge. */

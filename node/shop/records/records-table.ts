@@ -1,6 +1,7 @@
 import type { ClusterRows } from '#node/core/cluster/members-table.ts'
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
+import { readPages } from '#node/core/sqlite/cursor.ts'
 import type { LogIndex } from '#util/ids.ts'
 import type { RecordRow } from './messages.ts'
 import { PersonalTable } from './personal-table.ts'
@@ -48,10 +49,10 @@ export class RecordsTable {
   constructor(connection: Connection) {
     this.#connection = connection
     this.personal = new PersonalTable(connection)
-    this.#newest = new CachedMax(connection, 'SELECT max(revision) AS max FROM records')
+    this.#newest = new CachedMax(connection, 'SELECT max(revision) FROM records')
     this.#newestBuiltIn = new CachedMax(
       connection,
-      `SELECT revision AS max FROM records INDEXED BY records_by_revision
+      `SELECT revision FROM records INDEXED BY records_by_revision
         WHERE revision > 0 AND instr(kind, ':') = 0 ORDER BY revision DESC LIMIT 1`,
     )
     connection.onReset('records', () => this.#kindRevisions.clear())
@@ -80,26 +81,23 @@ export class RecordsTable {
   }
 
   /** Iterates over the JSON of a kind's records without their details, in order. It reads in pages. */
-  *scan(kind: string): Iterable<string> {
+  scan(kind: string): Iterable<string> {
     const sql = `SELECT position, json FROM records
       WHERE kind = ? AND id IS NOT NULL AND position > ? ORDER BY position LIMIT 100`
-    for (let after: string | undefined = ''; after !== undefined;) {
-      const page: Pick<RecordRow, 'position' | 'json'>[] = this.#connection.all(sql, kind, after)
-      for (const { json } of page) yield json
-      after = page.at(-1)?.position
-    }
+    const rows = readPages<RecordRow>((last) => this.#connection.all(sql, kind, last?.position ?? ''))
+    return rows.map(({ json }) => json)
   }
 
   count(kind: string): number {
     const sql = 'SELECT count(*) FROM records WHERE kind = ? AND id IS NOT NULL'
-    return this.#connection.numbers(sql, kind)[0]!
+    return this.#connection.number(sql, kind)
   }
 
   /** Returns the place of a record in its list, from 1, or null. */
   findPosition(kind: string, id: string): number | null {
     const head = this.getHead(kind, id)
     const sql = 'SELECT count(*) FROM records WHERE kind = ? AND id IS NOT NULL AND position <= ?'
-    return head && this.#connection.numbers(sql, kind, head.position)[0]!
+    return head && this.#connection.number(sql, kind, head.position)
   }
 
   /** Returns the records of a kind that refer to a product, in the order of their slots. */
@@ -112,13 +110,13 @@ export class RecordsTable {
   /** Returns whether a record of any kind refers to a product. */
   isNamed(productId: string): boolean {
     const sql = 'SELECT 1 FROM record_products WHERE product = ? LIMIT 1'
-    return this.#connection.numbers(sql, productId).length > 0
+    return this.#connection.exists(sql, productId)
   }
 
   /** Returns the log index of a kind's last change, which may be a deletion, or 0. */
   kindRevision(kind: string): LogIndex {
-    const sql = 'SELECT coalesce(max(revision), 0) FROM records WHERE kind = ?'
-    return this.#kindRevisions.getOrInsertComputed(kind, () => this.#connection.numbers(sql, kind)[0]!)
+    const sql = 'SELECT max(revision) FROM records WHERE kind = ?'
+    return this.#kindRevisions.getOrInsertComputed(kind, () => this.#connection.number(sql, kind))
   }
 
   /**
@@ -154,13 +152,13 @@ export class RecordsTable {
       (SELECT slot FROM records INDEXED BY record_tombstones
         WHERE kind = ? AND id IS NULL ORDER BY slot LIMIT 1),
       (SELECT max(slot) + 1 FROM records WHERE kind = ?), 0)`
-    return this.#connection.numbers(sql, kind, kind)[0]!
+    return this.#connection.number(sql, kind, kind)
   }
 
   #place(kind: string, slot: number, position: number | undefined): string {
     const others = 'SELECT position FROM records WHERE kind = ? AND id IS NOT NULL AND slot != ?'
     const read = (sql: string, ...values: number[]): string[] =>
-      this.#connection.all<Head>(sql, kind, slot, ...values).map((row) => row.position)
+      this.#connection.column(sql, kind, slot, ...values)
     const readTwo = (offset: number) => read(`${others} ORDER BY position LIMIT 2 OFFSET ?`, offset)
     if (position === 1) return findPositionBetween(undefined, readTwo(0)[0])
     const [before, after] = position === undefined ? [] : readTwo(position - 2)
@@ -218,15 +216,9 @@ export class RecordsTable {
   }
 
   /** Iterates over the JSON of all records. It reads in pages, because an open cursor would block writes. */
-  *texts(): Iterable<{ readonly kind: string; readonly id: string; readonly text: string }> {
+  texts(): Iterable<Readonly<Record<'kind' | 'id' | 'text', string> & { slot: number }>> {
     const sql = `SELECT kind, slot, id, json || details AS text FROM records
       WHERE (kind, slot) > (?, ?) AND id IS NOT NULL ORDER BY kind, slot LIMIT ?`
-    type Row = { kind: string; slot: number; id: string; text: string }
-    for (let last = { kind: '', slot: 0 }; ;) {
-      const page: Row[] = this.#connection.all<Row>(sql, last.kind, last.slot, textsPageSize)
-      yield* page
-      if (page.length < textsPageSize) return
-      last = page.at(-1)!
-    }
+    return readPages((last) => this.#connection.all(sql, last?.kind ?? '', last?.slot ?? 0, textsPageSize))
   }
 }

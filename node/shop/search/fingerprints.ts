@@ -18,7 +18,7 @@ const inRange = 'FROM products INDEXED BY products_hashes WHERE id >= ? AND id <
 
 /** Returns one more than the highest row id of a product, or 0 if there is none. */
 export function findRowsEnd(connection: Connection): number {
-  return connection.numbers('SELECT ifnull(max(id) + 1, 0) FROM products')[0]!
+  return connection.number('SELECT max(id) + 1 FROM products')
 }
 
 /**

@@ -57,7 +57,7 @@ export class AvailabilityTable {
 
   constructor(connection: Connection) {
     this.#connection = connection
-    this.#newest = new CachedMax(connection, 'SELECT max(revision) AS max FROM availability')
+    this.#newest = new CachedMax(connection, 'SELECT max(revision) FROM availability')
     connection.onReset('availability', (keys) => {
       if (keys === null) this.#cache.clear()
       else for (const [variant] of keys) this.#cache.delete(variant as VariantId)
@@ -94,7 +94,7 @@ export class AvailabilityTable {
     const sql = `SELECT json_group_array(json_array(variant, iif(is_sold_out, 'sold-out', 'backordered')))
       AS json FROM json_each(?) CROSS JOIN availability ON variant = value
       WHERE is_sold_out OR backorder_threshold = 0`
-    return this.#connection.one<{ json: string }>(sql, variantsJson)!.json
+    return this.#connection.oneValue(sql, variantsJson)!
   }
 
   /** Stores a variant's availability, given its stock `level` after the log entry at `index`. */

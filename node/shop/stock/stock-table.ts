@@ -62,7 +62,7 @@ export class StockTable {
     this.#connection = connection
     this.#appendEvent = appendEvent
     this.#availability = availability
-    this.#isUsed = new CachedMax(connection, "SELECT 1 AS max FROM stock WHERE variant > '' LIMIT 1")
+    this.#isUsed = new CachedMax(connection, "SELECT 1 FROM stock WHERE variant > '' LIMIT 1")
     this.#variants = variants
     variants.addedByCommand.on((added, earlier, index) => this.#startTracking(added, earlier, index))
     // A node below feature level 4 takes each row for that of a variant in the catalog, so keep no other row
@@ -91,8 +91,8 @@ export class StockTable {
 
   /** Returns up to `limit` variants that match the filter, in the order of their ids. */
   page(filter: TrackedFilter, after: string, limit: number): StockItem[] {
-    const rows = this.#connection.all<{ variant: VariantId }>(pageSql[filter], after, limit)
-    return rows.flatMap(({ variant }) => this.getItem(variant) ?? [])
+    const variants = this.#connection.column<VariantId>(pageSql[filter], after, limit)
+    return variants.flatMap((variant) => this.getItem(variant) ?? [])
   }
 
   /**
@@ -124,7 +124,7 @@ export class StockTable {
   ): 'changed' | 'unchanged' | 'skipped' {
     const before = this.get(variant)
     const doneSql = 'SELECT 1 FROM stock WHERE variant = ? AND import_id = ? AND imported_at_ms > ?'
-    if (before !== null && this.#connection.one(doneSql, variant, importId, nowMs - dayMs) !== undefined)
+    if (before !== null && this.#connection.exists(doneSql, variant, importId, nowMs - dayMs))
       return 'unchanged'
     const edit = toStockEdit(imported)
     const after = applyImportedStock(

@@ -2,7 +2,10 @@ import type { Connection } from '#node/core/sqlite/connection.ts'
 import { clearCache } from './cache.ts'
 
 /** The part of a connection that a report may use. */
-export type Reader = Pick<Connection, 'one' | 'all' | 'allJson' | 'numbers' | 'filter'>
+export type Reader = Pick<
+  Connection,
+  'one' | 'oneValue' | 'number' | 'all' | 'column' | 'allJson' | 'numbers' | 'filter'
+>
 
 /**
  * A generator that yields between its steps, and returns a `Result`. Each `yield` evaluates to true if the

@@ -78,35 +78,28 @@ export class ProgressTable {
   findEndedQueue(): string | null {
     const current = new Set(this.get().progress.map((progress) => this.#toQueue(progress)))
     const sql = 'SELECT queue FROM deferred_events WHERE queue > ? ORDER BY queue LIMIT 1'
-    let queue: string | undefined = `${this.#key} `
-    do queue = this.#connection.one<{ queue: string }>(sql, queue)?.queue
-    while (queue !== undefined && current.has(queue))
+    let queue: string | null = `${this.#key} `
+    do queue = this.#connection.oneValue(sql, queue)
+    while (queue !== null && current.has(queue))
     return queue?.startsWith(`${this.#key} `) === true ? queue : null
   }
 
   /** Returns the functions that read the stored deferred events of one reader's run. */
   deferredRows(run: Pick<Progress, 'name' | 'run'>): DeferredRows {
     const queue = this.#toQueue(run)
-    const all = (sql: string, value: string | number, limit: number): DeferredEvent[] =>
-      this.#connection.all<DeferredEvent>(sql, queue, value, limit)
+    const query =
+      (sql: string) =>
+      (value: string | number, limit: number): DeferredEvent[] =>
+        this.#connection.all(sql, queue, value, limit)
     return {
-      after: (number, limit) =>
-        all(`${select} WHERE queue = ? AND number > ? ORDER BY number LIMIT ?`, number, limit),
-      ofSubject: (subject, limit) =>
-        all(
-          `${select} INDEXED BY deferred_by_subject WHERE queue = ? AND subject = ? ORDER BY number LIMIT ?`,
-          subject,
-          limit,
-        ),
-      scheduledAfter: (number, limit) =>
-        all(
-          `${select} INDEXED BY scheduled_by_number WHERE queue = ? AND due_ms IS NOT NULL AND number > ?
-            ORDER BY number LIMIT ?`,
-          number,
-          limit,
-        ),
-      due: (nowMs, limit) =>
-        all(`${select} WHERE queue = ? AND due_ms <= ? ORDER BY due_ms LIMIT ?`, nowMs, limit),
+      after: query(`${select} WHERE queue = ? AND number > ? ORDER BY number LIMIT ?`),
+      ofSubject: query(
+        `${select} INDEXED BY deferred_by_subject WHERE queue = ? AND subject = ? ORDER BY number LIMIT ?`,
+      ),
+      scheduledAfter:
+        query(`${select} INDEXED BY scheduled_by_number WHERE queue = ? AND due_ms IS NOT NULL AND number > ?
+        ORDER BY number LIMIT ?`),
+      due: query(`${select} WHERE queue = ? AND due_ms <= ? ORDER BY due_ms LIMIT ?`),
     }
   }
 

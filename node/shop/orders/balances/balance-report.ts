@@ -2,8 +2,9 @@ import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
 import { toBookAmount } from '#node/shop/currency/conversion.ts'
 import { bookOrderAmount } from '#node/shop/orders/ledger/books.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { indexedThrough } from '#node/shop/orders/search/order-texts.ts'
-import { createdAt, lacksInvoice, parseOrder } from '#node/shop/orders/stored-order.ts'
+import { createdAt, lacksInvoice } from '#node/shop/orders/stored-order.ts'
 import { ascending } from '#util/lists.ts'
 import { scanBalances } from './balance-scan.ts'
 import type { BalancePeriod, Balances } from './balances.ts'
@@ -11,7 +12,7 @@ import type { BalancePeriod, Balances } from './balances.ts'
 const ordersPerStep = 4_000
 const namedOrdersMax = 10
 
-const stepEndSql = `SELECT ${createdAt} AS at FROM orders INDEXED BY orders_by_created
+const stepEndSql = `SELECT ${createdAt} FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} > ? AND ${createdAt} < ? ORDER BY ${createdAt} LIMIT 1 OFFSET ${ordersPerStep}`
 /**
  * Selects the paid or shipped orders of a period that have no valid invoice. To save time, it examines only
@@ -29,9 +30,8 @@ const uninvoicedSql = `SELECT json FROM orders INDEXED BY orders_by_created
 function* findUninvoiced(reader: Reader, { from, to }: BalancePeriod): Steps<Balances['uninvoiced']> {
   const found: Balances['uninvoiced'] = { orders: 0, amount: 0, first: [] }
   for (let start = from; start < to;) {
-    const end = reader.one<{ at: string }>(stepEndSql, start, to)?.at ?? to
-    for (const { json } of reader.all<{ json: string }>(uninvoicedSql, start, end)) {
-      const order = parseOrder(json)
+    const end = reader.oneValue<string>(stepEndSql, start, to) ?? to
+    for (const order of reader.allJson<OrderRecord>(uninvoicedSql, start, end)) {
       found.orders += 1
       found.amount += bookOrderAmount(order, order.total - sumCredits(order))
       if (found.first.length < namedOrdersMax) found.first.push({ id: order.id, number: order.number! })
@@ -72,8 +72,8 @@ export const balanceReport: Report<BalancePeriod, Balances> = {
       ...sums,
       ...(currencies.some(({ currency }) => currency !== null) && { currencies }),
       uninvoiced,
-      awaitingTrustedDate: reader.numbers('SELECT count(*) FROM held_invoices')[0]!,
-      withheldAfterRestore: reader.numbers('SELECT ifnull(sum(withheld), 0) FROM order_hours')[0]!,
+      awaitingTrustedDate: reader.number('SELECT count(*) FROM held_invoices'),
+      withheldAfterRestore: reader.number('SELECT sum(withheld) FROM order_hours'),
     }
   },
 }

@@ -20,7 +20,7 @@ import type { BalanceKind } from './balances.ts'
 const rowsPerStep = 50_000
 const candidatesPerStep = 500
 
-const stepEndSql = `SELECT max(log_index) AS last FROM
+const stepEndSql = `SELECT max(log_index) FROM
   (SELECT log_index FROM order_balances WHERE log_index > ? ORDER BY log_index LIMIT ${rowsPerStep})`
 const candidatesSql = `SELECT log_index AS "index", status, iif(changed_at < ?, balance, NULL) AS balance,
     (SELECT ${conversion} FROM orders WHERE orders.log_index = order_balances.log_index) AS conversion
@@ -42,8 +42,7 @@ export type OpenBalance = {
 }
 
 function replayUntil(reader: Reader, index: LogIndex, before: string) {
-  const { json } = reader.one<{ json: string }>('SELECT json FROM orders WHERE log_index = ?', index)!
-  const order = parseOrder(json)
+  const order = parseOrder(reader.oneValue('SELECT json FROM orders WHERE log_index = ?', index)!)
   // Replay the order's history up to and including the last entry that is dated before the cutoff. If the
   // clock was set back, some entries before that one may be dated after the cutoff. They are replayed too.
   return getLedger(getOrderAtRevision(order, listEvents(order).findLastIndex(({ at }) => at < before) + 1))
@@ -68,7 +67,7 @@ export function* scanBalances(
 ): Generator<{ batch: OpenBalance[]; after: LogIndex }> {
   let after = afterIndex
   for (;;) {
-    const { last } = reader.one<{ last: LogIndex | null }>(stepEndSql, after)!
+    const last = reader.oneValue<LogIndex>(stepEndSql, after)
     if (last === null) return
     while (after < last) {
       const rows = reader.all<Row>(candidatesSql, before, after, last, before, before)

@@ -39,12 +39,12 @@ export class DeadlineTable {
   /** Returns whether an order's deadline has passed, and the flag from `hold` is not set. */
   isDue(order: OrderId, nowMs: number): boolean {
     const sql = 'SELECT 1 FROM payment_deadlines WHERE "order" = ? AND due_ms <= ? AND is_held = 0'
-    return this.#connection.one(sql, order, nowMs) !== undefined
+    return this.#connection.exists(sql, order, nowMs)
   }
 
   hasPassed(order: OrderId, nowMs: number): boolean {
     const sql = 'SELECT 1 FROM payment_deadlines WHERE "order" = ? AND due_ms <= ?'
-    return this.#connection.one(sql, order, nowMs) !== undefined
+    return this.#connection.exists(sql, order, nowMs)
   }
 
   /**

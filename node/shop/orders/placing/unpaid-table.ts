@@ -34,13 +34,13 @@ export class UnpaidTable {
    */
   getTotal(client: string, kind: UnpaidItem['kind'], item: string): number {
     const sql = 'SELECT count FROM unpaid_totals WHERE client = ? AND kind = ? AND item = ?'
-    return this.#connection.numbers(sql, client, kind, item)[0] ?? 0
+    return this.#connection.number(sql, client, kind, item)
   }
 
   /** Returns the units of all variants in a client's unpaid orders. */
   countUnits(client: string): number {
     const sql = `SELECT sum(count) FROM unpaid_totals WHERE client = ? AND kind = 'variant'`
-    return this.#connection.numbers(sql, client)[0] ?? 0
+    return this.#connection.number(sql, client)
   }
 
   /** Returns whether any unpaid order holds limited stock or a limited code. */
@@ -57,7 +57,7 @@ export class UnpaidTable {
   /** Returns whether the order with this log index holds any limited stock or code. */
   hasItems(index: LogIndex): boolean {
     const sql = `SELECT 1 FROM unpaid_orders WHERE log_index = ? AND json != '[]'`
-    return this.#connection.one(sql, index) !== undefined
+    return this.#connection.exists(sql, index)
   }
 
   /**

@@ -34,6 +34,6 @@ export const lastUnitsReport: Report<null, LastUnits> = {
     if (held.orders === 0) return { ...held, inStock: 0 }
     yield
     const inStockSql = 'SELECT count(*) FROM stock CROSS JOIN variants ON id = variant WHERE quantity > 0'
-    return { ...held, inStock: reader.numbers(inStockSql)[0]! }
+    return { ...held, inStock: reader.number(inStockSql) }
   },
 }

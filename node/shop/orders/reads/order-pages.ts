@@ -163,8 +163,8 @@ function toEmailFilter(email: string): Filter {
 
 /** Returns the filter for the orders that a user may see, by the same rules as `findAccess`. */
 function toUserFilter(reader: Reader, user: string, { includesMatchedByEmail }: FilterQuery): Filter {
-  const guests = reader.all<{ guest: string }>('SELECT guest FROM linked_guests WHERE account = ?', user)
-  const keys = [user, ...guests.map(({ guest }) => guest)]
+  const guests = reader.column<string>('SELECT guest FROM linked_guests WHERE account = ?', user)
+  const keys = [user, ...guests]
   const own = {
     index: 'orders_by_user',
     expression: 'user',
@@ -364,7 +364,7 @@ function selectMatches(
 function readRow(reader: Reader, index: LogIndex): OrderRow {
   const sql = `SELECT json, contact, note, metadata, tracking, is_erasure_pending, ${formerLocale} AS former_locale
     FROM orders LEFT JOIN order_contacts USING (log_index) WHERE log_index = ?`
-  return reader.one<OrderRow>(sql, index) as OrderRow
+  return reader.one(sql, index)!
 }
 
 /**

@@ -21,7 +21,7 @@ function* splitHour(reader: Reader, whole: Hour, minute: string): Steps<Hour> {
   const indexes = reader.numbers(indexesSql, minute, `${whole.hour}:60`)
   for (let at = 0; at < indexes.length; at += ordersPerStep) {
     const step = JSON.stringify(indexes.slice(at, at + ordersPerStep))
-    for (const { json } of reader.all<{ json: string }>(ordersSql, step)) {
+    for (const json of reader.column<string>(ordersSql, step)) {
       const sums = toHourSums(parseOrder(json))
       for (const name of ['placed', 'refused', 'total'] as const) {
         rest[name] += sums[name]

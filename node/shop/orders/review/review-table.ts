@@ -33,7 +33,7 @@ export class ReviewTable {
   }
 
   count(max: number): number {
-    return this.#connection.numbers(`SELECT count(*) FROM (SELECT 1 ${listed})`, max)[0]!
+    return this.#connection.number(`SELECT count(*) FROM (SELECT 1 ${listed})`, max)
   }
 
   /**
@@ -56,6 +56,6 @@ export class ReviewTable {
   }
 
   hasIntent(order: OrderId): boolean {
-    return this.#connection.one('SELECT 1 FROM restored_intents WHERE "order" = ?', order) !== undefined
+    return this.#connection.exists('SELECT 1 FROM restored_intents WHERE "order" = ?', order)
   }
 }

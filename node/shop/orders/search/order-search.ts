@@ -193,7 +193,7 @@ export class OrderSearch {
    * the steps of a report.
    */
   #readThrough(): LogIndex {
-    return this.#reader.numbers(`SELECT ${indexedThrough}`)[0]!
+    return this.#reader.number(`SELECT ${indexedThrough}`)
   }
 
   #selectIndexed(scope: Scope, clauses: string, ...values: (string | number)[]): LogIndex[] {

@@ -57,6 +57,9 @@ function readOverdue<Request, Page extends { next: unknown }>(
   let testedRows = 0
   const reader: Reader = {
     one: connection.one.bind(connection),
+    oneValue: connection.oneValue.bind(connection),
+    number: connection.number.bind(connection),
+    column: connection.column.bind(connection),
     all: connection.all.bind(connection),
     allJson: connection.allJson.bind(connection),
     numbers: connection.numbers.bind(connection),

@@ -27,7 +27,7 @@ import { findSlowNodes } from './slow-nodes.ts'
 import { StatsHistory } from './stats-history.ts'
 import { StatusReporter } from './status.ts'
 import { TroubleExchange } from './trouble-exchange.ts'
-import { findUnfinishedRemoval } from './unfinished-removal.ts'
+import { findUnexplainedMembers, findUnfinishedRemoval } from './unfinished-removal.ts'
 
 /** Returns the cluster's status and the operator's actions as one service. */
 function createClusterApi(status: StatusReporter, { control, upgrades }: Core) {
@@ -74,6 +74,7 @@ export const monitoringModule = defineModule({
     watchClock(core, ports)
     watchDivergences(core)
     core.troubles.add(() => findSlowNodes(core))
+    core.troubles.add(() => findUnexplainedMembers(core))
     core.troubles.addLocal(() => findUnfinishedRemoval(core))
     const status = new StatusReporter({
       ...core,

@@ -141,11 +141,6 @@ function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
     oldestUndeliveredMs > backlogNoticeMs &&
       `${carts} ${formatDuration(oldestUndeliveredMs)} to be replicated. ` +
         'Replication resumes when all nodes are back.',
-    // Only a node itself can report its unfinished removal, and 1.0.0-rc.5 does not.
-    !member.eligible &&
-      member.featureLevel < 4 &&
-      'Not eligible to vote. If you have not chosen that, a removal has failed halfway: upgrade this node ' +
-        'first, and then cancel its removal here.',
     capacityInUse < capacity && `Weight temporarily reduced to ${capacityInUse} of ${capacity}.`,
     catalogVersion < view.catalog.version &&
       `Catalog is behind, at version ${catalogVersion} of ${view.catalog.version}.`,

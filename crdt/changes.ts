@@ -1,7 +1,9 @@
 /** Translates edits and order outcomes into CRDT operations. */
 
 import { SoukError, assert } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { parseVariantId, type OrderId, type Tag } from '#util/ids.ts'
+import { unique } from '#util/lists.ts'
 import { sumMetadataSizeBytes } from '#util/metadata.ts'
 import { hashEdit } from './hash.ts'
 import { compareLines, toLineId, type LineKey } from './lines.ts'
@@ -29,7 +31,7 @@ function checkEdit(edit: CartEdit): void {
   if (edit.kind === 'remove') return
   const least = edit.kind === 'add' ? 1 : 0
   if (!Number.isInteger(edit.quantity) || edit.quantity < least || edit.quantity > quantityMax)
-    throw new SoukError('invalid-request', `quantity must be a whole number from ${least} to ${quantityMax}`)
+    throw invalidRequest(`quantity must be a whole number from ${least} to ${quantityMax}`)
 }
 
 /**
@@ -54,7 +56,7 @@ function createTombstones(set: OperationSet, edit: CartEdit): Operation[] {
   if (edit.kind === 'add') return []
   const line = edit.kind === 'clear' ? null : toLineId(edit)
   const seen = set.live().filter((entry) => line === null || toLineId(entry) === line)
-  return [...new Set(seen.flatMap((entry) => [entry.dot, entry.tag]))].map(tombstoneOperation)
+  return unique(seen.flatMap((entry) => [entry.dot, entry.tag])).map(tombstoneOperation)
 }
 
 /** @throws `too-large` if a new line would exceed the cart's limit on metadata */

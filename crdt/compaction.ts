@@ -1,7 +1,8 @@
 /** Compaction of a cart document, and merging of replicas that were compacted at different points. */
 
-import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { Tag } from '#util/ids.ts'
+import { unique } from '#util/lists.ts'
 import { isKeyedTag, splitDot } from './names.ts'
 import { OperationSet } from './operation-set.ts'
 import {
@@ -80,7 +81,7 @@ function retainedTagTombstones(set: OperationSet, hour: number): Map<string, num
 }
 
 function limitHashes(names: readonly string[]): string[] {
-  return [...new Set(names)].slice(0, compactedHashesMax)
+  return unique(names).slice(0, compactedHashesMax)
 }
 
 /**
@@ -142,7 +143,7 @@ function isRedundantTombstone(target: OperationSet, operation: Operation): boole
 function isUnknown(target: OperationSet, operation: Operation): boolean {
   const value = target.getValue(operation.map, operation.key)
   if (value !== undefined && value !== operation.value) {
-    throw new SoukError('invalid-request', 'not a valid cart update: it conflicts with a recorded operation')
+    throw invalidRequest('not a valid cart update: it conflicts with a recorded operation')
   }
   return value === undefined
 }

@@ -1,4 +1,5 @@
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { sha256 } from './hash.ts'
 import { documentIdPattern } from './names.ts'
 import { cartDocumentSizeBytesMax } from './types.ts'
@@ -32,7 +33,7 @@ export const compactionCountMax = 0xffff_fffe
 
 /** Creates the error for a document with an invalid part. */
 export function invalidDocument(what: string): SoukError {
-  return new SoukError('invalid-request', `not a valid cart document: ${what}`)
+  return invalidRequest(`not a valid cart document: ${what}`)
 }
 
 /** Creates the error for a document that exceeds its size limit. */

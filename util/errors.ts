@@ -87,6 +87,22 @@ export class SoukError extends Error {
   }
 }
 
+/** Returns a `not-found` error. */
+export const notFound = (message: Message): SoukError => new SoukError('not-found', message)
+/** Returns a `conflict` error. */
+export const conflict = (message: Message): SoukError => new SoukError('conflict', message)
+/** Returns a `forbidden` error. */
+export const forbidden = (message: Message): SoukError => new SoukError('forbidden', message)
+
+/**
+ * Returns the result of a lookup.
+ * @throws `not-found` with `message` if the result is null or undefined
+ */
+export function requireFound<Value>(value: Value | null | undefined, message: Message): Value {
+  if (value === null || value === undefined) throw notFound(message)
+  return value
+}
+
 /** Returns the message of any thrown value. */
 export function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
@@ -102,9 +118,19 @@ export function hasErrorCode(error: unknown, ...codes: ErrorCode[]): error is So
   return isSoukError(error) && codes.includes(error.code)
 }
 
+/** Rethrows `error` if it is a bug rather than an expected error. */
+export function rethrowUnexpected(error: unknown): asserts error is SoukError {
+  if (!isSoukError(error)) throw error
+}
+
+/** Rethrows `error` unless it is an expected error with any of the `codes`. */
+export function rethrowUnless(error: unknown, ...codes: ErrorCode[]): asserts error is SoukError {
+  if (!hasErrorCode(error, ...codes)) throw error
+}
+
 /** Returns null for an expected error, and rethrows a bug. Use it as a promise's rejection handler. */
 export function ignoreExpected(error: unknown): null {
-  if (!isSoukError(error)) throw error
+  rethrowUnexpected(error)
   return null
 }
 
@@ -120,7 +146,7 @@ export function ignoreNotFound(error: unknown): null {
  * happened.
  */
 export function rethrowAfterSideEffect(what: string, error: unknown): never {
-  if (!isSoukError(error)) throw error
+  rethrowUnexpected(error)
   throw new SoukError('outcome-unknown', `${what}, but a later step failed`, {}, { cause: error })
 }
 

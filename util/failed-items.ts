@@ -8,6 +8,7 @@ import type { Environment } from './environment.ts'
 import { hasErrorCode, isStorageFailure } from './errors.ts'
 import { withValues } from './message.ts'
 import type { Trouble } from './troubles.ts'
+import { truncate } from './unicode.ts'
 
 /** The most failures that a node remembers. It forgets the oldest first. */
 const rememberedMax = 1_000
@@ -124,7 +125,7 @@ export class FailedItems {
   listTroubles(node: string): Trouble[] {
     const all = this.#list(dayMs)
     if (all.length === 0) return []
-    const items = all.slice(-namedMax).map((item) => item.slice(0, 150).toWellFormed())
+    const items = all.slice(-namedMax).map((item) => truncate(item, 150))
     const sentence = withValues('Souk has skipped these items because of an error: {items}.', {
       items: items.join(', ') + (all.length > namedMax ? ', …' : ''),
     })

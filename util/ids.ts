@@ -5,6 +5,7 @@
 
 import { dayMs } from './durations.ts'
 import { SoukError } from './errors.ts'
+import { invalidRequest } from './field-errors.ts'
 
 /** A member's libp2p peer id in base58. It never changes for the lifetime of the member's `log.db`. */
 export type MemberId = string & { readonly __brand: 'MemberId' }
@@ -63,7 +64,7 @@ function isText(raw: unknown): raw is string {
 }
 
 function invalidIdError(what: string): SoukError {
-  return new SoukError('invalid-request', `not a valid ${what}`)
+  return invalidRequest(`not a valid ${what}`)
 }
 
 /**

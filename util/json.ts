@@ -1,3 +1,5 @@
+import { unique } from './lists.ts'
+
 /** Parses JSON. Returns `undefined` if the text is invalid. */
 export function tryParseJson(text: string): unknown {
   try {
@@ -16,9 +18,7 @@ export function isSameJson(one: unknown, other: unknown): boolean {
   if (Array.isArray(one) !== Array.isArray(other)) return false
   const left = new Map(Object.entries(one))
   const right = new Map(Object.entries(other))
-  return [...new Set([...left.keys(), ...right.keys()])].every((key) =>
-    isSameJson(left.get(key), right.get(key)),
-  )
+  return unique([...left.keys(), ...right.keys()]).every((key) => isSameJson(left.get(key), right.get(key)))
 }
 
 /**

@@ -41,3 +41,8 @@ export function descending<Item>(getKey: (item: Item) => number | string): Compa
   const compare = ascending(getKey)
   return (one, other) => compare(other, one)
 }
+
+/** Returns the items without repetitions, in the order of their first occurrence. */
+export function unique<Item>(items: Iterable<Item> | null | undefined): Item[] {
+  return [...new Set(items)]
+}

@@ -18,3 +18,11 @@ export function filterKeys<Value>(
 ): Record<string, Value> {
   return Object.fromEntries(Object.entries(object).filter(([key]) => keep(key)))
 }
+
+/** Returns an object with the value `toValue(key)` for each of the `keys`. */
+export function fromKeys<Key extends string, Value>(
+  keys: Iterable<Key>,
+  toValue: (key: Key) => Value,
+): Record<string, Value> {
+  return Object.fromEntries(Array.from(keys, (key) => [key, toValue(key)]))
+}

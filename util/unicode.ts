@@ -35,8 +35,10 @@ export function toOneLine(text: string): string {
 
 /** Returns the start of a text from outside, well-formed and with spaces in place of control characters. */
 export function toExcerpt(text: string, lengthMax: number): string {
-  return text
-    .slice(0, lengthMax)
-    .toWellFormed()
-    .replaceAll(/\p{Cc}+/gu, ' ')
+  return truncate(text, lengthMax).replaceAll(/\p{Cc}+/gu, ' ')
+}
+
+/** Returns the first `lengthMax` code units of a text. If the cut splits a character, U+FFFD takes its place. */
+export function truncate(text: string, lengthMax: number): string {
+  return text.slice(0, lengthMax).toWellFormed()
 }

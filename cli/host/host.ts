@@ -21,7 +21,7 @@ import { readReloadableConfig, peekClusterId } from '#server/offline.ts'
 import { writeAtomically } from '#server/storage/atomic-write.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { ascending } from '#util/lists.ts'
-import { filterKeys } from '#util/objects.ts'
+import { filterKeys, fromKeys } from '#util/objects.ts'
 import type { Machine } from './machine.ts'
 import { editSettings, parseSettings, readIfPresent, settingsFileName, toLocalUrl } from './settings-file.ts'
 
@@ -117,7 +117,7 @@ export class Host {
    */
   read(names: readonly string[]): Changes {
     const { settings } = this
-    const values = Object.fromEntries(names.map((name) => [name, settings[name] ?? '']))
+    const values = fromKeys(names, (name) => settings[name] ?? '')
     return mapFiles(values, (path) => readIfPresent(path) || '\n')
   }
 
@@ -258,7 +258,7 @@ export class Host {
    * another shop's settings can replace them.
    */
   clearShared(): Changes {
-    return Object.fromEntries(Object.keys(filterKeys(this.stored, isShared)).map((name) => [name, '']))
+    return fromKeys(Object.keys(filterKeys(this.stored, isShared)), () => '')
   }
 
   #withDefaults(stored: Variables): Variables {

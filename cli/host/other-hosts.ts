@@ -7,7 +7,7 @@ import type { MemberStatus } from '#node/ops/monitoring/status.ts'
 import { ChangeClient, type Progress } from '#server/hosts/setting-changes.ts'
 import { requestEnrollment } from '#server/offline.ts'
 import type { Keyring } from '#server/secrets/keyring.ts'
-import { getErrorMessage, hasErrorCode, isSoukError } from '#util/errors.ts'
+import { getErrorMessage, hasErrorCode, rethrowUnexpected } from '#util/errors.ts'
 import type { ChangeOptions } from './change.ts'
 import type { Changes } from './host.ts'
 import type { Machine } from './machine.ts'
@@ -46,7 +46,7 @@ export class OtherHosts {
       await this.#client.request(member, { kind: 'probe' })
       return null
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       return member.alive ? error.message : `it is out of contact, and ${error.message}`
     }
   }
@@ -80,7 +80,7 @@ export class OtherHosts {
     const poll = async (): Promise<boolean> => {
       const request = this.#client.request(await this.#locate(member), { kind: 'poll', id })
       const next = await request.catch((error: unknown) => {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
       })
       const silentMs = performance.now() - heardAtMs
       if (!next) return silentMs > (next === null ? beginMsMax : silenceMsMax)

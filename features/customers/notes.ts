@@ -22,7 +22,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { orderCustomerCards } from '#http/shop/orders/slots.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { noteLengthMax, type Note } from './node/customer.ts'
 import { customersModule } from './node/module.ts'
 import { customersOf } from './service.ts'
@@ -110,7 +110,7 @@ async function add(
 
 async function remove({ shop, context, staff }: AdminVisit, kind: Kind): Promise<void> {
   const id = pathParameter(context, 'note')
-  if (!/^-?\d{1,15}$/.test(id)) throw new SoukError('not-found', 'there is no such note')
+  if (!/^-?\d{1,15}$/.test(id)) throw notFound('there is no such note')
   await customersOf(shop).deleteNote(Number(id), kind === 'customers', findOwnAuthor(staff))
 }
 

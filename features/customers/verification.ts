@@ -27,7 +27,7 @@ import { findAccountLocale } from '#http/shop/accounts/mail.ts'
 import { newAddresses } from '#http/shop/accounts/slots.ts'
 import { customers } from '#http/shop/accounts/storefront/components.ts'
 import { dayMs } from '#util/durations.ts'
-import { SoukError } from '#util/errors.ts'
+import { forbidden } from '#util/errors.ts'
 import { nonNegativeInt } from '#util/id-schemas.ts'
 import { isGuest, type UserId } from '#util/ids.ts'
 import { customersOf } from './service.ts'
@@ -52,7 +52,7 @@ function readToken({ signer, node }: AppContext, user: UserId, token: string): n
 }
 
 async function requestLink({ shop, context, user }: UserRequest): Promise<void> {
-  if (isGuest(user)) throw new SoukError('forbidden', 'a guest has no email address')
+  if (isGuest(user)) throw forbidden('a guest has no email address')
   const address = shop.clientIps.of(context)
   shop.attempts.count('passwordLinksPerHour', address)
   await customersOf(shop).requestVerification(
@@ -77,7 +77,7 @@ export const firstVerification = newAddresses.fill({
 
 async function verify({ shop, user }: UserRequest, token: string): Promise<void> {
   const since = readToken(shop, user, token)
-  if (since === null) throw new SoukError('forbidden', 'this link is invalid or has expired')
+  if (since === null) throw forbidden('this link is invalid or has expired')
   await customersOf(shop).verifyEmail(user, since)
 }
 

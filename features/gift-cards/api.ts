@@ -14,7 +14,7 @@ import { readAuthorship } from '#http/shop/orders/api/changes.ts'
 import { orderChangeSpec, pathOrder, referenceBody } from '#http/shop/orders/schemas.ts'
 import { respondWithOrder } from '#http/shop/orders/serializers.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
 import { priceAmountMax } from '#util/money.ts'
 import { issueCard, pathCard, requireCard, cardsQuery } from './actions.ts'
@@ -235,7 +235,7 @@ export const balanceRoute = anybody.post('/api/gift-cards/balance', {
   problems: ['not-found', 'too-many-requests', 'no-primary'],
   handler: async (request) => {
     const { card } = await findByCode(request, undefined, request.body.code)
-    if (card === null) throw new SoukError('not-found', 'no gift card has this code')
+    if (card === null) throw notFound('no gift card has this code')
     return toJson(request.shop, balanceResponse, card)
   },
 })

@@ -10,7 +10,7 @@ import { bestEffort } from '#http/core/routes/page.ts'
 import { giftCardTenders, toRemovalStep, type PlannedCard } from '#http/shop/carts/gift-cards.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { cardPaymentsMax } from '#node/shop/orders/order.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { sum } from '#util/lists.ts'
 import { findByCode } from './guesses.ts'
 import { allocate, type GiftCard } from './node/gift-card.ts'
@@ -110,7 +110,7 @@ async function enter(request: AppRequest, cart: CartView, cards: Entered[], code
     cards.push(card!)
     return null
   } catch (error) {
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     return i18n.t(error.code === 'too-many-requests' ? 'giftCard.often' : 'discount.later')
   }
 }

@@ -15,7 +15,7 @@ import { shopperOrderNotices } from '#http/shop/orders/slots.ts'
 import { forCustomer, mayChange, orderPath, type OrderAccess } from '#http/shop/orders/storefront/access.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { revealCode } from './codes.ts'
 import { findByCode } from './guesses.ts'
 import type { GiftCard } from './node/gift-card.ts'
@@ -70,7 +70,7 @@ const balanceForm = shopperForm({
   async run({ code }, visit) {
     const { shop, shopper } = visit
     const { card } = await findByCode(visit, shopper?.claims.user, code)
-    if (card === null) throw new SoukError('not-found', 'no gift card has this code')
+    if (card === null) throw notFound('no gift card has this code')
     const shown = cardHtml(shop, card, code.toUpperCase())
     return cardsView(shop, shown, textLink('/', shop.i18n.t('giftCard.shop')))
   },

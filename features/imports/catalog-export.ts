@@ -11,7 +11,7 @@ import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import type { Audience } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { batches } from '#util/batches.ts'
-import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { hasErrorCode, conflict } from '#util/errors.ts'
 import type { VariantId } from '#util/ids.ts'
 import { formatCsvHeader, formatCsvProduct, type AttributeColumns } from './csv/export.ts'
 import { formatExportedStock, type ExportedStock } from './exported-stock.ts'
@@ -100,8 +100,7 @@ async function survey(node: NodeApi, format: FileFormat) {
         for (const { name } of product.attributes) attributes.getOrInsert(name, attributes.size)
     }
     if (attributes.size > attributeColumnsMax || attributes.size * rowsCount > attributeCellsMax)
-      throw new SoukError(
-        'conflict',
+      throw conflict(
         'the attributes have too many different names for the columns of a CSV file; export JSON Lines instead',
       )
   }

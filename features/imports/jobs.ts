@@ -3,9 +3,10 @@ import { EventEmitter } from 'node:events'
 import { roles, type Role } from '#http/core/auth/roles.ts'
 import { defineService, type Services } from '#http/core/context.ts'
 import { toProblemOrInternal } from '#http/core/routes/problems.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { Logger } from '#util/clock.ts'
-import { ignoreExpected, SoukError } from '#util/errors.ts'
+import { ignoreExpected, SoukError, notFound, requireFound } from '#util/errors.ts'
 import { descending } from '#util/lists.ts'
 import { initialCounts } from './batches.ts'
 import { PreviewFiles } from './preview-files.ts'
@@ -90,9 +91,10 @@ class ImportJobs {
    * @throws `not-found` if no node has the file anymore
    */
   async importPreviewed(preview: string, importer: Importer, choice?: ColumnChoice): Promise<string> {
-    const id = await this.#clusterImports.importPreviewed(preview, { ...importer, ...(choice && { choice }) })
-    if (id === null) throw new SoukError('not-found', 'the previewed file has expired')
-    return id
+    return requireFound(
+      await this.#clusterImports.importPreviewed(preview, { ...importer, ...(choice && { choice }) }),
+      'the previewed file has expired',
+    )
   }
 
   /**
@@ -132,7 +134,7 @@ class ImportJobs {
   async get(id: string): Promise<ImportJob> {
     const [job] = await this.#find(id)
     if (job !== undefined) return job
-    throw new SoukError('not-found', 'there is no such import')
+    throw notFound('there is no such import')
   }
 
   async newestFirst(): Promise<ImportJob[]> {
@@ -180,7 +182,7 @@ class ImportJobs {
       const task = await receive()
       const { type, dryRun, by } = task
       const id = randomUUID()
-      const startedAt = new Date(this.#now()).toISOString()
+      const startedAt = toIsoTime(this.#now())
       const job = { id, ...initialProgress, type, dryRun, by, startedAt }
       this.#set({ ...job, endedAt: null, answer: null, problem: null })
       const ended = this.#run(id, task)
@@ -196,7 +198,7 @@ class ImportJobs {
   /** Runs the job, then deletes its file, unless it is a preview that staff can confirm or correct. */
   async #run(id: string, { run, drop, next }: ImportTask): Promise<ImportReport> {
     const end = (change: Partial<ImportJob>): void =>
-      this.#change(id, { ...change, endedAt: new Date(this.#now()).toISOString() })
+      this.#change(id, { ...change, endedAt: toIsoTime(this.#now()) })
     try {
       const result = await run((progress) => this.#change(id, progress))
       const report = { ...result, ...(next && { preview: id }) }

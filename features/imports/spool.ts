@@ -5,6 +5,7 @@ import { mkdtempDisposable, open, type FileHandle } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { nested, withValues } from '#util/message.ts'
 
 const chunkSizeBytes = 128 * 1024
@@ -122,8 +123,7 @@ export async function* readLines(
     rest.push(last)
     restLength += last.length
     if (restLength > lineLengthMax)
-      throw new SoukError(
-        'invalid-request',
+      throw invalidRequest(
         withValues('{what} has a line of more than {count} characters', {
           what: nested(what),
           count: lineLengthMax,

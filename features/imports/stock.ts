@@ -26,6 +26,7 @@ import {
 import { type FieldChange, fieldChange, fieldChangesMax, limitChanges } from '#util/audit.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
+import { truncate } from '#util/unicode.ts'
 
 /** The stock of a variant in JSON Lines. Null means that it is not tracked. */
 export const stockField = z
@@ -68,7 +69,7 @@ function formatLevel(level: StockLevel | null): string {
 }
 
 function toField(variant: VariantPatch, name: string): string {
-  return `variants.${describeVariant(variant).slice(0, 180).toWellFormed()}.${name}`
+  return `variants.${truncate(describeVariant(variant), 180)}.${name}`
 }
 
 /** Lists the prices of a new product, which the change history omits. */

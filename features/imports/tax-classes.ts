@@ -6,6 +6,7 @@ import type { ProductChange } from '#node/shop/catalog/product.ts'
 import { chargesTax } from '#node/shop/quotes/checkout-settings.ts'
 import { readPostalKind } from '#node/shop/quotes/postal-rates.ts'
 import { findTaxClass } from '#node/shop/quotes/tax-rate.ts'
+import { unique } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 
 const keptWarning =
@@ -39,7 +40,7 @@ export function createTaxClassRule({ node }: AppContext): TaxClassRule {
     const before = (node.catalog.product(previousHandle) ?? node.catalog.product(handle))?.status
     const publishes = before !== 'active' && (fields.status ?? before ?? 'active') === 'active'
     const isHeld = isTaxed && publishes && unrated.some(({ taxable }) => taxable !== false)
-    const names = [...new Set(unrated.map(({ taxClass }) => quote(taxClass!)))]
+    const names = unique(unrated.map(({ taxClass }) => quote(taxClass!)))
     return {
       change: isHeld ? { ...change, fields: { ...fields, status: before ?? 'draft' } } : change,
       warnings: names.map((name) => withValues(isHeld ? draftWarning : keptWarning, { name })),

@@ -10,7 +10,7 @@ import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { validateMessage } from '#http/core/ui/i18n/check.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { legalPageKinds } from '#node/shop/content/legal.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { type Message, withValues } from '#util/message.ts'
 import { isMessageContext } from './node/entry-ids.ts'
@@ -47,8 +47,10 @@ export const textsQuery = pageQuery.extend({
 export function requireLocale({ shop, context }: AppRequest): string {
   const wanted = context.req.param('locale')?.toLowerCase()
   const { languages } = shop.node.settings.read(languagesSetting).value
-  const language = languages.find(({ locale }) => locale.toLowerCase() === wanted)
-  if (language === undefined) throw new SoukError('not-found', 'there is no such language')
+  const language = requireFound(
+    languages.find(({ locale }) => locale.toLowerCase() === wanted),
+    'there is no such language',
+  )
   return language.locale
 }
 

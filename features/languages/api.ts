@@ -17,7 +17,7 @@ import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { sharedEndpoint } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
-import { SoukError } from '#util/errors.ts'
+import { forbidden } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { boundedText } from '#util/id-schemas.ts'
 import { atField } from '#util/message.ts'
@@ -132,7 +132,7 @@ export const languageRoutes = [
         toChanges(progress, request.staff, item).map((change) => {
           const path = `items.${index}`
           const refusal = checkPermission(request.staff, change)
-          if (refusal !== null) throw new SoukError('forbidden', atField(path, refusal))
+          if (refusal !== null) throw forbidden(atField(path, refusal))
           const reason = checkTranslation(change)
           if (reason !== null) throw invalidField(`${path}.translation`, reason)
           return change

@@ -7,6 +7,7 @@ import { withVendorAttributes } from '#http/shop/catalog/attributes.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import { pageLengthMax } from '#util/batches.ts'
 import type { Handle } from '#util/ids.ts'
+import { unique } from '#util/lists.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import { productsPerSlice, readProductTexts, readRows, type ProductTexts } from './indexes.ts'
 import { getDictionary } from './language.ts'
@@ -169,9 +170,7 @@ export class Progress {
   /** Returns the texts that have the same original as the general entry with this id, in any context. */
   findAll(generalId: string): Text[] {
     const others = this.#othersByGeneralId.get(generalId) ?? []
-    return [...new Set([...others, ...this.#products.listIds(generalId)])].flatMap(
-      (id) => this.find(id) ?? [],
-    )
+    return unique([...others, ...this.#products.listIds(generalId)]).flatMap((id) => this.find(id) ?? [])
   }
 
   /** Returns the texts that match a filter in all but their state. */

@@ -2,7 +2,7 @@
 
 import type { AppContext } from '#http/core/context.ts'
 import { fieldChange, limitChanges } from '#util/audit.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { getDictionary } from './language.ts'
 import { isMessageContext, toEntryId, toGeneralId, toSharedId } from './node/entry-ids.ts'
 
@@ -57,10 +57,7 @@ export async function writeEntries(
         const id = toEntryId(source, context)
         const sharedId = toSharedId(id)
         if (id !== sharedId && !shop.node.supports({ level: 4 }))
-          throw new SoukError(
-            'conflict',
-            'a product can have its own translations only after the upgrade is finalized',
-          )
+          throw conflict('a product can have its own translations only after the upgrade is finalized')
         const hasEdit = (one: string): boolean => !isMessageContext(context) && table.getEdit(one) !== null
         // A product whose own translation is outdated does not read the shared entry.
         const hidesShared = id !== sharedId && hasEdit(id)

@@ -6,14 +6,15 @@ import { giftCardsOf } from '#features/gift-cards/service.ts'
 import { defineService, type AppContext, type AppRequest } from '#http/core/context.ts'
 import type { DecimalMark } from '#http/core/csv/report.ts'
 import { listLimitMax } from '#http/core/limits.ts'
-import { toDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
+import { toDay, toStartOfDay, toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { streamZip, type ZipEntry } from '#http/core/zip.ts'
 import { tryRenderFiles } from '#http/shop/invoices/attachments.ts'
 import { formatInvoicesCsv } from '#http/shop/invoices/export.ts'
 import { formatPdfName } from '#http/shop/invoices/pdf/file.ts'
 import type { Invoice, InvoiceQuery } from '#node/shop/invoices/invoice.ts'
 import { addMonths, type MonthSummary } from '#node/shop/invoices/month.ts'
-import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { hasErrorCode, SoukError, conflict } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
 import { formatSums } from './export.ts'
 import type { archiveQuery } from './schemas.ts'
@@ -111,13 +112,9 @@ async function* listEntries(
       yield invoice
     }
     expected ??= found
-    if (found.count > archivedDocumentsMax)
-      throw new SoukError('conflict', 'too many documents for one archive')
+    if (found.count > archivedDocumentsMax) throw conflict('too many documents for one archive')
     if (found.count !== expected.count || found.gross !== expected.gross)
-      throw new SoukError(
-        'conflict',
-        'the documents in the archive don’t match the month’s sums; download it again',
-      )
+      throw conflict('the documents in the archive don’t match the month’s sums; download it again')
   }
   if (isMonth)
     for (const [table, input] of Object.entries(await formatSums(shop, summary, decimalMark)))
@@ -172,11 +169,10 @@ export async function downloadArchive(
   { month = getCurrentMonth(shop), day, decimalMark }: z.output<typeof archiveQuery>,
 ): Promise<Response> {
   const date = day === undefined ? month : `${month}-${String(day).padStart(2, '0')}`
-  if (!new Date(date).toISOString().startsWith(date))
-    throw new SoukError('invalid-request', `day: ${month} has no day ${day}`)
+  if (!toIsoTime(date).startsWith(date)) throw invalidRequest(`day: ${month} has no day ${day}`)
   const summary = await shop.node.invoices.summarizeMonth(month)
   if (day === undefined && countDocuments(summary) > archivedDocumentsMax)
-    throw new SoukError('invalid-request', 'the month has too many documents for one archive; choose a day')
+    throw invalidRequest('the month has too many documents for one archive; choose a day')
   requireFreeSlot(shop)
   const chunks = streamArchive(shop, listEntries(shop, summary, date, decimalMark))
   return shop.responses.download(context, `documents-${date}.zip`, chunks, {

@@ -3,7 +3,7 @@ import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { formatHeader, formatRows, type Columns } from '#http/core/csv/report.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { formatPages } from '#http/core/routes/responses.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { findLivePage, toLocalUrl } from './live-pages.ts'
 import { redirectsModule } from './node/module.ts'
 import type { BrokenLink, Redirect } from './node/redirect.ts'
@@ -22,9 +22,7 @@ const exportPageSize = 500
  * @throws `not-found`
  */
 export function requireRedirect({ shop, context }: AppRequest): Redirect {
-  const redirect = redirectsOf(shop).get(pathParameter(context, 'id'))
-  if (redirect === null) throw new SoukError('not-found', 'there is no such redirect')
-  return redirect
+  return requireFound(redirectsOf(shop).get(pathParameter(context, 'id')), 'there is no such redirect')
 }
 
 /**

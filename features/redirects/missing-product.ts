@@ -9,6 +9,7 @@ import { missingPages } from '#http/core/ui/layouts/slots.ts'
 import { listShownProducts } from '#http/shop/catalog/actions.ts'
 import { card } from '#http/shop/catalog/storefront/card.ts'
 import { hasErrorCode } from '#util/errors.ts'
+import { truncate } from '#util/unicode.ts'
 import { findProductSlug } from './standard-urls.ts'
 
 const productsMax = 4
@@ -25,7 +26,7 @@ export const similarProducts = missingPages.fill({
     // appends to a duplicate slug.
     const words = slug.replace(/(?:-\d)?(?:\.html?)?$/, '').match(/[\p{L}\p{M}\p{N}]{1,30}/gu)
     if (words === null) return ''
-    const q = words.slice(0, wordsMax).join(' ').slice(0, 100).toWellFormed()
+    const q = truncate(words.slice(0, wordsMax).join(' '), 100)
     const { search } = shop.node
     try {
       const client = admit(shop, context, costs.search)

@@ -4,6 +4,7 @@
  */
 
 import { getSlugSpellings } from '#http/core/ui/format.ts'
+import { unique } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { normalizeUnicode, plainSpellings } from '#util/unicode.ts'
 
@@ -41,7 +42,7 @@ function toSlug(title: string, letters: Letters): string {
 
 /** Returns the slugs that WordPress gives a title in its various languages. */
 export function listWordPressSlugs(title: string): string[] {
-  return [...new Set(languages.map((letters) => toSlug(title, letters)))].filter(Boolean)
+  return unique(languages.map((letters) => toSlug(title, letters))).filter(Boolean)
 }
 
 /**

@@ -14,6 +14,7 @@ import { parseProducts } from '#http/shop/catalog/actions.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import type { LegalPageKind } from '#node/shop/content/legal.ts'
+import { unique } from '#util/lists.ts'
 import { findLivePage, listSegments, toLocalUrl } from './live-pages.ts'
 import { redirectsModule } from './node/module.ts'
 import { toCanonicalPath } from './node/redirect.ts'
@@ -172,7 +173,7 @@ async function* listFiltered(
     const names = counts.map(({ name }) => name)
     // The tag facet lists only the most frequent tags. To find a rarer tag, search for a product that has it.
     const listRare = (): string[] =>
-      [...new Set([slug, listSpellings(slug).at(-1)!])]
+      unique([slug, listSpellings(slug).at(-1)!])
         .flatMap((handle) => parseProducts(search.products({ ...all, tagHandles: [handle] })))
         .flatMap(({ tags }) => tags)
     const find = (among: readonly string[]) => findBySlug(among, slug, (name) => [name])

@@ -8,6 +8,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { unique } from '#util/lists.ts'
 
 /**
  * How many confirmed codes are remembered. Several are needed, because hosts have different recovery files
@@ -51,5 +52,5 @@ export async function confirmRecoveryFile(
   const normalize = (text: string): string => text.toLowerCase().replace(/^.*:/, '').replaceAll(/\W/g, '')
   if (code === null || normalize(typed) !== normalize(code))
     throw invalidField('code', t('this is not the code of the current recovery file'))
-  await node.settings.update(recoveryCodesSetting, (codes) => [...new Set([...codes, code])].slice(-codesMax))
+  await node.settings.update(recoveryCodesSetting, (codes) => unique([...codes, code]).slice(-codesMax))
 }

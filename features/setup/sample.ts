@@ -19,7 +19,7 @@ import type { Seller } from '#node/shop/quotes/seller.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { ignoreExpected, isSoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
-import { filterKeys } from '#util/objects.ts'
+import { filterKeys, fromKeys } from '#util/objects.ts'
 
 /** The parts of the sample that live in settings. Their items are recognized by a hash of their content. */
 export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates', 'currencies'] as const
@@ -43,9 +43,7 @@ const recordSchema = z.object({
   discounts: versionsSchema,
   /** Locales with the revisions of their dictionaries. */
   languages: versionsSchema,
-  ...Object.fromEntries(
-    ['collections', ...settingParts].map((part) => [part, z.array(z.string()).optional()]),
-  ),
+  ...fromKeys(['collections', ...settingParts], () => z.array(z.string()).optional()),
 })
 /**
  * The record of the sample content as it was loaded. Products, discounts and languages are listed with their
@@ -235,9 +233,7 @@ export async function markSample(shop: AppContext, selection: SampleSelection): 
         selection.collections.flatMap((handle) => shop.node.collections.find(handle) ?? []),
       ),
     }),
-    ...Object.fromEntries(
-      (selection.settings ?? []).map((part) => [part, toFingerprints(listItems(shop, part))]),
-    ),
+    ...fromKeys(selection.settings ?? [], (part) => toFingerprints(listItems(shop, part))),
   }
   await settings.update(sampleSetting, (record) => ({ ...record, ...marks }))
 }
@@ -282,7 +278,7 @@ async function removeWelcome(shop: AppContext, isSample: Test): Promise<void> {
   const empty = { heading: '', text: '', image: null, button: null }
   await updateWelcome(shop, (home) => {
     const cleared = homeFields.filter((name) => isSample(home[name]))
-    return { ...home, ...Object.fromEntries(cleared.map((name) => [name, empty[name]])) }
+    return { ...home, ...fromKeys(cleared, (name) => empty[name]) }
   })
 }
 
@@ -351,7 +347,7 @@ async function removeContent(shop: AppContext, part: ContentPart): Promise<void>
       const cleared = methods.filter((name) => isSample(current[name].instructions))
       return {
         ...current,
-        ...Object.fromEntries(cleared.map((name) => [name, clear(current[name])])),
+        ...fromKeys(cleared, (name) => clear(current[name])),
       }
     })
   } else {

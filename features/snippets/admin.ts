@@ -13,7 +13,8 @@ import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { Invalid } from '#http/core/ui/forms/input.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
+import { unique } from '#util/lists.ts'
 import { writeSnippets, readSnippets } from './actions.ts'
 import { listWarnings } from './inspect.ts'
 import {
@@ -93,7 +94,7 @@ function listView(visit: AdminVisit): View {
 
 function parseOrigins(text: string): string[] | Invalid {
   const typed = text.split(/[\s,]+/).filter(Boolean)
-  const origins = [...new Set(typed.map((origin) => origin.toLowerCase().replace(/\/$/, '')))]
+  const origins = unique(typed.map((origin) => origin.toLowerCase().replace(/\/$/, '')))
   const wrong = origins.find((origin) => !isOrigin(origin))
   if (wrong !== undefined)
     return new Invalid(
@@ -152,7 +153,7 @@ const formPages = editPages({
   save: (snippet, submit) => {
     const { snippets, index } = read(submit)
     if (index < 0 && snippets.length >= countMax)
-      throw new SoukError('invalid-request', t('A shop can have at most {max} snippets.', { max: countMax }))
+      throw invalidRequest(t('A shop can have at most {max} snippets.', { max: countMax }))
     const changed = index < 0 ? [...snippets, snippet] : snippets.with(index, snippet)
     return writeSnippets(submit, { snippets: changed }, submit.revision)
   },

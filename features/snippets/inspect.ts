@@ -7,6 +7,7 @@ import { hash } from 'node:crypto'
 import { Parser } from 'htmlparser2'
 import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
+import { unique } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import type { Placement, Snippet } from './schemas.ts'
 
@@ -50,7 +51,7 @@ function findOrigins({ scripts, elements }: Inspection): string[] {
   const origins = [...urls, ...scripts]
     .flatMap((text) => [...text.matchAll(urlPattern)])
     .map(([, scheme = 'https', host, port = '']) => `${scheme}://${host}${port}`.toLowerCase())
-  return [...new Set(origins)]
+  return unique(origins)
 }
 
 function parse({ html, placement }: Snippet): Inspection {
@@ -125,7 +126,7 @@ export function listWarnings({ isAdminOriginShared }: AppContext, snippet: Snipp
     .filter(([, name]) => placeholders[snippet.placement]?.test(name!) !== true)
     .map(([written]) => written)
   const list = (items: readonly string[], describe: (names: string) => string): string[] =>
-    items.length === 0 ? [] : [describe([...new Set(items)].slice(0, 20).join(', '))]
+    items.length === 0 ? [] : [describe(unique(items).slice(0, 20).join(', '))]
   return [
     list(origins, (names) => t('It names origins that are not allowed yet: {names}', { names })),
     list(handlers, (names) =>

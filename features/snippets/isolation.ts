@@ -12,7 +12,7 @@ import { type Page, problemPage, securityHeaders } from '#http/core/routes/page.
 import { toProblem } from '#http/core/routes/problems.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import { SoukError } from '#util/errors.ts'
+import { forbidden } from '#util/errors.ts'
 import { listEnabled } from './actions.ts'
 import { snippetRecords } from './schemas.ts'
 
@@ -68,7 +68,7 @@ async function withToken(shop: AppContext, context: Context, response: Response,
 
 async function refuse(shop: AppContext, context: Context): Promise<Response> {
   const response = await inAdminLanguage({ shop, context }, () => {
-    const error = new SoukError('forbidden', t('This page is out of date. Reload it and try again.'))
+    const error = forbidden(t('This page is out of date. Reload it and try again.'))
     return problemPage(shop, context, toProblem(error))
   })
   // Make the browser reload the error page after a second, in case the request was refused wrongly. That

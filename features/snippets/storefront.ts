@@ -13,7 +13,8 @@ import { findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
 import type { Arrival } from '#http/shop/orders/slots.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { dayMs } from '#util/durations.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
+import { unique } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import { listEnabled } from './actions.ts'
 import { describePurchase } from './events.ts'
@@ -52,7 +53,7 @@ export function listConsentPurposes(shop: SharedContext) {
     if (name === 'necessary' || snippets === undefined) return []
     return {
       name,
-      origins: [...new Set(snippets.flatMap((one) => [...one.origins, ...inspect(one).namedOrigins]))],
+      origins: unique(snippets.flatMap((one) => [...one.origins, ...inspect(one).namedOrigins])),
     }
   })
 }
@@ -161,7 +162,7 @@ export function withPurchase(shop: AppContext, view: View, order: OrderRecord, a
  */
 export const framePage = sharedPage(framePath, { cost: costs.local }, ({ shop }) => {
   const snippets = listRunning(shop, ['head', 'confirmation'])
-  if (snippets.length === 0) throw new SoukError('not-found', 'there is no such page')
+  if (snippets.length === 0) throw notFound('there is no such page')
   const { assets, i18n } = shop
   // Load the scripts as classic scripts. Module scripts would need CORS headers, because the sandboxed frame
   // has an opaque origin.

@@ -6,7 +6,7 @@ import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { Draft } from './node/draft.ts'
@@ -59,7 +59,7 @@ export async function changePaymentMethod(
 ): Promise<void> {
   const { order } = await shop.node.orders.get(base.order)
   if (method !== order.paymentMethod && !listOfferedMethods(shop, order).includes(method))
-    throw new SoukError('conflict', 'the shop does not offer this payment method for the order')
+    throw conflict('the shop does not offer this payment method for the order')
   await shop.node.servicesOf(staffOrdersModule).staffOrders.setPaymentMethod(base, method, by)
 }
 

@@ -2,7 +2,8 @@ import type { AppRequest, SharedContext } from '#http/core/context.ts'
 import { getLocaleToStore } from '#http/core/languages.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import { mailRunSetting, mailSetting } from '#node/shop/mail/mail.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
+import { truncate } from '#util/unicode.ts'
 import { wordingLengthMax, type Subscriber } from './node/subscriber.ts'
 import { mailingListSetting } from './schemas.ts'
 import { subscribersOf } from './service.ts'
@@ -24,7 +25,7 @@ export function isListOffered({ node: { settings } }: SharedContext): boolean {
  * text.
  */
 export function getWording({ i18n, branding }: SharedContext): string {
-  return i18n.t('subscribe.consent', { shop: branding.brand.name }).slice(0, wordingLengthMax).toWellFormed()
+  return truncate(i18n.t('subscribe.consent', { shop: branding.brand.name }), wordingLengthMax)
 }
 
 /**
@@ -37,7 +38,7 @@ export async function requestSubscription(
   email: string,
   source: Subscriber['source'],
 ) {
-  if (!isListOffered(shop)) throw new SoukError('not-found', 'the shop has no mailing list')
+  if (!isListOffered(shop)) throw notFound('the shop has no mailing list')
   const address = shop.clientIps.of(context)
   shop.attempts.count('subscriptionsPerHour', address)
   const client = computeClientId(shop.signer, address)

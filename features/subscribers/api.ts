@@ -7,6 +7,7 @@ import { emailField, pageQuery, requestObject } from '#http/core/routes/request-
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { getWording, isListOffered, requestSubscription } from './actions.ts'
 import { exportQuery, exportSubscribers } from './export.ts'
 import { subscriberStatuses, subscribersPerPageMax, wordingLengthMax } from './node/subscriber.ts'
@@ -111,7 +112,7 @@ export const subscriberRoutes = [
       const addresses = body.subscribers.map(({ email, status, confirmedAt: at }) => ({
         email,
         isSubscribed: status === 'subscribed',
-        confirmedAt: at && new Date(at).toISOString(),
+        confirmedAt: at && toIsoTime(at),
       }))
       return subscribersOf(shop).import(addresses, body.wording)
     },

@@ -23,7 +23,7 @@ import { withProblemStatus } from '#http/core/ui/problem-view.ts'
 import { orderBarcode } from '#http/shop/orders/barcode.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
 import { forCustomer, orderPath, type OrderAccess } from '#http/shop/orders/storefront/access.ts'
-import { hasErrorCode } from '#util/errors.ts'
+import { rethrowUnless } from '#util/errors.ts'
 import { returnReasons, type Withdrawal } from './node/withdrawal.ts'
 import {
   describeItems,
@@ -144,7 +144,7 @@ async function submit(visit: Visit, access: OrderAccess) {
     const slip = await submitReturn(visit, order, data, check(keyField, typed['key'], 'form'))
     return seeOther(shop, orderPath(access, '/return', { slip }))
   } catch (error) {
-    if (!hasErrorCode(error, 'conflict', 'invalid-request')) throw error
+    rethrowUnless(error, 'conflict', 'invalid-request')
     return withProblemStatus(await formView(shop, access, typed, shop.i18n.t('withdraw.changed')), error)
   }
 }

@@ -10,6 +10,7 @@ import { findVariant } from '#http/shop/orders/shipping/ready.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
+import { truncate } from '#util/unicode.ts'
 import { countOffered, listUnsettled } from './node/returns.ts'
 import { linkedMax, statementLengthsMax, type RequestedItem, type Withdrawal } from './node/withdrawal.ts'
 import { returnsSetting, type returnBody } from './schemas.ts'
@@ -92,7 +93,7 @@ export async function submitReturn(
       throw invalidField(`items.${index}.exchangeFor`, 'the item can’t be exchanged for this variant')
   const { name, email = '-' } = order.contact ?? {}
   const described = describeItems(inLanguage(shop, order.locale), order, items).map((one) => one.join(': '))
-  const cut = (text: string, max: number): string => text.slice(0, max).toWellFormed()
+  const cut = (text: string, max: number): string => truncate(text, max)
   const statement = {
     name: cut(name || email, statementLengthsMax.name),
     email,

@@ -6,6 +6,7 @@
 import { z } from '@hono/zod-openapi'
 import { type ShopEvent, essentialEventTypes } from '#node/api.ts'
 import type { Currency } from '#util/currencies.ts'
+import { unique } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import { PasswordLinks } from './auth/password-links.ts'
 import { responseObject } from './routes/response-schemas.ts'
@@ -42,7 +43,7 @@ export type EventFormat<Event = ShopEvent> = {
 /** Returns the types, the schema and the serializer of all events. */
 export function combineEventFormats(formats: readonly EventFormat[]) {
   const findFormat = (type: string) => formats.find(({ subject }) => type.startsWith(`${subject}.`))
-  const types = [...new Set([...essentialEventTypes, ...formats.flatMap((format) => format.types ?? [])])]
+  const types = unique([...essentialEventTypes, ...formats.flatMap((format) => format.types ?? [])])
   return {
     types,
     schema: responseObject('ShopEvent', {

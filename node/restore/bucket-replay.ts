@@ -10,7 +10,7 @@ import { decodeObject } from '#node/ops/backup/bucket/objects.ts'
 import { readSegments, type BucketReader } from '#node/ops/backup/bucket/reader.ts'
 import { verifyBackup, type Backup, type OpenFile } from '#node/ops/backup/file.ts'
 import { Emitter } from '#util/emitter.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { SoukError, isSoukError, notFound } from '#util/errors.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { findImageNames, imageNameSchema, type ImageName } from '#util/image.ts'
 import { Metrics } from '#util/metrics.ts'
@@ -79,7 +79,7 @@ async function downloadBase(replay: Replay, ports: ReplayPorts): Promise<Base> {
   const [oldest] = timeline.full
   const candidates = timeline.full.filter(({ changedAtMs }) => changedAtMs <= toMs)
   if (oldest !== undefined && candidates.length === 0)
-    throw new SoukError('not-found', `the backups go back only to ${formatInstant(oldest.changedAtMs)}`)
+    throw notFound(`the backups go back only to ${formatInstant(oldest.changedAtMs)}`)
   let damage = `${reader.locate(formatStem(timeline, 'full', {}))}* is missing`
   const backups = [...Map.groupBy(candidates.toReversed(), ({ upload }) => upload).values()]
   for (const manifests of backups) {

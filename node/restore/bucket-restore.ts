@@ -37,6 +37,7 @@ import { findForkIndex } from '#util/generations.ts'
 import type { ClusterId, LogIndex, OrderId } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
 import { tryParseJson } from '#util/json.ts'
+import { unique } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import { applyDifferential } from './bucket-carts.ts'
 import { listUsedImages, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
@@ -424,7 +425,7 @@ export async function restoreFromBucket(
   const related = others.filter(({ origin }) => origin === target.origin)
   const listReplaced = () => listClusters(related, stored[[...origins].indexOf(target.origin)]!)
   try {
-    const timelines = [...new Set([target, ...kept])]
+    const timelines = unique([target, ...kept])
     const restore = new Restore(bucket, { ...listing, timelines }, choice, { ...ports, listReplaced })
     const restored = await restore.run(target, head)
     const { shop } = restored.stores

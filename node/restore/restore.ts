@@ -13,7 +13,7 @@ import type { CartRow } from '#node/shop/carts/carts-table.ts'
 import { eraseRestored } from '#node/shop/erasure/commands.ts'
 import { computeImageName } from '#node/shop/images/file.ts'
 import type { Random } from '#util/clock.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { isSoukError, conflict } from '#util/errors.ts'
 import type { ClusterId, LogIndex, OrderId, UserId } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
 import { holdOldData } from './old-data.ts'
@@ -80,10 +80,7 @@ export function openBackup(
   const { level = 0, release } = stores.shop.clusterLevel() ?? {}
   if (level <= application.commands.featureLevel) return stores
   stores.close(false)
-  throw new SoukError(
-    'conflict',
-    `this backup is from a newer release; restore it with Souk ${release} or later`,
-  )
+  throw conflict(`this backup is from a newer release; restore it with Souk ${release} or later`)
 }
 
 /**

@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import { UsageError } from '#server/flags/command-line.ts'
 import { stripBom } from '#util/bom.ts'
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { Chunks } from '#util/streams.ts'
 import { Thread } from '#util/thread.ts'
 import type { AgeRequest } from './age-thread.ts'
@@ -127,7 +128,7 @@ export class BackupKey {
     } catch (error) {
       if (inputErrors.length > 0) throw inputErrors[0]
       if (operation === 'decrypt' && error === 'invalid')
-        throw new SoukError('invalid-request', 'the backup is damaged, or is encrypted with another key')
+        throw invalidRequest('the backup is damaged, or is encrypted with another key')
       throw new SoukError('storage-failed', `the backup key is invalid, or its thread failed to ${operation}`)
     } finally {
       // Close the input, which may be holding a snapshot open.

@@ -8,7 +8,7 @@ import { parseBucketUrl, type S3Flags } from '#server/flags/backup-flags.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 import { trustAuthorities } from '#server/network/extra-ca.ts'
 import type { RestoreWorkspace } from '#server/recovery/restore-workspace.ts'
-import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { ageMagic, readBackupKey, type BackupKey } from './backup-key.ts'
 import { DirectoryBucket } from './directory-bucket.ts'
 import { encryptBucket } from './encrypted-bucket.ts'
@@ -77,11 +77,7 @@ export async function openBackupFile(
   const start = Buffer.alloc(ageMagic.length)
   readSync(open(), start)
   if (!start.equals(ageMagic)) return () => createFileReader(open())
-  if (key === null)
-    throw new SoukError(
-      'invalid-request',
-      `${path} is encrypted; add --backup-key-file with the recovery file`,
-    )
+  if (key === null) throw invalidRequest(`${path} is encrypted; add --backup-key-file with the recovery file`)
   const plain = workspace.createFile()
   for await (const piece of key.decrypt(createReadStream(path, { highWaterMark: readSizeBytes })))
     plain.append(piece)

@@ -16,7 +16,7 @@ import type { RestoringStores } from '#node/restore/restore.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 import { RestoreWorkspace } from '#server/recovery/restore-workspace.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { SoukError, isSoukError, conflict, requireFound } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
 import { ascending } from '#util/lists.ts'
 import { openBucket, type BackupSource } from './backup-target.ts'
@@ -77,15 +77,16 @@ export async function discardHistory(
   if (!/^[0-9a-f]{8,32}$/.test(cluster)) throw new UsageError('give at least 8 digits of a cluster id')
   const bucket = openBucket(flags)
   const histories = await listHistories(bucket, (await listBucket(bucket)).timelines)
-  const unwanted = histories.find((one) => one.name.startsWith(cluster))
-  if (unwanted === undefined) throw new SoukError('not-found', `${bucket.url} holds no cluster ${cluster}`)
+  const unwanted = requireFound(
+    histories.find((one) => one.name.startsWith(cluster)),
+    `${bucket.url} holds no cluster ${cluster}`,
+  )
   const others = histories.filter((one) => one !== unwanted)
   const live = others
     .filter((one) => one.origin === unwanted.origin && listCompleteBackups(one).length > 0)
     .toSorted(ascending((one) => findSpan(one).endMs))
     .at(-1)
-  if (live === undefined)
-    throw new SoukError('conflict', `${formatName(unwanted)} has the shop’s only backup`)
+  if (live === undefined) throw conflict(`${formatName(unwanted)} has the shop’s only backup`)
   // Refuse to delete backups that may be the live shop's. If a node is running, its status must mention them
   // as belonging to another log. If no node is running, refuse if they are the newest backups in the bucket.
   // Also refuse if they have the same cluster id as the remaining backups, because only a running node can
@@ -93,8 +94,7 @@ export async function discardHistory(
   const seemsLive = unwanted.cluster === live.cluster || findSpan(unwanted).endMs > findSpan(live).endMs
   const mayBeLive = flags.health === null ? seemsLive : !flags.health.includes(unwanted.name)
   if (mayBeLive)
-    throw new SoukError(
-      'conflict',
+    throw conflict(
       `${formatName(unwanted)} may be the live shop; run this on a host whose \`souk status\` names it`,
     )
   const findings = await describeLoss(bucket, [unwanted, live], ports)

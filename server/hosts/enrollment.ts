@@ -14,7 +14,7 @@ import { UsageError, type Variables } from '#server/flags/command-line.ts'
 import { hostPort, splitHostPort } from '#server/flags/flag-values.ts'
 import type { Keyring } from '#server/secrets/keyring.ts'
 import type { Logger } from '#util/clock.ts'
-import { getErrorMessage, SoukError, isSoukError } from '#util/errors.ts'
+import { getErrorMessage, isSoukError, conflict } from '#util/errors.ts'
 import { mapFiles, toPortable } from './host-settings.ts'
 
 /** The length of a token's secret in base64url: 132 bits. */
@@ -201,6 +201,6 @@ export class EnrollmentClient {
       }
     }
     const remedy = '`sudo souk token create` on a member prints a new token.'
-    throw new SoukError('conflict', `no member accepted this host:\n  ${reasons.join('\n  ')}\n${remedy}`)
+    throw conflict(`no member accepted this host:\n  ${reasons.join('\n  ')}\n${remedy}`)
   }
 }

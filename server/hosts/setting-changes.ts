@@ -11,7 +11,7 @@ import { z } from 'zod'
 import type { EnrollmentHandler, requestEnrollment } from '#node/core/network/enrollment.ts'
 import type { Keyring } from '#server/secrets/keyring.ts'
 import type { Logger } from '#util/clock.ts'
-import { getErrorMessage, SoukError } from '#util/errors.ts'
+import { getErrorMessage, SoukError, conflict } from '#util/errors.ts'
 import { requestSizeBytesMax } from '#util/host-services.ts'
 
 const handOverTimeoutMs = 3_000
@@ -149,7 +149,7 @@ export class ChangeClient {
       throw new SoukError(isSent ? 'outcome-unknown' : 'conflict', `the request to ${p2p} failed (${cause})`)
     })
     const reply = responseSchema.parse(JSON.parse(response))
-    if ('refusal' in reply) throw new SoukError('conflict', reply.refusal)
+    if ('refusal' in reply) throw conflict(reply.refusal)
     return reply.progress
   }
 }

@@ -8,6 +8,7 @@ import { readS3Credentials } from '#server/backup/s3-credentials.ts'
 import { environmentName, toCamelCase, type Variables } from '#server/flags/command-line.ts'
 import { nodeFlags, type NodeFlags } from '#server/flags/flags.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
+import { unique } from '#util/lists.ts'
 import { mapValues, type ByName } from '#util/objects.ts'
 import { isShared } from './host-settings.ts'
 
@@ -41,7 +42,7 @@ function readText(path: string | null | undefined): string | null {
 
 function toForm(value: unknown): string {
   const plain = value instanceof BlockList ? value.rules : value
-  return JSON.stringify(Array.isArray(plain) ? [...new Set(plain.map(String))].sort() : (plain ?? null))
+  return JSON.stringify(Array.isArray(plain) ? unique(plain.map(String)).sort() : (plain ?? null))
 }
 
 const toForms = (values: ByName<unknown>): SharedSettings => mapValues(values, (value) => [toForm(value)])

@@ -16,7 +16,7 @@ import type { ShopTimeline } from '#node/shop/events/timeline.ts'
 import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
 import { recoverStock } from '#node/shop/stock/recovery.ts'
 import type { Logger, Random } from '#util/clock.ts'
-import { assert, hasErrorCode, isSoukError, SoukError, StorageError } from '#util/errors.ts'
+import { assert, hasErrorCode, SoukError, StorageError, rethrowUnexpected } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
 import { Metrics } from '#util/metrics.ts'
@@ -131,7 +131,7 @@ async function compareAfterFencing(
   const shop = { origin: stores.shop.timelines.origin()!, members: stores.shop.members.all() }
   if (!isFullConfirmation(confirm, survivor, backup)) {
     const isRunning = await checkStopped(shop, ports.takeover).catch((error: unknown) => {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       throw new SoukError(error.code, `${describeNeed(survivor, backup)}\n  ${error.message}`)
     })
     const warnings = isRunning ? ['THE SHOP IS STILL RUNNING, and --force stops its hosts for good'] : []

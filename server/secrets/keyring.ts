@@ -1,6 +1,7 @@
 import { createHmac, createSecretKey, hkdfSync, timingSafeEqual, type KeyObject } from 'node:crypto'
 import { Emitter } from '#util/emitter.ts'
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 
 /** Minimum size of a key in the cluster secret file: 128 bits, to resist brute force. */
 const keySizeBytesMin = 16
@@ -42,7 +43,7 @@ type Key = { readonly id: string; readonly secret: Buffer }
 
 function malformed(line: number, what: string): SoukError {
   // Never quote the line: it may contain the secret.
-  return new SoukError('invalid-request', `cluster secret file, line ${line}: ${what}`)
+  return invalidRequest(`cluster secret file, line ${line}: ${what}`)
 }
 
 function parseLine(text: string, line: number): Key {
@@ -72,7 +73,7 @@ function parseKeys(text: string): Key[] {
     if (keys.length === keysMax) throw malformed(index + 1, `more than ${keysMax} keys`)
     keys.push(key)
   }
-  if (keys.length === 0) throw new SoukError('invalid-request', 'the cluster secret file holds no key')
+  if (keys.length === 0) throw invalidRequest('the cluster secret file holds no key')
   return keys
 }
 

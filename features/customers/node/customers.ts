@@ -3,7 +3,7 @@ import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
 import { cleanEmail } from '#node/shop/accounts/accounts.ts'
 import { recordPasswordReset, verifyEmail } from '#node/shop/accounts/commands.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { boundedText, orderIdSchema } from '#util/id-schemas.ts'
 import { createAccountId, type CommandId, type LogIndex, type OrderId, type UserId } from '#util/ids.ts'
 import { customerReport } from './customer-report.ts'
@@ -72,7 +72,7 @@ export class CustomerService {
    */
   async get(id: string): Promise<Customer> {
     const [customer] = subjectSchema.safeParse(id).success ? (await this.list({ id, limit: 1 })).items : []
-    if (customer === undefined) throw new SoukError('not-found', 'there is no such customer')
+    if (customer === undefined) throw notFound('there is no such customer')
     return customer
   }
 

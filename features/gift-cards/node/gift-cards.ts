@@ -3,7 +3,7 @@ import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { requireFound, rethrowUnless } from '#util/errors.ts'
 import { boundedText, createPageSchema, orderIdSchema, text } from '#util/id-schemas.ts'
 import type { CommandId, OrderId } from '#util/ids.ts'
 import { toGiftCard, usedSettingName } from './cards.ts'
@@ -121,9 +121,10 @@ export class GiftCardService {
    * @throws `not-found`
    */
   async get(id: OrderId): Promise<GiftCard> {
-    const card = await this.#context.log.query(cardQuery, { id, hash: '' })
-    if (card === null) throw new SoukError('not-found', 'there is no such gift card')
-    return card
+    return requireFound(
+      await this.#context.log.query(cardQuery, { id, hash: '' }),
+      'there is no such gift card',
+    )
   }
 
   /**
@@ -133,7 +134,7 @@ export class GiftCardService {
   async find(hash: string): Promise<GiftCard | null> {
     const { log } = this.#context
     return await log.query(cardQuery, { hash }, { timeoutMs: lookupTimeoutMs }).catch((error: unknown) => {
-      if (!hasErrorCode(error, 'no-primary')) throw error
+      rethrowUnless(error, 'no-primary')
       return log.query(cardQuery, { hash }, { isLinearizable: false })
     })
   }

@@ -18,7 +18,7 @@ import {
   type Variant,
   type VariantPatch,
 } from '#node/shop/catalog/variant.ts'
-import { ascending, indexBy } from '#util/lists.ts'
+import { ascending, indexBy, unique } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 
 /**
@@ -94,7 +94,7 @@ function fitFields(given: FileProduct['fields'], before: ProductFields | null, w
       'Texts have characters such as "Ã©", which were kept. A program has probably misread the file as it opened it.',
     )
   if (tags !== undefined)
-    fields.tags = fitList([...new Set(tags.slice(0, tagsReadMax))], 'tags', warn).map((tag) =>
+    fields.tags = fitList(unique(tags.slice(0, tagsReadMax)), 'tags', warn).map((tag) =>
       shorten(tag, 255, 'Tags', warn),
     )
   return fields

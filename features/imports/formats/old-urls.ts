@@ -9,8 +9,9 @@ import { toCanonicalPath, urlLengthMax } from '#features/redirects/node/redirect
 import { findProductSlug } from '#features/redirects/standard-urls.ts'
 import type { Column, Header, Row } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
+import { unique } from '#util/lists.ts'
 
 /**
  * Matches the title of a URL column. Most translations retain one of these words, such as the German
@@ -69,7 +70,7 @@ export class OldUrlReader {
     try {
       if (text.length <= urlLengthMax) return [parseSourcePath(addFirstSlash(text))]
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
     }
     this.#ignore(row, column)
     return []
@@ -94,6 +95,6 @@ export class OldUrlReader {
       ...slugs.map((path) => fromSlug(path)[0] ?? path),
       ...guesses.filter((path) => slugs.length === 0 || !this.#isSlugCurrent || path.includes('?')),
     ]
-    return [...new Set(paths)].filter((path) => findProductSlug(path) !== own && path.length <= urlLengthMax)
+    return unique(paths).filter((path) => findProductSlug(path) !== own && path.length <= urlLengthMax)
   }
 }

@@ -3,6 +3,7 @@
 import type { ValueReader } from '#features/imports/csv/values.ts'
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import { LineError, Row, type Column } from '#http/core/csv/table.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { variantsMax, type VariantPatch, type Variant } from '#node/shop/catalog/variant.ts'
 import { ascending } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
@@ -49,7 +50,7 @@ export function readAttributes({ columns, values }: WooReading, row: Row, parent
  * have passed.
  */
 function readPeriod({ columns, values, nowMs }: WooReading, row: Row) {
-  const now = new Date(nowMs).toISOString()
+  const now = toIsoTime(nowMs)
   const read = (column: Column, isEnd: boolean): string | null | undefined => {
     if (!row.isFilled(column)) return null
     const { instants, ambiguity } = values.saleTimes(row, column, isEnd)

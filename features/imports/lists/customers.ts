@@ -23,10 +23,12 @@ import { fiveDigitCountries } from '#http/shop/addresses/postal-codes.ts'
 import { checkAddress, normalizePhone } from '#http/shop/addresses/validation.ts'
 import { countryCodes, isCountry } from '#util/countries.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
-import { SoukError } from '#util/errors.ts'
+import { forbidden } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { addressSchema, type Address } from '#util/postal-address.ts'
+import { truncate } from '#util/unicode.ts'
 import type { ListReader, RowNotes } from './list.ts'
 
 /**
@@ -142,7 +144,7 @@ function readAddress(
 
 function shorten(text: string, lengthMax: number, { warn }: RowNotes): string | undefined {
   if (text.length > lengthMax) warn('shortened', 'Very long names and notes were cut.')
-  return text.slice(0, lengthMax).toWellFormed() || undefined
+  return truncate(text, lengthMax) || undefined
 }
 
 function readCustomer(
@@ -164,7 +166,7 @@ function readCustomer(
   if (!isEmail(email) || email.toLowerCase().length > 254)
     throw new LineError(row.line, 'the email address is not valid')
   const name = shorten(`${cells.firstName} ${cells.lastName}`.trim() || cells.name, nameLengthMax, notes)
-  const phones = [...new Set([cells.addressPhone, cells.phone])].filter(Boolean)
+  const phones = unique([cells.addressPhone, cells.phone]).filter(Boolean)
   const phone = normalizePhone(phones[0] ?? '') ?? undefined
   const address = cells.street === '' ? undefined : readAddress(cells, name ?? '', phone, notes)
   if (cells.street === '')
@@ -200,7 +202,7 @@ export function openCustomers(
   tally: ImportTally,
 ): ListReader<ImportedCustomer> {
   if (!hasPermission(options, 'customers:write'))
-    throw new SoukError('forbidden', 'only an owner or a manager can import customers')
+    throw forbidden('only an owner or a manager can import customers')
   if (!header.has(...titles.email)) throw unreadable('choose the column of the email address')
   const entries = Object.entries(titles).map(([field, names]) => [field, header.keepFirst(...names)])
   const columns = Object.fromEntries(entries) as { [field in Field]: Column }

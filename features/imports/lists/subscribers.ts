@@ -17,7 +17,7 @@ import { Header, LineError, unreadable, type Row } from '#http/core/csv/table.ts
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { SoukError } from '#util/errors.ts'
+import { forbidden } from '#util/errors.ts'
 import { withValues } from '#util/message.ts'
 import { agreedTitles, hintsAtLeaving, leftTitles, openStatus, type Status } from './consent.ts'
 import type { ItemOutcome, ListReader, ListWriter, RowNotes } from './list.ts'
@@ -130,7 +130,7 @@ export function openSubscribers(
 ): ListReader<ImportedAddress> {
   const { consent, wording } = options
   if (!hasPermission(options, 'customers:write'))
-    throw new SoukError('forbidden', 'only an owner or a manager can import subscribers')
+    throw forbidden('only an owner or a manager can import subscribers')
   if (consent === undefined) throw unreadable('say who is in this file')
   const emailColumn = header.keepFirst(...subscriberFields.email.titles)
   const confirmedColumn = header.keepFirst(...subscriberFields.confirmedAt.titles)

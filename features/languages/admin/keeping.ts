@@ -21,7 +21,7 @@ import { escapeHtml } from '#http/core/ui/format.ts'
 import { checkbox, listChecked } from '#http/core/ui/forms/fields.ts'
 import { nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { listPath, toTextsHref } from './languages.ts'
 
 /** The most texts that one notice lists. */
@@ -143,8 +143,7 @@ export const keepPage = adminPage('catalog:write').post(keepPath, largeForm, asy
   for (const name of listChecked(typed, 'keep.').slice(0, listedMax)) {
     const [id = '', fingerprint, handle = ''] = name.split('/')
     const original = find({ id, product: new URLSearchParams(`p=${handle}`).get('p')! })
-    if (!original || toFingerprint(original.source) !== fingerprint)
-      throw new SoukError('conflict', originalChanged)
+    if (!original || toFingerprint(original.source) !== fingerprint) throw conflict(originalChanged)
     for (const text of listOutdated(shop, original)) {
       const change = toKept(staff, text)
       // A translation that all products shared stays shared, because the edit may have changed them all.

@@ -3,6 +3,7 @@ import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { watch, describeBatch, type Describe } from '#util/audit.ts'
 import { boundedText, nonNegativeInt } from '#util/id-schemas.ts'
+import { unique } from '#util/lists.ts'
 import type { Message } from '#util/message.ts'
 import {
   checkChain,
@@ -34,7 +35,7 @@ function findStored(redirects: RedirectTable, { id, revision }: z.infer<typeof s
 }
 
 function watchRedirects({ redirects }: RedirectRows, ...paths: (string | null)[]): Describe {
-  const watched = [...new Set(paths)]
+  const watched = unique(paths)
     .filter((path) => path !== null)
     .map((path) =>
       watch('redirect', path, () => {

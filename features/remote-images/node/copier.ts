@@ -1,4 +1,4 @@
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { formatMessage, type Message } from '#util/message.ts'
 import { backoffMs, pause, repeatingTask } from '#util/timing.ts'
 import { attemptCopy, type Attempt, type RemoteImageContext } from './attempt.ts'
@@ -72,7 +72,7 @@ export class ImageCopier {
       this.#tick().catch((error: unknown) => {
         // If the error is an expected one, such as having no primary or no disk space, just log it. The next
         // tick retries the command.
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         this.#context.logger.debug({ reason: error.message }, 'failed to commit the progress of image copies')
       })
     repeatingTask(this.#context, tickIntervalMs, tick, 'failed to copy remote images')

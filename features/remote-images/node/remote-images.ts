@@ -2,7 +2,8 @@ import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
 import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
-import { hasErrorCode } from '#util/errors.ts'
+import { rethrowUnless } from '#util/errors.ts'
+import { truncate } from '#util/unicode.ts'
 import { hasRequests, startCopying } from './commands.ts'
 import {
   copyStatusSchema,
@@ -54,7 +55,7 @@ export class RemoteImageService {
     try {
       return await log.query(statusQuery, request, { timeoutMs: statusTimeoutMs })
     } catch (error) {
-      if (!hasErrorCode(error, 'no-primary')) throw error
+      rethrowUnless(error, 'no-primary')
       return await log.query(statusQuery, request, { isLinearizable: false, timeoutMs: statusTimeoutMs })
     }
   }
@@ -78,10 +79,7 @@ export class RemoteImageService {
 
   #toFailure({ id, url, state, attempts, failure }: RemoteImage): CopyFailure {
     return {
-      url: url
-        .replace(/^(\w+:\/\/)[^/\\?#]*@/, '$1')
-        .slice(0, urlLengthMax)
-        .toWellFormed(),
+      url: truncate(url.replace(/^(\w+:\/\/)[^/\\?#]*@/, '$1'), urlLengthMax),
       products: this.#core.shop.remoteImages.listProducts(id, productsPerFailureMax),
       reason: failure ?? '',
       attempts,

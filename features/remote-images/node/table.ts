@@ -5,6 +5,7 @@ import { hashImageUrl } from '#node/shop/catalog/image-urls.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
 import type { Handle } from '#util/ids.ts'
 import type { Message } from '#util/message.ts'
+import { truncate } from '#util/unicode.ts'
 
 /**
  * A product image on another host that is to be copied into the shop. `key` is the hash of its URL. Its state
@@ -65,7 +66,7 @@ function toImage(row: Row): RemoteImage {
 /** Returns the scheme, host and port of an absolute URL, without credentials. */
 function getOrigin(url: string): string {
   const [scheme = '', , authority = ''] = url.split(/[/\\?#]/, 3)
-  return `${scheme}//${authority.slice(authority.lastIndexOf('@') + 1)}`.slice(0, 300).toWellFormed()
+  return truncate(`${scheme}//${authority.slice(authority.lastIndexOf('@') + 1)}`, 300)
 }
 
 /**

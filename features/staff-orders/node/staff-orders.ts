@@ -7,7 +7,7 @@ import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
 import { findCommandDay } from '#node/shop/orders/placing/today.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId } from '#util/ids.ts'
 import { createOrder, editOrder, loadSubject, requestPayment, setPaymentMethod } from './commands.ts'
 import { draftSchema, previewSchema, type Draft, type Preview } from './draft.ts'
@@ -65,9 +65,10 @@ export class StaffOrderService {
    * @throws `not-found` for an unknown order, `no-primary`
    */
   async preview(draft: Draft): Promise<Preview> {
-    const preview = await this.#log.query(previewQuery, draft, { prefersPrimary: true })
-    if (preview === null) throw new SoukError('not-found', 'there is no such order')
-    return preview
+    return requireFound(
+      await this.#log.query(previewQuery, draft, { prefersPrimary: true }),
+      'there is no such order',
+    )
   }
 
   /**

@@ -6,7 +6,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { query } from '#node/core/module.ts'
 import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { isSoukError, requireFound, rethrowUnexpected } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
@@ -161,8 +161,7 @@ export class SubscriberService {
    * @throws `not-found`
    */
   async unsubscribe(given: string): Promise<void> {
-    const id = subscriberIdSchema.safeParse(given).data
-    if (id === undefined) throw new SoukError('not-found', 'there is no such subscriber')
+    const id = requireFound(subscriberIdSchema.safeParse(given).data, 'there is no such subscriber')
     await this.#context.log.submit(unsubscribe, { id })
   }
 
@@ -212,7 +211,7 @@ export class SubscriberService {
     const before = formatInstant(Math.max(0, getTrustedMs(clusterTime) - requestLifetimeMs - dayMs))
     if (!log.mayRunJobs() || shop.subscribers.listRequestedBefore(before, 1).length === 0) return
     await log.submit(expireRequests, {}).catch((error: unknown) => {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       logger.debug({ code: error.code }, 'failed to delete expired requests to subscribe; retrying')
     })
   }

@@ -2,7 +2,7 @@ import { parseInstant, formatInstant } from '#node/core/log/outcome.ts'
 import type { Connection, Value } from '#node/core/sqlite/connection.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
 import {
   linkedMax,
@@ -127,7 +127,7 @@ export class WithdrawalTable {
       cursor === undefined
         ? [Number.MAX_SAFE_INTEGER]
         : this.#connection.numbers('SELECT number FROM withdrawals WHERE id = ?', cursor)
-    if (before === undefined) throw new SoukError('invalid-request', 'cursor: there is no such withdrawal')
+    if (before === undefined) throw invalidRequest('cursor: there is no such withdrawal')
     const rows =
       order === undefined
         ? this.#connection.all<WithdrawalRow>(pageSql[status ?? 'any'], before, limit + 1)

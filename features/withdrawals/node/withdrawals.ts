@@ -3,7 +3,7 @@ import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
 import type { OrderService } from '#node/shop/orders/orders.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { createPageSchema, emptySchema } from '#util/id-schemas.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
@@ -117,9 +117,7 @@ export class WithdrawalService {
    * @throws `not-found`, `no-primary`
    */
   async get(id: string): Promise<Withdrawal> {
-    const found = await this.#context.log.query(getQuery, { id })
-    if (found === null) throw new SoukError('not-found', 'there is no such withdrawal')
-    return found
+    return requireFound(await this.#context.log.query(getQuery, { id }), 'there is no such withdrawal')
   }
 
   /**

@@ -8,7 +8,8 @@ import type { Hosts } from '#http/core/server/hosts.ts'
 import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
 import type { NodeApi, ApiKey, ApiKeys, People } from '#node/api.ts'
 import type { Logger } from '#util/clock.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { SoukError, forbidden, rethrowUnexpected } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { ThrottledLog } from '#util/throttled-log.ts'
 import { AccessLog } from './access-log.ts'
 import type { Cookies } from './cookies.ts'
@@ -87,10 +88,7 @@ function readBearerToken(context: Context): string | null | undefined {
  */
 export function requireRole(staff: Staff, allowed: readonly Role[]): Staff {
   if (allowed.includes(staff.role)) return staff
-  throw new SoukError(
-    'forbidden',
-    `this requires an API key with the role ${allowed.join(' or ')}; yours is ${staff.role}`,
-  )
+  throw forbidden(`this requires an API key with the role ${allowed.join(' or ')}; yours is ${staff.role}`)
 }
 
 function sha256(text: string): Buffer {
@@ -173,8 +171,7 @@ export class Authenticator {
     if (key === null) return null
     requireCurrent(node)
     if (!people.listSuspendedKeys().some(({ id }) => id === key.id)) return key
-    throw new SoukError(
-      'forbidden',
+    throw forbidden(
       'the shop was restored or recovered, so this API key is suspended. It works again once an owner or the admin token has confirmed the staff and the keys at /admin/staff',
     )
   }
@@ -195,7 +192,7 @@ export class Authenticator {
         if (this.#isAdminToken(token)) return 'operator'
         return this.#findKey(token)?.role
       } catch (error) {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         return undefined
       }
     }
@@ -239,7 +236,7 @@ export class Authenticator {
     try {
       return this.authenticate(context)
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       return { kind: 'invalid' }
     }
   }
@@ -263,7 +260,7 @@ export class Authenticator {
     if (site === 'same-origin' || site === 'none') return
     const origin = context.req.header('origin')
     if (site === undefined && (origin === undefined || this.#isOwnOrigin(context, origin))) return
-    throw new SoukError('forbidden', 'cookies are not accepted in cross-site requests; send a bearer token')
+    throw forbidden('cookies are not accepted in cross-site requests; send a bearer token')
   }
 
   #isOwnOrigin(context: Context, origin: string): boolean {
@@ -283,7 +280,7 @@ export class Authenticator {
     const credentials = this.authenticate(context)
     if (credentials.kind === 'session') return credentials
     if (credentials.kind === 'staff')
-      throw new SoukError('forbidden', 'an API key has no cart or orders; send a session token')
+      throw forbidden('an API key has no cart or orders; send a session token')
     if (credentials.kind === 'none') throw new SoukError('unauthorized', 'this requires a session token')
     throw new SoukError('unauthorized', 'the token is no longer valid')
   }
@@ -296,7 +293,7 @@ export class Authenticator {
   requireStaff(context: Context, allowed: readonly Role[]): Staff {
     const credentials = this.authenticate(context)
     if (credentials.kind === 'staff') return this.authorize(context, credentials.staff, allowed)
-    if (credentials.kind === 'session') throw new SoukError('forbidden', 'this requires staff credentials')
+    if (credentials.kind === 'session') throw forbidden('this requires staff credentials')
     if (credentials.kind === 'none')
       throw new SoukError('unauthorized', 'this requires an API key or the admin token')
     throw new SoukError('unauthorized', 'this key is unknown, revoked or expired')
@@ -348,7 +345,7 @@ export class Authenticator {
     if (raw === undefined) return null
     const name = parseStaffName(decodeName(raw))
     if (name !== null) return name
-    throw new SoukError('invalid-request', "Souk-Admin: 1 to 60 letters, digits, spaces and .,'_@-")
+    throw invalidRequest("Souk-Admin: 1 to 60 letters, digits, spaces and .,'_@-")
   }
 
   /**

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { ShopEvent } from '#node/api.ts'
 import { nonNegativeInt, userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, UserId } from '#util/ids.ts'
@@ -39,7 +40,7 @@ export class PasswordLinks {
     const token = signToken(this.#signer, 'password', { u: subject, g: sessionsSince, e: expiresAtMs })
     return {
       url: `${this.#shopUrl}${toPath('/new-password')}?token=${token}`,
-      expiresAt: new Date(expiresAtMs).toISOString(),
+      expiresAt: toIsoTime(expiresAtMs),
     }
   }
 

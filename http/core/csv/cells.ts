@@ -3,6 +3,7 @@
  * spreadsheet program neither runs it as a formula (CSV injection) nor rounds it as a number.
  */
 
+import { truncate } from '#util/unicode.ts'
 import { isErrorValue, looksLikeValue } from './values-in-text.ts'
 
 /** Matches an integer that every spreadsheet program keeps as it is. Longer ones turn into 4.00638E+12. */
@@ -81,5 +82,5 @@ export function parseBoolean(text: string): boolean | undefined {
 
 /** Quotes text from a file for an error message, truncated to 60 characters. */
 export function quote(text: string): string {
-  return `"${text.length > 60 ? `${text.slice(0, 60).toWellFormed()}…` : text}"`
+  return `"${text.length > 60 ? `${truncate(text, 60)}…` : text}"`
 }

@@ -7,6 +7,7 @@ import { z } from 'zod'
 import { invalidField } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
 import type { ByName } from '#util/objects.ts'
+import { truncate } from '#util/unicode.ts'
 import { quote } from './cells.ts'
 import { normalizeTitle, type Column, type Header } from './table.ts'
 
@@ -81,6 +82,6 @@ export function mapColumns(header: Header, fields: ColumnFields): ColumnMap {
     const column = header.find(...titles)
     return column === undefined ? [] : [[name, column + 1] as const]
   })
-  const titles = header.titles.slice(0, offeredMax).map((title) => title.slice(0, 60).toWellFormed())
+  const titles = header.titles.slice(0, offeredMax).map((title) => truncate(title, 60))
   return { titles, fields: Object.fromEntries(found) }
 }

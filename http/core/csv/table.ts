@@ -1,4 +1,5 @@
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { groupDigits } from '#util/format-count.ts'
 import { isCleanText } from '#util/ids.ts'
 import { formatMessage, nested, withValues, type Message } from '#util/message.ts'
@@ -26,7 +27,7 @@ export function describeMissingResult(column: number): Message {
 export function unreadable(why: Message, at?: { line: number; column: number; title?: string }): SoukError {
   const describe = (reason: Message) =>
     withValues("the file can't be imported: {reason}", { reason: nested(reason) })
-  if (at === undefined) return new SoukError('invalid-request', describe(why))
+  if (at === undefined) return invalidRequest(describe(why))
   const { line, column, title = '' } = at
   const located = withValues('line {line}, column {column}: {reason}', {
     line,

@@ -1,5 +1,6 @@
 /** The worker thread that reads workbooks and guesses code pages. It loads each library when it needs it. */
 
+import type { ByName } from '#util/objects.ts'
 import { asBuffer } from '#util/streams.ts'
 import { lowerThreadPriority, serve } from '#util/thread.ts'
 import { codePages } from './choices.ts'
@@ -10,7 +11,7 @@ export type TableRequest =
   | { readonly sample: Uint8Array }
 
 /** The names in jschardet's results that the Encoding Standard has under another name. */
-const standardNames: { readonly [name: string]: string } = {
+const standardNames: ByName<string> = {
   macroman: 'macintosh',
   cp874: 'windows-874',
   cp932: 'shift_jis',

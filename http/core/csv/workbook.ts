@@ -5,6 +5,7 @@ import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
 import { readAtMost } from '#util/streams.ts'
+import { truncate } from '#util/unicode.ts'
 import { callThread } from './call-thread.ts'
 import { quote } from './cells.ts'
 import type { ByteSource } from './encoding.ts'
@@ -43,7 +44,7 @@ export async function readWorkbook(
   if (workbook === null) throw new SoukError('too-large', 'the workbook is too large; save it as CSV UTF-8')
   const read = await callThread<SheetRows>({ workbook, sheet })
   const { batches } = read
-  const sheets = read.sheets.slice(0, offeredSheetsMax).map((name) => name.slice(0, 100).toWellFormed())
+  const sheets = read.sheets.slice(0, offeredSheetsMax).map((name) => truncate(name, 100))
   if (batches === null) throw askForSheet(sheets)
   const start: Row[] = []
   for await (const row of parseRows(batches)) if (start.push(row) > linesAboveMax) break

@@ -1,7 +1,7 @@
 import { actingAs } from '#http/core/auth/actor.ts'
 import type { Staff } from '#http/core/auth/roles.ts'
 import type { AppRequest } from '#http/core/context.ts'
-import { hasErrorCode, isSoukError } from '#util/errors.ts'
+import { hasErrorCode, rethrowUnexpected } from '#util/errors.ts'
 import { reportingChanges } from './sensitive.ts'
 
 /**
@@ -21,7 +21,7 @@ async function recordDownload({ shop, context }: AppRequest, staff: Staff): Prom
   try {
     await shop.node.audit.record(name === undefined ? 'backup.downloaded' : 'export.downloaded', name)
   } catch (error) {
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     // Log a warning and allow the download anyway. The audit log can't be written without a quorum, and that
     // is when operators need backups and exports most.
     const fields = { by: staff.name, path: context.req.routePath, reason: error.message }

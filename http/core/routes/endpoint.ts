@@ -9,7 +9,7 @@ import type { ErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { compiled } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
-import type { ByName } from '#util/objects.ts'
+import { fromKeys, type ByName } from '#util/objects.ts'
 import { runAudited } from './audited.ts'
 import { toErrorResponse } from './error-responses.ts'
 import { homeHeader, withHomeHeader } from './home-header.ts'
@@ -87,7 +87,7 @@ export function getStatus({ status, response }: EndpointSpec): number {
 
 /** Describes a response that is text of one of the media `types`. */
 export function textResponse(...types: string[]): Media {
-  return Object.fromEntries(types.map((type) => [type, z.string()]))
+  return fromKeys(types, () => z.string())
 }
 
 /** An API endpoint: its OpenAPI description and its handler. */

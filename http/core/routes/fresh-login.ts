@@ -17,7 +17,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { Audited } from '#util/audit.ts'
 import { minuteMs } from '#util/durations.ts'
-import { assert, SoukError } from '#util/errors.ts'
+import { assert, SoukError, conflict } from '#util/errors.ts'
 import { contentType } from './input.ts'
 import { getRouteOptions } from './options.ts'
 import { readForm, replaceForm, seeOther, type PageResult } from './page.ts'
@@ -161,10 +161,7 @@ async function confirm(request: SessionRequest, run: () => PageResult): Promise<
   const typed = await readForm(context)
   const isOpen = shop.node.clusterTime.nowMs() < Number(typed['expiresAtMs'])
   if (!isOpen)
-    throw new SoukError(
-      'conflict',
-      'the confirmation took too long, and nothing was changed; go back and try again',
-    )
+    throw conflict('the confirmation took too long, and nothing was changed; go back and try again')
   const entries = Object.entries(typed).filter(([name]) => name.startsWith(prefix))
   const fields = Object.fromEntries(entries.map(([name, text]) => [name.slice(prefix.length), text]))
   const held = typed[parameter] === 'form' ? fields : null

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib'
 import { z } from '@hono/zod-openapi'
 import type { AppRequest } from '#http/core/context.ts'
 import { importProductsMax, importSizeBytesMax } from '#http/core/csv/limits.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { withValues } from '#util/message.ts'
 import { readQuery } from './input.ts'
 import { toChunks, type ExportPart, type FileFormat, type HeaderList } from './responses.ts'
@@ -58,8 +58,7 @@ export async function sendImportable(
       sizeBytes += chunk.length
   const share = Math.max(sizeBytes / sizeBytesMax, records / importProductsMax)
   if (share > 1)
-    throw new SoukError(
-      'conflict',
+    throw conflict(
       withValues(
         'the file would be too large to import; export {count} parts instead, by adding the parameter part=1-of-{count} to the address, then part=2-of-{count}, and so on',
         { count: Math.ceil(parts * share * partsMargin) },

@@ -6,7 +6,7 @@ import { rolesByPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { errorCodes, type ErrorCode } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { mapValues } from '#util/objects.ts'
+import { mapValues, fromKeys } from '#util/objects.ts'
 import {
   tags,
   getStatus,
@@ -77,9 +77,7 @@ function toOperationId({ method, path }: EndpointMetadata): string {
 
 function pathParameters(path: string): { params?: z.ZodObject } {
   const names = [...path.matchAll(/\{(\w+)\}/g)].map(([, name = '']) => name)
-  return names.length === 0
-    ? {}
-    : { params: z.object(Object.fromEntries(names.map((name) => [name, z.string()]))) }
+  return names.length === 0 ? {} : { params: z.object(fromKeys(names, () => z.string())) }
 }
 
 function toContent(media: Media): { [type: string]: { schema: z.ZodType } } {
@@ -89,7 +87,7 @@ function toContent(media: Media): { [type: string]: { schema: z.ZodType } } {
 function requestBody(endpoint: EndpointMetadata): Pick<NonNullable<RouteConfig['request']>, 'body'> {
   const { body, bodyTypes = ['application/json'], isBodyOptional = false } = endpoint
   if (body === undefined) return {}
-  const media = Object.fromEntries(bodyTypes.map((type) => [type, body]))
+  const media = fromKeys(bodyTypes, () => body)
   return { body: { required: !isBodyOptional, content: toContent(media) } }
 }
 

@@ -8,7 +8,7 @@ import type { Permission } from '#http/core/auth/roles.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import type { RecordKind, Stored } from '#node/api.ts'
 import { takePage } from '#util/batches.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, notFound, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { administrator, JsonResult } from './endpoint.ts'
 import { check, readHeader, requireSameAsPath } from './input.ts'
@@ -61,16 +61,14 @@ export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, op
   const itemPath = `${path}/{${idField}}`
   const idSchema = fields[idField] as z.ZodType<string>
   const response = responseObject(name, kind.shape)
-  const notFound = () => new SoukError('not-found', `there is no such ${noun}`)
+  const missing = `there is no such ${noun}`
   return [
     ...(hasList ? [listEndpoint(path, kind, read, response)] : []),
     administrator(read).get(itemPath, {
       summary: `Get one ${noun}`,
       response,
       handler: ({ shop, context }) => {
-        const found = shop.node.records.find(kind, context.req.param(idField))
-        if (found === null) throw notFound()
-        return toResult(found)
+        return toResult(requireFound(shop.node.records.find(kind, context.req.param(idField)), missing))
       },
     }),
     administrator(write).put(itemPath, {
@@ -91,7 +89,7 @@ export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, op
           if (isAbsent && batch.get(kind, getId(kind, value)) === undefined) {
             requireSameAsPath(idField, previousId, getId(kind, value))
             if (readHeader(context, 'if-match') !== undefined)
-              throw new SoukError('precondition-failed', `there is no such ${noun}`)
+              throw new SoukError('precondition-failed', missing)
           }
           return batch.put(kind, value, { previousId, revision: readIfMatch(context) })
         })
@@ -105,7 +103,8 @@ export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, op
       problems: ['not-found', ...replaceSpec.problems],
       handler: async ({ shop, context }) => {
         await shop.node.records.write((batch) => {
-          if (!batch.delete(kind, context.req.param(idField) ?? '', readIfMatch(context))) throw notFound()
+          if (!batch.delete(kind, context.req.param(idField) ?? '', readIfMatch(context)))
+            throw notFound(missing)
         })
       },
     }),

@@ -15,7 +15,7 @@ import { localizeLinks } from '#http/core/ui/i18n/translator.ts'
 import { pageHtml, type Html, type View } from '#http/core/ui/layouts/layout.ts'
 import { sharedViews } from '#http/core/ui/layouts/slots.ts'
 import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
-import { hasErrorCode, SoukError, assert } from '#util/errors.ts'
+import { hasErrorCode, assert, notFound } from '#util/errors.ts'
 import type { ByName } from '#util/objects.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
 import type { PublicRouteOptions } from './options.ts'
@@ -30,7 +30,7 @@ export type SharedVisit<Query = Parameters> = {
   readonly params: Parameters
   readonly query: Query
   /** For a page, all values of each parameter. `query` has only the first. */
-  readonly queries?: { readonly [name: string]: readonly string[] }
+  readonly queries?: ByName<readonly string[]>
 }
 
 function toVisit(shop: AppContext, { req }: Context): SharedVisit {
@@ -87,8 +87,7 @@ export function sharedPage(path: string, options: SharedPageOptions, handler: Sh
     if (preparing !== null) await preparing
     const represent = (): Representation => {
       const { shop, headers } = inVisitorCurrency(base, context)
-      if (shop.oldUrls?.isOld(shop, context) === true)
-        throw new SoukError('not-found', 'there is no such page')
+      if (shop.oldUrls?.isOld(shop, context) === true) throw notFound('there is no such page')
       const result = handler(toVisit(shop, context))
       if ('type' in result) return withHeaders({ ...remoteImageHeaders, ...headers }, result)
       const view = sharedViews

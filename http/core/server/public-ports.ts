@@ -8,6 +8,7 @@ import { createSecureContext, type SecureContext, type SecureContextOptions } fr
 import type { AppContext } from '#http/core/context.ts'
 import { throttledLogIntervalMs } from '#http/core/limits.ts'
 import type { PublicAccess } from '#http/core/routes/audience.ts'
+import { unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { ThrottledLog } from '#util/throttled-log.ts'
 import type { Trouble } from '#util/troubles.ts'
@@ -173,7 +174,7 @@ export class PublicPorts {
   #listTroubles(): Trouble[] {
     if (this.#failed.size === 0) return []
     const { node } = this.#shop.node.self
-    const ports = [...new Set([...this.#failed].map(({ port }) => port))]
+    const ports = unique([...this.#failed].map(({ port }) => port))
     const sentence = withValues('{node} can’t listen on port {ports}.', { node, ports })
     return [
       { kind: 'port-closed', nodes: [node], sentence, remedy: 'Stop the program that has taken the port.' },

@@ -16,6 +16,7 @@ import { jsonSizeBytesMax } from '#http/core/limits.ts'
 import { toRouterPath } from '#http/core/routes/options.ts'
 import { toProblemOrInternal, toProblem } from '#http/core/routes/problems.ts'
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { hasBody } from './body-buffer.ts'
 import { commonHeaderLines, withCommonHeaders } from './common-headers.ts'
 import { GracefulShutdown, createResponseClass } from './graceful-shutdown.ts'
@@ -66,7 +67,7 @@ function handleClientError(shop: AppContext, error: NodeJS.ErrnoException, socke
 
 /** Writes a 400 response directly to a socket that has no ServerResponse. */
 function rejectSocket({ node }: AppContext, socket: Duplex, detail: string): void {
-  const body = JSON.stringify(toProblem(new SoukError('invalid-request', detail)).body)
+  const body = JSON.stringify(toProblem(invalidRequest(detail)).body)
   const lines = [
     'HTTP/1.1 400 Bad Request',
     'Content-Type: application/problem+json',
@@ -171,7 +172,7 @@ export function createHttpServer(
 }
 
 const badHost = new StaticError(
-  new SoukError('invalid-request', 'the Host header is missing or invalid'),
+  invalidRequest('the Host header is missing or invalid'),
   'Use the shop’s URL.',
 )
 

@@ -3,7 +3,7 @@
 import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { hourMs, minuteMs, dayMs } from '#util/durations.ts'
-import { isSoukError, type ErrorCode } from '#util/errors.ts'
+import { rethrowUnexpected, type ErrorCode } from '#util/errors.ts'
 import { getFieldErrors, type FieldError } from '#util/field-errors.ts'
 import { atField, nested, type Message } from '#util/message.ts'
 import { textLink } from './components.ts'
@@ -88,7 +88,7 @@ export function toLabeledSentence(message: Message, [first]: readonly FieldError
 
 /** Returns a staff-facing message for a SoukError. Rethrows any other error. */
 export function describeError(error: unknown): string {
-  if (!isSoukError(error)) throw error
+  rethrowUnexpected(error)
   const { code, data, source } = error
   const known = data['isOnHold'] === true ? undefined : errorMessages[code]
   return known === undefined ? toLabeledSentence(source.message, getFieldErrors(error)) : t(known)

@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
+import type { ByName } from '#util/objects.ts'
 import { normalizeUnicode, plainSpellings } from '#util/unicode.ts'
 import type { I18n } from './i18n/messages.ts'
 
@@ -9,7 +10,7 @@ export function escapeHtml(text: string): string {
 }
 
 /** The parameters of a query. A list repeats its parameter. */
-export type QueryValues = { readonly [name: string]: string | readonly string[] | undefined }
+export type QueryValues = ByName<string | readonly string[] | undefined>
 
 /** Returns the name and value of each parameter that is not empty. */
 export function listParameters(values: QueryValues): [name: string, value: string][] {

@@ -11,7 +11,7 @@ import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { MemberStatus } from '#node/ops/monitoring/status.ts'
-import { ignoreNotFound, SoukError } from '#util/errors.ts'
+import { ignoreNotFound, notFound } from '#util/errors.ts'
 import { parseNodeName, type NodeName } from '#util/ids.ts'
 import type { ByName } from '#util/objects.ts'
 
@@ -86,8 +86,7 @@ function parseAction({ context, shop }: AdminVisit): ActionRequest {
   const name = check(actionSchema, context.req.param('action'), 'action')
   const { members } = shop.node.cluster.view()
   const others = members.filter((member) => member.node !== node)
-  if (others.length === members.length)
-    throw new SoukError('not-found', t('the cluster has no member {node}', { node }))
+  if (others.length === members.length) throw notFound(t('the cluster has no member {node}', { node }))
   return { node, action: actions[name], path: `/admin/cluster/${node}/${name}`, others }
 }
 

@@ -8,6 +8,7 @@ import type { Staff } from '#http/core/auth/roles.ts'
 import { defineService, type AppContext } from '#http/core/context.ts'
 import type { WritableShop } from '#node/extension.ts'
 import { SoukError, type ErrorCode } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { runOutsideScope, type Scope } from './scope.ts'
 
 /**
@@ -27,7 +28,7 @@ function toUrl({ adminUrl }: AppContext, path: string): URL {
   // Reject a path that changes when it is normalized. An extension may put a visitor's input into the path,
   // and `../` in it must not reach another endpoint.
   if (url?.pathname !== path.split('?')[0] || !url?.pathname.startsWith('/api/'))
-    throw new SoukError('invalid-request', 'the path must begin with /api/, and have encoded parameters')
+    throw invalidRequest('the path must begin with /api/, and have encoded parameters')
   return url
 }
 

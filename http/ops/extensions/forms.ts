@@ -19,6 +19,7 @@ import { imageFormLimits } from '#http/shop/images/uploads.ts'
 import type { AdminForm, AdminRecords, Field, Fields } from '#node/extension.ts'
 import { handlerTimeoutMs } from '#node/ops/extensions/port.ts'
 import type { Handle } from '#util/ids.ts'
+import { truncate } from '#util/unicode.ts'
 import { requireSync, toAdminText, translate } from './content.ts'
 import { pickReadable, toInputs } from './fields.ts'
 import type { ExtensionRecords, Row } from './records.ts'
@@ -40,7 +41,7 @@ function cellHtml(field: Field, value: unknown): Html | string {
   if (field.type === 'image') return productImage(value as string, t('Image'), 'thumbnail')
   const plain = String(value as string | number)
   if (field.type === 'choice') return translate(field.choices[plain]!, getAdminLanguage())
-  return plain.length > cellLengthMax ? `${plain.slice(0, cellLengthMax).toWellFormed()}…` : plain
+  return plain.length > cellLengthMax ? `${truncate(plain, cellLengthMax)}…` : plain
 }
 
 /** Renders the titles of a record's first products. Each title links to the records of that product. */

@@ -12,6 +12,7 @@ import type { ShopEvent } from '#node/api.ts'
 import type { EventHandler, Extension, GatewayDefinition, MenuItem, Souk } from '#node/extension.ts'
 import { extensionNamePattern, extensionsMax, type LoadedExtension } from '#node/ops/extensions/port.ts'
 import { matchesTypeFilter } from '#node/shop/events/event.ts'
+import { unique } from '#util/lists.ts'
 import { roleSchema } from './api.ts'
 import { cssSchema, parse, template, textSchema, toAdminText } from './content.ts'
 import { fieldsSchema } from './fields.ts'
@@ -243,7 +244,7 @@ export async function installExtension(
     scope,
     feature: { routes, menu, fills, assets },
     gateways: (extension.gateways ?? []).map((definition) => scopeGateway(scope, definition)),
-    eventTypes: [...new Set(handlers.map(({ type }) => type))],
+    eventTypes: unique(handlers.map(({ type }) => type)),
     kinds: lists.map(({ typed }) => typed),
     async handleEvent(shop, event, signal) {
       const json = JSON.stringify(shop.events.serialize(event, shop.node.catalog.currency(), null))

@@ -24,7 +24,7 @@ import { fullImageUrl } from '#http/core/ui/image.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { Handler, Permission, Souk, UrlParts } from '#node/extension.ts'
 import { handlerTimeoutMs } from '#node/ops/extensions/port.ts'
-import { isSoukError, SoukError } from '#util/errors.ts'
+import { isSoukError, SoukError, notFound } from '#util/errors.ts'
 import { parse, requireSync, toHtml } from './content.ts'
 import { runInScope, type Scope } from './scope.ts'
 import { createShop, createWritableShop, findShopper } from './shop.ts'
@@ -84,7 +84,7 @@ type File = { readonly status: number; readonly type: string; readonly body: str
  * @throws `not-found` for null; Error if the reply is malformed.
  */
 function toResult(reply: unknown): View | File | { readonly redirect: string } {
-  if (reply === null) throw new SoukError('not-found', 'there is nothing at this URL')
+  if (reply === null) throw notFound('there is nothing at this URL')
   const has = (key: string): boolean => typeof reply === 'object' && key in reply
   if (has('redirect')) {
     const { redirect } = parse('the reply', replySchemas.redirect, reply)

@@ -6,7 +6,7 @@ import { getLocaleToStore } from '#http/core/languages.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
-import { SoukError, rethrowAfterSideEffect } from '#util/errors.ts'
+import { rethrowAfterSideEffect, forbidden } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type UserId } from '#util/ids.ts'
 import { isKnownTo } from './known-browser.ts'
@@ -88,7 +88,7 @@ export async function requestPasswordReset({ shop, context }: AppRequest, email:
 export async function resetPassword(request: AppRequest, { token, password }: z.output<typeof resetBody>) {
   const { passwordLinks, node } = request.shop
   const claims = passwordLinks.verify(token)
-  if (claims === null) throw new SoukError('forbidden', 'this link is invalid or has expired')
+  if (claims === null) throw forbidden('this link is invalid or has expired')
   await requireUncommon(password, [request.shop.branding.brand.name])
   const { user, since } = claims
   const isLoggedIn = isKnownTo(request, user)

@@ -10,7 +10,7 @@ import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
 import { quantityMax, type CartChange } from '#node/shop/carts/cart.ts'
 import { convertItemPrice } from '#node/shop/currency/conversion.ts'
 import { orderRecordSchema } from '#node/shop/orders/order.ts'
-import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { nonNegativeInt, positiveInt } from '#util/id-schemas.ts'
 import { parseSku } from '#util/ids.ts'
 import { toSelector, quantityChange } from './actions.ts'
@@ -47,7 +47,7 @@ async function respondToChange({ shop, context, user }: ShopperRequest, change: 
     chargeMetadata({ shop, context }, user, cart, change)
     return new JsonResult(serializeCart(shop, cart), { 'Souk-Cart-Acks': `${acks}/${wanted}` })
   } catch (error) {
-    if (!hasErrorCode(error, 'not-for-sale')) throw error
+    rethrowUnless(error, 'not-for-sale')
     const { data = [] } = orderRecordSchema.shape.changes.safeParse(error.data['changes'])
     const currency = getCurrency(shop)
     const converted = data.map((one) => ({

@@ -13,6 +13,7 @@ import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import { countryCodes } from '#util/countries.ts'
 import { boundedText } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
+import { fromKeys } from '#util/objects.ts'
 
 const cookieName = 'souk_delivery'
 const savedSeconds = 86_400
@@ -51,7 +52,7 @@ function toPlace({ shop }: AppRequest, contact: Contact) {
   const deciding = placeFields.filter((name) => contact[name] && decidesPrice(shop, contact, name))
   const isAtHome = country === shop.node.quotes.settings().value.country && deciding.length === 0
   if (country === undefined || isAtHome) return undefined
-  return { country, ...Object.fromEntries(deciding.map((name) => [name, contact[name]])) }
+  return { country, ...fromKeys(deciding, (name) => contact[name]) }
 }
 
 /**

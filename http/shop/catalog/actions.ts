@@ -14,7 +14,7 @@ import type { Variant } from '#node/shop/catalog/variant.ts'
 import { type Collection, toCollectionQuery } from '#node/shop/collections/collection.ts'
 import type { ProductPage, ProductQuery } from '#node/shop/search/product-query.ts'
 import type { ImportedProduct } from '#node/shop/stock/stock.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, notFound, requireFound } from '#util/errors.ts'
 import { handleSchema, omitUndefined } from '#util/id-schemas.ts'
 import type { CommandId, Handle, VariantId } from '#util/ids.ts'
 import { productsQuery } from './schemas.ts'
@@ -107,7 +107,7 @@ export function toProductQuery(
  */
 export function requireActiveProduct(shop: SharedContext, handle: Handle): Product {
   const product = requireProduct(shop, handle)
-  if (product.status !== 'active') throw new SoukError('not-found', 'there is no such product')
+  if (product.status !== 'active') throw notFound('there is no such product')
   return product
 }
 
@@ -117,7 +117,7 @@ export function requireActiveProduct(shop: SharedContext, handle: Handle): Produ
  */
 export function requirePathProduct(shop: SharedContext, params: SharedVisit['params']): Product {
   const { data: handle } = handleSchema.safeParse(params['handle'])
-  if (handle === undefined) throw new SoukError('not-found', 'there is no such product')
+  if (handle === undefined) throw notFound('there is no such product')
   return requireActiveProduct(shop, handle)
 }
 
@@ -126,9 +126,7 @@ export function requirePathProduct(shop: SharedContext, params: SharedVisit['par
  * @throws `not-found`
  */
 export function requireProduct(shop: SharedContext, handle: Handle): Product {
-  const product = shop.node.catalog.product(handle)
-  if (product === null) throw new SoukError('not-found', 'there is no such product')
-  return product
+  return requireFound(shop.node.catalog.product(handle), 'there is no such product')
 }
 
 /** Returns up to four available products that are similar to a product. */

@@ -4,6 +4,7 @@ import { queryTextLengthMax } from '#http/core/limits.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { priceBody } from '#http/core/routes/money.ts'
 import { pageQuery, flagSchema, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { attributeSchema, attributesMax, valuesMax } from '#node/shop/catalog/attributes.ts'
 import { productFieldsSchema, productStatusSchema, type Product } from '#node/shop/catalog/product.ts'
 import {
@@ -139,7 +140,7 @@ export const taxClassField = taxClassSchema.trim().min(1).nullable().describe('N
 export const saleTimeField = z.iso
   .datetime({ offset: true, error: 'must be an RFC 3339 time, such as 2027-01-31T00:00:00+01:00' })
   .startsWith('2', 'must be in the years 2000 to 2999')
-  .transform((time) => new Date(time).toISOString())
+  .transform((time) => toIsoTime(time))
 /** The end of a sale, or null if it has none. */
 export const saleEndField = saleTimeField.nullable()
 const metadataField = metadataPatchSchema

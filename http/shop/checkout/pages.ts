@@ -33,7 +33,7 @@ import { parsePaymentChoice } from '#http/shop/payments/actions.ts'
 import { orderLinesMax, quantityMax, type CartView } from '#node/shop/carts/cart.ts'
 import { readShownTotal } from '#node/shop/carts/pricing.ts'
 import { unpaidLimitSchema } from '#node/shop/orders/order.ts'
-import { isSoukError, SoukError } from '#util/errors.ts'
+import { SoukError, rethrowUnexpected } from '#util/errors.ts'
 import { nonNegativeInt, orderIdSchema, variantIdSchema } from '#util/id-schemas.ts'
 import { isGuest } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
@@ -222,7 +222,7 @@ async function saveAddress({ shop, cart, key }: Checkout, contact: Contact): Pro
   try {
     await shop.node.addresses.save(cart.user, { ...pickAddress(contact), id: key })
   } catch (error) {
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     shop.logger.info({ code: error.code }, 'placed an order, but failed to save its address')
   }
 }
@@ -316,7 +316,7 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
       })
       return { ...checkoutView(priced, { message }), status: 409 }
     }
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     if (error.code === 'invalid-request') return await invalidLineView(checkout, error)
     return await failureView(checkout, hash, error)
   }

@@ -27,6 +27,7 @@ import { unusedCodeReasonSchema } from '#node/shop/quotes/quote.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
 import { countryCodes } from '#util/countries.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { fromKeys } from '#util/objects.ts'
 import { toPurchase } from './payment-methods.ts'
 import { quoteBody, quoteCart, findShippingRefusal } from './quote.ts'
 
@@ -134,9 +135,7 @@ export const quoteRoutes = [
         isPayable: shop.node.payments.isPayable(purchase),
         isVatIdSuspect: await isVatIdSuspect(contact.vatId),
         vatIdNotice: quoted.vatIdNotice,
-        labels:
-          shop.inOwnLanguage &&
-          Object.fromEntries(texts.map((text) => [text, shop.i18n.translate(text, 'shipping')])),
+        labels: shop.inOwnLanguage && fromKeys(texts, (text) => shop.i18n.translate(text, 'shipping')),
       } satisfies z.input<typeof quoteResponse>
     },
   }),

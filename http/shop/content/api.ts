@@ -15,6 +15,7 @@ import { checkBrand } from '#http/core/ui/theme/checks.ts'
 import { contentPagesSchema, pageRecords, contentPageSchema } from '#node/shop/content/content-page.ts'
 import { legalPageKinds, legalSchema, legalSetting } from '#node/shop/content/legal.ts'
 import { brandBody, brandSchema, brandSizeBytesMax } from '#node/shop/theme/schema/brand.ts'
+import { fromKeys } from '#util/objects.ts'
 import { writeBrand } from './permissions.ts'
 import { contentPageHref } from './storefront.ts'
 
@@ -101,9 +102,7 @@ export const legalRoutes = settingEndpoints('/api/admin/legal', legalSetting, {
   write: ({ node }, legal, revision) => node.content.saveLegal(legal, revision),
   toJson: (legal, { node: { content } }) => ({
     ...legal,
-    pages: Object.fromEntries(
-      legalPageKinds.map((kind) => [kind, content.findPage(legal.pages[kind])?.name]),
-    ),
+    pages: fromKeys(legalPageKinds, (kind) => content.findPage(legal.pages[kind])?.name),
     missing: content.listMissingLegalPages(),
     offersWithdrawal: content.offersWithdrawal(),
   }),

@@ -10,8 +10,9 @@ import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
 import { type Brand, listLogoErrors } from '#node/shop/theme/schema/brand.ts'
 import { onlyOwners, listChangedPaymentTexts } from '#node/shop/theme/schema/payment-texts.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, forbidden } from '#util/errors.ts'
 import { invalidField, invalidRequest, requireValid } from '#util/field-errors.ts'
+import { unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { filterKeys } from '#util/objects.ts'
 
@@ -61,12 +62,11 @@ function toPaths(brand: Brand): Map<string, unknown> {
 function requireSameRestricted(before: Brand, after: Brand): void {
   const old = toPaths(before)
   const next = toPaths(after)
-  const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
+  const changed = unique([...old.keys(), ...next.keys()]).filter(
     (path) => !isDeepStrictEqual(old.get(path), next.get(path)),
   )
   if (changed.length > 0)
-    throw new SoukError(
-      'forbidden',
+    throw forbidden(
       withValues('only an owner or a manager may change {fields}', {
         fields: changed.slice(0, 10).join(', '),
       }),

@@ -7,7 +7,7 @@ import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, pickFields, responseObject } from '#http/core/routes/response-schemas.ts'
 import { readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import { currencyFieldsSchema } from '#node/shop/currency/further.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { optionalTrue } from '#util/id-schemas.ts'
 import { normalizePercent } from '#util/money.ts'
 
@@ -46,8 +46,7 @@ const currencyResponse = responseObject('FurtherCurrency', {
 const readCode = ({ context }: Pick<AdminRequest, 'context'>): string => context.req.param('code')!
 
 function respond({ node }: AppContext, code: string): JsonResult {
-  const found = node.currency.findFurther(code)
-  if (found === null) throw new SoukError('not-found', 'the shop has no such currency')
+  const found = requireFound(node.currency.findFurther(code), 'the shop has no such currency')
   return new JsonResult(pickFields(currencyResponse, found), toEtagHeader(found.revision))
 }
 

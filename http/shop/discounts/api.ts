@@ -17,6 +17,7 @@ import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
 import type { HeaderList } from '#http/core/routes/responses.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import {
   discountCodeLengthMax,
   discountCollectionsMax,
@@ -29,9 +30,10 @@ import {
 } from '#node/shop/discounts/discount.ts'
 import { listMethodNames } from '#node/shop/quotes/shipping.ts'
 import type { Currency } from '#util/currencies.ts'
-import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined, positiveInt, variantIdSchema } from '#util/id-schemas.ts'
+import { unique } from '#util/lists.ts'
 import { requireDiscount, pathCode } from './actions.ts'
 import { findObstacle, type Obstacle, obstacleTexts } from './dependencies.ts'
 
@@ -42,7 +44,7 @@ const codeField = z
   .openapi({ type: 'string', description: 'Case and spaces do not matter', example: 'WELCOME10' })
 const instantField = z.iso
   .datetime({ offset: true, error: 'must be an RFC 3339 time, such as 2027-01-31T00:00:00+01:00' })
-  .transform((time) => new Date(time).toISOString())
+  .transform((time) => toIsoTime(time))
   .nullable()
   .default(null)
 
@@ -164,7 +166,7 @@ function toFields({ node }: AppContext, code: string, body: z.output<typeof disc
   const missing = collections?.findIndex((handle) => node.collections.find(handle) === null) ?? -1
   if (missing >= 0) throw invalidField(`collections.${missing}`, 'there is no such collection')
   const scope = omitUndefined({
-    collections: collections === null ? undefined : [...new Set(collections)],
+    collections: collections === null ? undefined : unique(collections),
     excludesReduced: excludesReduced || undefined,
     isAutomatic: automatic || undefined,
     title: title ?? undefined,
@@ -174,7 +176,7 @@ function toFields({ node }: AppContext, code: string, body: z.output<typeof disc
 }
 
 function serializeNow(shop: AppContext, discount: Discount): object {
-  const at = new Date(shop.now()).toISOString()
+  const at = toIsoTime(shop.now())
   return serializeDiscount(
     discount,
     shop.node.catalog.currency(),
@@ -198,7 +200,7 @@ async function replace(shop: AppContext, context: Context, fields: DiscountField
     const revision = mustExist ? (await requireDiscount(shop, context)).revision : readRevision(context)
     return await shop.node.discounts.put(fields, revision)
   } catch (error) {
-    if (!hasErrorCode(error, 'not-found')) throw error
+    rethrowUnless(error, 'not-found')
     throw new SoukError('precondition-failed', error.source.message, {}, { cause: error })
   }
 }

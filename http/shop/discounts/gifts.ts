@@ -6,6 +6,7 @@ import type { Choice } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import type { Handle, Sku, VariantId } from '#util/ids.ts'
+import { truncate } from '#util/unicode.ts'
 
 /** Longest text in the field for a gift, in characters. A product's title, a variant's and a handle fit. */
 export const giftLengthMax = 1_000
@@ -13,7 +14,7 @@ const suggestionsMax = 20
 
 type Titled = { readonly id: VariantId; readonly title: string }
 
-const toQuery = (text: string): string => text.slice(0, queryTextLengthMax).toWellFormed()
+const toQuery = (text: string): string => truncate(text, queryTextLengthMax)
 
 function listVariants({ title, variants }: Product): Titled[] {
   return variants.map(({ id, title: variantTitle }) => ({ id, title: fullTitle({ title, variantTitle }) }))

@@ -9,7 +9,7 @@ import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '#http/core/routes/streams.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { FeedPage, FeedQuery } from '#node/shop/events/event.ts'
-import { hasErrorCode, SoukError, isSoukError } from '#util/errors.ts'
+import { hasErrorCode, SoukError, isSoukError, rethrowUnless } from '#util/errors.ts'
 import { parseFeedCursor, feedCursorSchema, checkEventFilters } from './schemas.ts'
 
 /** The most events per page of the event feed. A page has fewer if its events are large. */
@@ -48,7 +48,7 @@ async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
   try {
     return await shop.node.feed.read(query)
   } catch (error) {
-    if (!hasErrorCode(error, 'too-old', 'other-timeline')) throw error
+    rethrowUnless(error, 'too-old', 'other-timeline')
     const { newest, fork } = error.data as { newest: number; fork?: number | null }
     const forkMember = fork === undefined ? {} : { fork: fork?.toString() ?? null }
     const exports = listExports(shop)

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
 import { check } from '#http/core/routes/input.ts'
+import { unique } from '#util/lists.ts'
 
 /** Serializes an attempt to deliver an event. The API returns event ids as strings. */
 export function serializeDelivery({ event, ...delivery }: { readonly event: number | null }): object {
@@ -10,7 +11,7 @@ export function serializeDelivery({ event, ...delivery }: { readonly event: numb
 
 /** Returns the first parts of all event types: `order` for `order.placed`. */
 export function listEventSubjects({ events }: AppContext): string[] {
-  return [...new Set(events.types.map((type) => type.split('.')[0]!))]
+  return unique(events.types.map((type) => type.split('.')[0]!))
 }
 
 /**

@@ -4,7 +4,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { sharedFile, type SharedVisit } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import type { Representation } from '#http/core/server/response-cache.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { imageNameSchema } from '#util/image.ts'
 
 /** Image URLs are content-addressed, so they can be cached forever. */
@@ -37,7 +37,7 @@ async function readImage({ node }: AppContext, params: SharedVisit['params']): P
   const { data: name } = imageNameSchema.safeParse(params['name'])
   const [, width] = /^(\d{1,5})(?:x\d{1,5})?\.webp$/.exec(params['file'] ?? '') ?? []
   const size = name === undefined || width === undefined ? null : await node.images.size(name, Number(width))
-  if (size === null) throw new SoukError('not-found', 'there is no such image')
+  if (size === null) throw notFound('there is no such image')
   return { type: 'image/webp', body: new Uint8Array(size.bytes) }
 }
 

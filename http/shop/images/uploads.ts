@@ -6,6 +6,7 @@ import { requireBody, requireType, readUpload } from '#http/core/routes/input.ts
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import type { NodeApi } from '#node/api.ts'
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { findTypeMismatch } from '#util/image-types.ts'
 import { formatImageUrl, type ImageSize } from '#util/image.ts'
 import { resizeImage } from './resize.ts'
@@ -59,7 +60,7 @@ class ImageUploader {
     try {
       const bytes = await read()
       const mismatch = findTypeMismatch(bytes, declared, false)
-      if (mismatch !== null) throw new SoukError('invalid-request', mismatch)
+      if (mismatch !== null) throw invalidRequest(mismatch)
       const sizes = await resizeImage(bytes)
       const { name, acks, wanted } = await this.#images.add(sizes)
       const { width, height } = sizes.at(-1) as ImageSize

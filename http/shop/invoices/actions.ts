@@ -1,12 +1,12 @@
 import type { AppContext } from '#http/core/context.ts'
 import { type Invoice, omitRetainedBuyer } from '#node/shop/invoices/invoice.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, notFound } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
 import { isInvoiceNumber } from './schemas.ts'
 
 /** Returns the error for a document that does not exist, or that the caller may not see. */
 function noSuchInvoice(): SoukError {
-  return new SoukError('not-found', 'there is no such invoice or credit note')
+  return notFound('there is no such invoice or credit note')
 }
 
 /**

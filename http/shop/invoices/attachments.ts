@@ -10,7 +10,7 @@ import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { streamZip } from '#http/core/zip.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import type { Attachment } from '#node/shop/mail/mail.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { invoiceHtml, invoiceStylesUrl } from './document.ts'
 import { formatEInvoice } from './pdf/factur-x.ts'
 import { formatPdfName, pdfFailed, toTexts, tryRenderPdf } from './pdf/file.ts'
@@ -95,8 +95,7 @@ export async function downloadPdf<Page = never>(
     shop.responses.download(context, name, chunks, { 'Content-Type': type })
   if (contentType !== pdfType) {
     if (fallback === false)
-      throw new SoukError(
-        'conflict',
+      throw conflict(
         'the font of PDFs lacks letters of this document; add `fallback=true` to get its printable page',
       )
     const entries = files.map((file) => ({ name: file.filename, input: file.content }))

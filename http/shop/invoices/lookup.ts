@@ -11,7 +11,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { type LookupVisit, lookupResponses } from '#http/shop/orders/slots.ts'
 import { proofLengthMax } from '#http/shop/orders/storefront/challenge.ts'
 import { foundOrderView } from '#http/shop/orders/storefront/lookup.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { requireOwnInvoice } from './actions.ts'
 import { downloadOrShow, invoiceListHtml, invoiceView, loadInvoiceHeads } from './storefront.ts'
 
@@ -32,7 +32,7 @@ const foundForm = shopperForm({
   // part of that address (`proof`), in addition to the order number and email.
   run: ({ proof }, { shop, context, found: { order }, challenge, typed }) =>
     shop.attempts.withOrderNumber(shop.clientIps.of(context), async () => {
-      if (!challenge.accepts(proof)) throw new SoukError('not-found', 'there is no such recipient')
+      if (!challenge.accepts(proof)) throw notFound('there is no such recipient')
       const invoice = await requireOwnInvoice(shop, order.id, typed['invoice'])
       const label = shop.i18n.t('order.titleNumber', { number: invoice.orderNumber })
       const back = html`${hidden({ proof })}<button class="link">← ${label}</button>`

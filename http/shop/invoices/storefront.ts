@@ -22,7 +22,7 @@ import {
 import { lineList } from '#http/shop/orders/storefront/components.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
 import type { OrderReadResult } from '#node/shop/orders/requests.ts'
-import { hasErrorCode, ignoreExpected, SoukError } from '#util/errors.ts'
+import { ignoreExpected, notFound, rethrowUnless } from '#util/errors.ts'
 import { requireOwnInvoice } from './actions.ts'
 import { downloadPdf } from './attachments.ts'
 import { invoiceHtml, formatInvoiceTotal, printView } from './document.ts'
@@ -112,7 +112,7 @@ export async function downloadOrShow(
   try {
     return await downloadPdf(request, invoice, 'shopper', showPage)
   } catch (error) {
-    if (!hasErrorCode(error, 'internal')) throw error
+    rethrowUnless(error, 'internal')
     return withProblemStatus(showPage(), error)
   }
 }
@@ -140,7 +140,7 @@ function documentPage(
       // Redirect a visitor without a session to the order's page, which offers to log in or to look up the
       // order.
       if (shopper === null) return seeOther(shop, `/orders/${id}`)
-      throw new SoukError('not-found', 'there is no such order')
+      throw notFound('there is no such order')
     }
     const invoice = await requireOwnInvoice(shop, id, context.req.param('number'))
     return await renderInOrderLanguage(visit, access.found.order, (localized) =>

@@ -6,7 +6,7 @@ import { pathId } from '#http/core/routes/input.ts'
 import { redactOrderLinks } from '#http/shop/orders/order-links.ts'
 import type { ShopEvent } from '#node/api.ts'
 import { audiences, type Audience, type Mail } from '#node/shop/mail/mail.ts'
-import { SoukError } from '#util/errors.ts'
+import { forbidden } from '#util/errors.ts'
 
 /** Whether an email goes to the customer or to the merchant. */
 export const audienceField = z.enum(audiences)
@@ -42,8 +42,7 @@ export function mayReadMail(staff: Staff, { type }: Pick<ShopEvent, 'type'>): bo
  */
 export async function requireMail(shop: AppContext, context: Context, staff: Staff): Promise<Preview> {
   const preview = await shop.node.mail.previews.get(...pathMail(context))
-  if (!mayReadMail(staff, preview.event))
-    throw new SoukError('forbidden', 'only an owner may read an email about an account')
+  if (!mayReadMail(staff, preview.event)) throw forbidden('only an owner may read an email about an account')
   // Redact the email's order links unless the staff member may change orders. Such a link grants access to
   // the order, and would still work after the reader's API key was revoked. Staff who may change orders see
   // the links, because they could have them emailed to any address anyway.

@@ -10,7 +10,7 @@ import { flattenLogo } from '#http/shop/images/resize.ts'
 import type { ShopEvent } from '#node/api.ts'
 import { mailSetting, type Attachment, type ComposeMail } from '#node/shop/mail/mail.ts'
 import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { toOneLine } from '#util/unicode.ts'
 import { draftMail } from './merge.ts'
 import { attachPhotos } from './photos.ts'
@@ -94,7 +94,7 @@ async function attachLogo({ logger }: AppContext, brand: ResolvedBrand): Promise
     const attachment = { cid, filename: 'logo.png', contentType: 'image/png', content: bytes }
     return { cid, width: Math.round(width / 2), height: Math.round(height / 2), attachment }
   } catch (error) {
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     logger.warn({ reason: error.message }, 'failed to read the logo; e-mails show the shop’s name')
     return null
   }

@@ -8,7 +8,7 @@ import type { Block, Row } from '#http/core/ui/mail/content.ts'
 import { photoSize } from '#http/core/ui/mail/html.ts'
 import { toSquareJpeg } from '#http/shop/images/resize.ts'
 import type { Attachment } from '#node/shop/mail/mail.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { imageWidths, parseImageUrl, type ImageUrlParts } from '#util/image.ts'
 import { LruMap } from '#util/lru.ts'
 
@@ -38,7 +38,7 @@ async function convert(
     converted.set(name, attachment)
     return attachment
   } catch (error) {
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     logger.warn({ image: name, reason: error.message }, 'failed to read a photo; an e-mail goes without it')
     return null
   }

@@ -6,7 +6,7 @@
 import { hasPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { SoukError } from '#util/errors.ts'
+import { forbidden } from '#util/errors.ts'
 import { withValues } from '#util/message.ts'
 
 const permissions = {
@@ -37,8 +37,7 @@ export function canChange(staff: Staff, to: OrderChange['to']): boolean {
  */
 export function requirePermission(staff: Staff, permission: Permission): void {
   if (!hasPermission(staff, permission))
-    throw new SoukError(
-      'forbidden',
+    throw forbidden(
       withValues('the role {role} lacks the permission {permission}', { role: staff.role, permission }),
     )
 }

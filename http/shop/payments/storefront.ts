@@ -22,7 +22,7 @@ import {
   type OrderAccess,
 } from '#http/shop/orders/storefront/access.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { startPayment } from './start.ts'
 
 /**
@@ -52,7 +52,7 @@ async function forwardView(request: AppRequest, access: OrderAccess, gateway?: s
       <p>${buttonLink(url, i18n.t('pay.now'), 'pay')}</p>`
     return { title, body: page(content), headers: { Refresh: `0; url=${url}` } }
   } catch (error) {
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     if (error.code === 'forbidden')
       return { title, body: page(quietNotice(i18n.t('pay.instructionsPrivate'))) }
     // Don't log a refusal by the rate limiter, which writes its own throttled message.

@@ -4,7 +4,7 @@ import type { AppContext, AppRequest } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import type { DiscountRefusal } from '#node/shop/discounts/discount.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import type { UserId } from '#util/ids.ts'
 import type { CartQuote } from './serializers.ts'
 
@@ -62,7 +62,7 @@ export function discountRefusalText(i18n: I18n, refusal: DiscountRefusal, curren
  * @throws `error` if it is unexpected
  */
 export function uncheckedCodeText(i18n: I18n, error: unknown): string {
-  if (!isSoukError(error)) throw error
+  rethrowUnexpected(error)
   return i18n.t(error.code === 'too-many-requests' ? 'discount.often' : 'discount.later')
 }
 

@@ -7,8 +7,9 @@ import { idempotencyKey, requireSameAsPath } from '#http/core/routes/input.ts'
 import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { keyHeader, pathField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { ApiKey } from '#node/shop/staff/api-key.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { isOrphaned, parseNewName, putKey } from './actions.ts'
 
 const role = z
@@ -70,9 +71,7 @@ function serializeApiKey(shop: AppContext, key: ApiKey): z.infer<typeof apiKeySc
 }
 
 function keyName(context: Context): string {
-  const name = parseStaffName(context.req.param('name'))
-  if (name === null) throw new SoukError('not-found', 'there is no such API key')
-  return name
+  return requireFound(parseStaffName(context.req.param('name')), 'there is no such API key')
 }
 
 /** The endpoints that list, create, update and revoke API keys. */
@@ -96,7 +95,7 @@ export const keyRoutes = [
     handler: async ({ shop, context, staff, body }) => {
       const name = parseNewName(context.req.param('name'))
       requireSameAsPath('name', name, body.name)
-      const until = body.ends === null ? null : new Date(body.ends).toISOString()
+      const until = body.ends === null ? null : toIsoTime(body.ends)
       const input = { name, role: body.role, ends: until }
       const { key, secret, isNew } = await putKey({ shop, staff }, input, {
         requestKey: idempotencyKey(context),

@@ -13,6 +13,7 @@ import { Editor } from '#http/core/ui/forms/editor.ts'
 import { section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
 import { getAdminLanguage, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { ApiKey, PutKeyResult } from '#node/shop/staff/api-key.ts'
 import { dayMs } from '#util/durations.ts'
@@ -30,7 +31,7 @@ function keyHref({ name }: Pick<ApiKey, 'name'>): string {
  * Returns the last day (UTC) on which the key is valid. For an expiry at midnight, that is the day before.
  */
 function lastValidDay(ends: string): string {
-  return new Date(Date.parse(ends) - 1).toISOString().slice(0, 10)
+  return toIsoTime(Date.parse(ends) - 1).slice(0, 10)
 }
 
 function dayText(iso: string): string {
@@ -128,7 +129,7 @@ const editor = new Editor({
     ),
     ends: input
       .day(t('Valid through'), { marker: t('(UTC). Leave empty for no expiration.') })
-      .convert((last) => new Date(Date.parse(last) + dayMs).toISOString(), lastValidDay)
+      .convert((last) => toIsoTime(Date.parse(last) + dayMs), lastValidDay)
       .optional(),
   }),
   save: ({ key, ...fields }, { shop, staff, stored }) => {

@@ -16,7 +16,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { Person } from '#node/shop/staff/person.ts'
 import { minuteMs } from '#util/durations.ts'
-import { ignoreExpected, SoukError } from '#util/errors.ts'
+import { ignoreExpected, SoukError, forbidden } from '#util/errors.ts'
 import { verifyPassword } from './actions.ts'
 import { actionForm, currentPassword, entryPage } from './forms.ts'
 import {
@@ -77,8 +77,7 @@ async function admit(request: AppRequest, person: Person, next: string | undefin
   const staff = { kind: 'person', id: person.id, name: person.name } as const
   if (people.needsReview() && person.role !== 'owner') {
     auth.accessLog.refused(request.context, staff)
-    throw new SoukError(
-      'forbidden',
+    throw forbidden(
       t('the shop was restored, and an owner must confirm the staff and the API keys before you can log in'),
     )
   }
@@ -202,10 +201,7 @@ export const loginPages = [
         )
       if (staff.kind === 'key' && shop.people.requiresPasskeys()) {
         shop.auth.accessLog.refused(context, staff)
-        throw new SoukError(
-          'forbidden',
-          t('This shop requires passkeys, so API keys work only with the API.'),
-        )
+        throw forbidden(t('This shop requires passkeys, so API keys work only with the API.'))
       }
       shop.auth.accessLog.loggedIn(context, staff, 'token')
       return await enter(request, shop.auth.staffSessions.issueForKey(staff), safeRedirectPath(next))

@@ -8,6 +8,7 @@ import { actorKinds, label, nouns, subjects, verbs } from '#http/shop/audit/labe
 import type { Person } from '#node/shop/staff/person.ts'
 import type { Audited } from '#util/audit.ts'
 import { indexBy } from '#util/lists.ts'
+import { truncate } from '#util/unicode.ts'
 import { send } from './links.ts'
 
 /**
@@ -44,7 +45,7 @@ export function notifyOwners(
     'If you didn’t expect this, open the admin now. Check the audit log, the staff, their sessions and the API keys.',
   )
   const shown = (lines.length > linesMax ? [...lines.slice(0, linesMax), '…'] : lines).map((line) =>
-    line.length > lineLengthMax ? `${line.slice(0, lineLengthMax).toWellFormed()}…` : line,
+    line.length > lineLengthMax ? `${truncate(line, lineLengthMax)}…` : line,
   )
   const content = {
     subject: t('Security notice for {shop}', values),

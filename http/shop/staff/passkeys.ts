@@ -16,7 +16,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Passkey, Person } from '#node/shop/staff/person.ts'
 import { minuteMs } from '#util/durations.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, notFound, conflict } from '#util/errors.ts'
 
 /** The script of `passkeyForm`. */
 export const passkeyScript = defineAsset('passkeys.js', import.meta.resolve('./passkeys.js'))
@@ -148,13 +148,9 @@ export async function addPasskey(
     return { id, publicKey, counter, rpId, name, createdAt: shop.people.now() }
   })
   return await shop.people.changeOwn(person, ({ passkeys, version }) => {
-    if (findHolder(shop, passkey.id) !== undefined)
-      throw new SoukError('conflict', t('this passkey was already added'))
+    if (findHolder(shop, passkey.id) !== undefined) throw conflict(t('this passkey was already added'))
     if (passkeys.length >= passkeysMax)
-      throw new SoukError(
-        'conflict',
-        t('you can have at most {count} passkeys; remove one first', { count: passkeysMax }),
-      )
+      throw conflict(t('you can have at most {count} passkeys; remove one first', { count: passkeysMax }))
     return { passkeys: [...passkeys, passkey], version: version + 1 }
   })
 }
@@ -240,7 +236,7 @@ export function toRequestOptions({ shop, context }: AppRequest, known: Person | 
  * the shop's host name, even if it is not a subdomain of that name.
  */
 export const relatedOriginsFile = publicFile('/.well-known/webauthn', { cost: costs.file }, (shop) => {
-  if (shop.hosts.adminUrl === null) throw new SoukError('not-found', 'there is no such file')
+  if (shop.hosts.adminUrl === null) throw notFound('there is no such file')
   return shop.responses.json({ origins: [shop.adminUrl] })
 })
 

@@ -25,7 +25,8 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { Person } from '#node/shop/staff/person.ts'
 import { hourMs } from '#util/durations.ts'
-import { SoukError } from '#util/errors.ts'
+import { forbidden, requireFound } from '#util/errors.ts'
+import { fromKeys } from '#util/objects.ts'
 import { hashNewPassword, parseNewName, verifyPassword } from './actions.ts'
 import { currentPassword, newPassword, personName, usernameField } from './forms.ts'
 import { enter, findSession } from './login.ts'
@@ -130,12 +131,11 @@ function action<Name extends keyof AllInputs>(
   { isSensitive = false } = {},
 ): Page {
   return adminPage('profile').post(`${path}/${name}`, { isSensitive }, async (request) => {
-    const visit = toOwnVisit(request)
-    if (visit === null) throw new SoukError('not-found', t('only people have a profile'))
+    const visit = requireFound(toOwnVisit(request), t('only people have a profile'))
     const { shop, context, loggedInAtMs } = visit
     const typed = await readForm(context)
     const all = getInputs(visit)
-    const inputs: Inputs = Object.fromEntries(names.map((key) => [key, all[key]]))
+    const inputs: Inputs = fromKeys(names, (key) => all[key])
     const values = parseInputs(inputs, typed)
     if (values instanceof Invalid) return { ...profileView(visit, '', typed, values.errors), status: 400 }
     const change = async (): Promise<Response> => {
@@ -172,7 +172,7 @@ export const profilePages = [
     'name',
     ['name'],
     async ({ name }, { shop, person, staff }) => {
-      if (!hasPermission(staff, 'system')) throw new SoukError('forbidden', 'only an owner may change a name')
+      if (!hasPermission(staff, 'system')) throw forbidden('only an owner may change a name')
       return await shop.people.changeOwn(person, () => ({ name: parseNewName(name) }))
     },
     { isSensitive: true },

@@ -18,7 +18,7 @@ import {
   type TrackedFilter,
   type StockConflict,
 } from '#node/shop/stock/stock.ts'
-import { hasErrorCode } from '#util/errors.ts'
+import { rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
 
@@ -172,6 +172,6 @@ export async function listStock(shop: AppContext, query: StockQuery): Promise<St
  * other error.
  */
 export function readConflicts(error: unknown): Map<VariantId, number | null> {
-  if (!hasErrorCode(error, 'precondition-failed')) throw error
+  rethrowUnless(error, 'precondition-failed')
   return new Map((error.data['conflicts'] as StockConflict[]).map((one) => [one.variant, one.quantity]))
 }

@@ -20,7 +20,7 @@ import {
   type StockChange,
   type StockItem,
 } from '#node/shop/stock/stock.ts'
-import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseSku, type Sku, type VariantId } from '#util/ids.ts'
@@ -136,7 +136,7 @@ async function findCurrent<Found>({ node }: AppContext, find: () => Found): Prom
   try {
     return find()
   } catch (error) {
-    if (!hasErrorCode(error, 'not-found')) throw error
+    rethrowUnless(error, 'not-found')
     await node.catalog.catchUp()
     return find()
   }

@@ -15,7 +15,7 @@ import { getUploader } from '#http/shop/images/uploads.ts'
 import { logoExtensions, logoFiles, type LogoField } from '#node/shop/theme/schema/brand.ts'
 import { listChangedPaymentTexts } from '#node/shop/theme/schema/payment-texts.ts'
 import { applyFields, type ThemeFields } from '#node/shop/theme/schema/theme.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { SoukError, isSoukError, conflict, forbidden } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { findImageNames, imageSizeBytesMax, imageWidths, parseImageUrl } from '#util/image.ts'
 import { withValues } from '#util/message.ts'
@@ -67,10 +67,7 @@ export async function exportTheme(visit: AdminVisit): Promise<Response> {
   let sizeBytes = 0
   for await (const { input } of listEntries(visit)) sizeBytes += Buffer.byteLength(input) + entrySizeBytes
   if (sizeBytes > archiveSizeBytesMax)
-    throw new SoukError(
-      'conflict',
-      'the theme would be too large to import; use fewer or smaller images in its sections',
-    )
+    throw conflict('the theme would be too large to import; use fewer or smaller images in its sections')
   const headers = { 'Content-Type': 'application/zip' }
   return visit.shop.responses.download(visit.context, 'theme.zip', streamZip(listEntries(visit)), headers)
 }
@@ -150,8 +147,7 @@ export async function importTheme(
   { dryRun = false, snippets: withSnippets = false }: ImportOptions,
 ): Promise<{ changes: string[]; warnings: string[] }> {
   const { shop, staff } = visit
-  if (withSnippets && !hasPermission(staff, 'system'))
-    throw new SoukError('forbidden', 'only an owner may import snippets')
+  if (withSnippets && !hasPermission(staff, 'system')) throw forbidden('only an owner may import snippets')
   if (withSnippets && !dryRun) requireFreshLogin(visit)
   const files = await unzip(bytes)
   // Skip SVG logos with a warning, and import the rest of the theme. The shop needs a PNG, and only the

@@ -8,7 +8,7 @@ import { sharedEndpoint } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { contentLinks } from '#http/shop/content/storefront.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { navigation } from './storefront/navigation.ts'
 
 const link = z.object({
@@ -58,8 +58,7 @@ export const storefrontRoutes = [
     summary: 'Get a content page',
     response: pageSummary.extend({ text: z.string().describe('Sanitized HTML') }),
     handler: ({ shop: { node, i18n }, params }) => {
-      const page = node.content.findPage(params['name'])
-      if (page === null) throw new SoukError('not-found', 'there is no such page')
+      const page = requireFound(node.content.findPage(params['name']), 'there is no such page')
       const text = html`${safeDescription(i18n.translate(page.text, 'page'))}` as HtmlEscapedString
       return { name: page.name, title: i18n.translate(page.title, 'page'), text: text.toString() }
     },

@@ -9,7 +9,7 @@ import {
   webhookNamePattern,
   webhookUrlLengthMax,
 } from '#node/shop/webhooks/webhook.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, notFound } from '#util/errors.ts'
 
 /** The request body that creates or updates a webhook. */
 export const webhookBody = requestObject('NewWebhook', {
@@ -47,7 +47,7 @@ export function webhookName(context: Context): string {
 
 /** Returns the `not-found` error for a webhook. */
 export function unknownWebhook(): SoukError {
-  return new SoukError('not-found', 'there is no such webhook')
+  return notFound('there is no such webhook')
 }
 
 /**

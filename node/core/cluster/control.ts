@@ -12,6 +12,8 @@ import {
   assert,
   ignoreNotFound,
   rethrowAfterSideEffect,
+  conflict,
+  requireFound,
 } from '#util/errors.ts'
 import type { MemberId, NodeName, Term } from '#util/ids.ts'
 import type { LogLevel } from '#util/log-level.ts'
@@ -197,8 +199,7 @@ export class ClusterControlService {
     try {
       await this.#options.rpc.request(id, logLevelRpc, { level }, { timeoutMs: logLevelTimeoutMs })
     } catch (error) {
-      if (isSoukError(error) && error.data['notSent'] === true)
-        throw new SoukError('conflict', `${node} can't be reached`)
+      if (isSoukError(error) && error.data['notSent'] === true) throw conflict(`${node} can't be reached`)
       throw error
     }
   }
@@ -223,8 +224,7 @@ export class ClusterControlService {
     const { clock, failureDetector } = this.#options
     const deadlineMs = clock.monotonicMs() + failureDetectionMs
     while (failureDetector.alive(id)) {
-      if (clock.monotonicMs() >= deadlineMs)
-        throw new SoukError('conflict', `${node} is alive; stop it first`)
+      if (clock.monotonicMs() >= deadlineMs) throw conflict(`${node} is alive; stop it first`)
       await pause(clock, pollIntervalMs)
     }
   }
@@ -332,8 +332,7 @@ export class ClusterControlService {
     // Fail with a retryable error, not `not-found`, while this node has no member list: the member may well
     // exist.
     if (this.#options.members.version() === 0) throw noPrimary('this node is not in a cluster yet')
-    const member = this.#options.members.byName(node)
-    if (member === null) throw new SoukError('not-found', `no member is called ${node}`)
+    const member = requireFound(this.#options.members.byName(node), `no member is called ${node}`)
     return member.id
   }
 
@@ -343,7 +342,7 @@ export class ClusterControlService {
       throw new SoukError('no-primary', 'not the primary', { notPrimary: true }, { retryAfterSeconds: 1 })
     if (to === selfId) return { primary: selfId, term: raftDriver.raft.term }
     if (raftDriver.config.voters.length < 2)
-      throw new SoukError('conflict', 'there is no other voter to transfer the primary role to')
+      throw conflict('there is no other voter to transfer the primary role to')
     const termBefore = raftDriver.raft.term
     const done = await withTimeout(clock, raftDriver.transfer(to), transferTimeoutMs, () =>
       noPrimary('the primary transfer timed out'),

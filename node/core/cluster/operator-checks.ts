@@ -5,7 +5,7 @@
 
 import { isMajority } from '#node/core/raft/quorum.ts'
 import type { RaftConfig } from '#node/core/raft/types.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, conflict } from '#util/errors.ts'
 import { formatList } from '#util/format-list.ts'
 import type { MemberId } from '#util/ids.ts'
 import type { MemberRecord } from './member.ts'
@@ -56,7 +56,7 @@ export function checkRetirement(situation: ClusterSituation, id: MemberId): void
     'and',
   )
   const message = `the cluster can’t do without the vote of ${leaving} now; start or remove ${names} first`
-  throw new SoukError('conflict', message)
+  throw conflict(message)
 }
 
 /**
@@ -76,6 +76,6 @@ export function checkDrain({ members }: ClusterSituation, id: MemberId): void {
  */
 export function checkTransfer({ members, voters }: ClusterSituation, id: MemberId): void {
   const { node, alive } = members.find((member) => member.id === id)!
-  if (!voters.includes(id)) throw new SoukError('conflict', `${node} is not a voter`)
-  if (!alive) throw new SoukError('conflict', `${node} is down; start it first`)
+  if (!voters.includes(id)) throw conflict(`${node} is not a voter`)
+  if (!alive) throw conflict(`${node} is down; start it first`)
 }

@@ -4,7 +4,7 @@ import type { RaftDriver } from '#node/core/log/driver.ts'
 import type { RpcRouter } from '#node/core/network/rpc.ts'
 import { isMajority } from '#node/core/raft/quorum.ts'
 import type { Environment } from '#util/environment.ts'
-import { SoukError, ignoreExpected, isSoukError } from '#util/errors.ts'
+import { ignoreExpected, isSoukError, forbidden, rethrowUnexpected } from '#util/errors.ts'
 import type { CommandId, MemberId, LogIndex } from '#util/ids.ts'
 import { every, noPrimary } from '#util/timing.ts'
 import { WeightController } from './capacity/weights.ts'
@@ -255,7 +255,7 @@ export class Reconciler {
     this.#isChanging = true
     work
       .catch((error: unknown) => {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         this.#options.logger.debug({ what, reason: error.message }, 'could not change the voters; retrying')
       })
       .finally(() => {
@@ -293,7 +293,7 @@ export class Reconciler {
     const { config } = this.#options.raftDriver
     if (!this.#options.raftDriver.isPrimary()) throw noPrimary('only the primary sends full snapshots')
     if (!config.voters.includes(from) && !config.learners.includes(from))
-      throw new SoukError('forbidden', 'only voters and learners get full snapshots')
+      throw forbidden('only voters and learners get full snapshots')
     this.#sendSnapshot(from)
     return {}
   }

@@ -3,7 +3,7 @@ import type { ClusterClock } from '#node/core/log/cluster-clock.ts'
 import { isTooOld, type ReleaseLevels } from '#node/core/log/feature-level.ts'
 import { dayMs } from '#util/durations.ts'
 import type { Environment } from '#util/environment.ts'
-import { SoukError, ignoreExpected } from '#util/errors.ts'
+import { ignoreExpected, conflict } from '#util/errors.ts'
 import { formatList } from '#util/format-list.ts'
 import { seePage } from '#util/pages.ts'
 import { every, noPrimary } from '#util/timing.ts'
@@ -77,7 +77,7 @@ export class UpgradeService {
       `the shop is at feature level ${clusterLevel!.level}, so Souk ${release} can't run beside the older ` +
       'release of another node. Go back to that release on this host, or stop all nodes before you upgrade ' +
       `them. ${seePage('troubles/upgrade-failed')}`
-    fatal(new SoukError('conflict', advice))
+    fatal(conflict(advice))
   }
 
   /** Returns what a cluster that is too old for this release waits for, or null if it is not too old. */

@@ -1,5 +1,6 @@
 import type { RequestOf, ResponseOf } from '#node/core/network/messages.ts'
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
 import type { AssignmentStore } from './assignments.ts'
 import type { HomeContext } from './context.ts'
@@ -168,8 +169,7 @@ export class Appointments {
     const { user, assignment, isNew = false } = request
     const { draining, selfId, members, metrics } = this.#context
     const homes = this.#homes
-    if (assignment.home !== selfId)
-      throw new SoukError('invalid-request', 'the assignment names another home server')
+    if (assignment.home !== selfId) throw invalidRequest('the assignment names another home server')
     if (!homes.isInSet(user)) {
       throw new SoukError('conflict', 'this node is not in the user’s server set', {
         membersVersion: members.version(),

@@ -1,6 +1,6 @@
 import { completeHandOff } from '#node/core/cluster/commands.ts'
 import type { PlacementVersions } from '#node/core/cluster/failure-detector.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import type { LogIndex } from '#util/ids.ts'
 import type { AssignmentStore } from './assignments.ts'
 import type { HomeContext } from './context.ts'
@@ -94,7 +94,7 @@ export class HandOffTracker {
     log
       .submit(completeHandOff, { version })
       .catch((error: unknown) => {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         logger.debug({ code: error.code }, 'could not drop earlier placements; retrying')
       })
       .finally(() => {

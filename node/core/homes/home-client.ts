@@ -1,5 +1,5 @@
 import type { Rpc } from '#node/core/network/messages.ts'
-import { SoukError, isSoukError, type ErrorCode } from '#util/errors.ts'
+import { SoukError, rethrowUnexpected, type ErrorCode } from '#util/errors.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
 import { pause } from '#util/timing.ts'
 import type { HomeContext } from './context.ts'
@@ -119,7 +119,7 @@ export class HomeClient {
         if (guess !== null) this.#homes.hints.confirm(user, guess)
         return response as Response
       } catch (error) {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         await this.#handleFailure(home, state, error)
         // If the member was tried only because of a hint and replied that it is not the home server, don't
         // count that as a failure. The member may still be appointed as the home server.
@@ -149,7 +149,7 @@ export class HomeClient {
     try {
       return (await this.#homes.find(state.request.user, options)).home
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       // If no member is left to try and an earlier one reported `disk-full` or `behind`, fail with that error
       // now instead of retrying.
       if (state.reason !== null) throw this.#finalError(state, state.reason)

@@ -1,4 +1,4 @@
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
 import { repeatingTask } from '#util/timing.ts'
 import type { HomeContext } from './context.ts'
@@ -165,7 +165,7 @@ export class Rebalancer {
     try {
       if (!(await this.#homes.data.transfer(user, target))) return
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       return this.#homes.lookup.recordFailure('transfer', target, error)
     }
     const now = this.#homes.assignment(user)

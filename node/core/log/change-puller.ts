@@ -1,6 +1,6 @@
 import type { CancelTimer } from '#util/clock.ts'
 import type { Environment } from '#util/environment.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import type { LogIndex, MemberId } from '#util/ids.ts'
 import { LagTracker } from '#util/lag.ts'
 import { yieldToEventLoop } from '#util/timing.ts'
@@ -161,7 +161,7 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
         const page = await this.#source.fetchPage(member, afterIndex, pullOptions)
         if (page.throughIndex > afterIndex) return page
       } catch (error) {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         this.#context.metrics.add('peer_requests_failed_total')
         const { kind } = this.#source
         this.#context.logger.debug({ kind, member, code: error.code }, 'failed to pull changes from a peer')

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
 import { Emitter } from '#util/emitter.ts'
-import { ignoreExpected, SoukError, isSoukError } from '#util/errors.ts'
+import { ignoreExpected, SoukError, isSoukError, conflict } from '#util/errors.ts'
 import { compiled } from '#util/id-schemas.ts'
 import { randomCommandId, type CommandId, type LogIndex, type MemberId, type Term } from '#util/ids.ts'
 import { findMissingField } from '#util/json.ts'
@@ -108,10 +108,7 @@ export class LogClient {
       const body = options.checks.parse(proposal.body)
       const field = findMissingField(proposal.body, body)
       if (field === null) return await this.proposeLocally({ ...proposal, body }, timeoutMs)
-      throw new SoukError(
-        'conflict',
-        `${field} of ${body.kind} is not available until the primary is upgraded`,
-      )
+      throw conflict(`${field} of ${body.kind} is not available until the primary is upgraded`)
     })
   }
 

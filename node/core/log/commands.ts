@@ -2,7 +2,7 @@ import type { z } from 'zod'
 import type { Raft } from '#node/core/raft/raft.ts'
 import type { Actor } from '#util/actor.ts'
 import type { Describe } from '#util/audit.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, conflict } from '#util/errors.ts'
 import type { CommandId, LogIndex, Term } from '#util/ids.ts'
 import type { Calendar } from './calendar.ts'
 import type { ApplyOutcome, CommandResult, Effect } from './outcome.ts'
@@ -13,7 +13,7 @@ export type CommandBody = { readonly kind: string }
 
 /** Returns the error for a command or query above the cluster's feature level. */
 export function unsupported({ kind }: { readonly kind: string }): SoukError {
-  return new SoukError('conflict', `${kind} is not available until the upgrade is finalized`)
+  return conflict(`${kind} is not available until the upgrade is finalized`)
 }
 
 /** A request to change the state. Only the primary runs it, and the log carries the rows that it wrote. */

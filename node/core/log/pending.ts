@@ -1,5 +1,5 @@
 import type { RaftEffects, RejectionReason } from '#node/core/raft/types.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, conflict } from '#util/errors.ts'
 import type { LogIndex, Term } from '#util/ids.ts'
 import { outcomeUnknown, overloaded, noPrimary } from '#util/timing.ts'
 
@@ -100,7 +100,7 @@ function toSoukError(reason: RejectionReason): SoukError {
       return overloaded('too many commands are in flight')
     case 'change-pending':
     case 'invalid-change':
-      return new SoukError('conflict', `the voters can't be changed now: ${reason}`)
+      return conflict(`the voters can't be changed now: ${reason}`)
     case 'not-primary':
     case 'transferring':
       return noPrimary('this node is not the primary')

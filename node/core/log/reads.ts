@@ -3,6 +3,7 @@ import type { RpcRouter } from '#node/core/network/rpc.ts'
 import type { Actor } from '#util/actor.ts'
 import type { Environment } from '#util/environment.ts'
 import { SoukError, assert } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { LogIndex, MemberId, Term } from '#util/ids.ts'
 import { Watermark, noPrimary, withTimeout } from '#util/timing.ts'
 import type { ClusterClock } from './cluster-clock.ts'
@@ -337,5 +338,5 @@ function notServed(lastError: SoukError | null): SoukError {
 }
 
 function invalidQuery(kind: string): SoukError {
-  return new SoukError('invalid-request', `not a valid query: ${kind}`)
+  return invalidRequest(`not a valid query: ${kind}`)
 }

@@ -6,8 +6,9 @@ import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import type { Clock } from '#util/clock.ts'
 import { Semaphore } from '#util/concurrency.ts'
-import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { MemberId } from '#util/ids.ts'
+import { unique } from '#util/lists.ts'
 
 /** A host name or IP address, and a port. */
 export type Address = { readonly host: string; readonly port: number }
@@ -27,7 +28,7 @@ export function parseAddress(text: string): Address {
   const isValidHost =
     isIPv4(host) || isIPv6(host) || (!bracketed.startsWith('[') && hostNamePattern.test(host))
   if (!isValidHost || !(port <= 65_535))
-    throw new SoukError('invalid-request', `not an address host:port: ${text.slice(0, 300)}`)
+    throw invalidRequest(`not an address host:port: ${text.slice(0, 300)}`)
   return { host, port }
 }
 
@@ -106,7 +107,7 @@ export class DnsResolver {
         .map(({ address }) => address)
       // Drop link-local IPv6 addresses, which can't be dialed without a zone id. On macOS, `localhost` has
       // one.
-      return [...new Set(addresses)].filter((address) => !address.startsWith('fe80:'))
+      return unique(addresses).filter((address) => !address.startsWith('fe80:'))
     } catch {
       return []
     }

@@ -7,7 +7,7 @@
 import { z } from 'zod'
 import { describeOldRelease } from '#node/core/sqlite/format.ts'
 import type { Emitter } from '#util/emitter.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict, forbidden } from '#util/errors.ts'
 import { generationsSchema } from '#util/generations.ts'
 import { clusterIdSchema, incarnationIdSchema, text } from '#util/id-schemas.ts'
 import type { ClusterId, MemberId } from '#util/ids.ts'
@@ -144,17 +144,14 @@ export function makeProof(
  */
 export function checkProof(signer: ProofSigner, proof: Proof, from: MemberId, to: MemberId): void {
   const { protocol: newest, oldestProtocol: oldest } = proof
-  if (newest < firstSupportedProtocol)
-    throw new SoukError('conflict', `the peer is refused: ${describeOldRelease()}`)
+  if (newest < firstSupportedProtocol) throw conflict(`the peer is refused: ${describeOldRelease()}`)
   if (newest < peerProtocol.oldest || oldest > peerProtocol.newest)
-    throw new SoukError(
-      'conflict',
+    throw conflict(
       `the peer speaks ${formatVersions({ oldest, newest })} of the peer protocol and this node ` +
         `${formatVersions(peerProtocol)}. ${seePage('troubles/upgrade-failed')}`,
     )
   if (!signer.verify('hello', payload(from, to, { oldest, newest }), proof.signatures))
-    throw new SoukError(
-      'forbidden',
+    throw forbidden(
       "the peer does not hold this cluster's secret; the secret files of two nodes must have a key in common",
     )
 }
@@ -165,8 +162,7 @@ export function checkProof(signer: ProofSigner, proof: Proof, from: MemberId, to
  */
 export function checkCluster(hello: Hello, ownCluster: ClusterId | null): void {
   if (ownCluster === null || hello.clusterId === null || hello.clusterId === ownCluster) return
-  throw new SoukError(
-    'forbidden',
+  throw forbidden(
     `the peer belongs to cluster ${hello.clusterId} and this node to cluster ${ownCluster}; ` +
       "a node can't be moved between clusters, empty its data directory to let it join another",
   )

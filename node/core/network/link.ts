@@ -1,6 +1,7 @@
 import type { RaftMessage } from '#node/core/raft/types.ts'
 import type { Clock, Logger } from '#util/clock.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { SoukError, isSoukError, rethrowUnexpected } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import { formatMessage } from '#util/message.ts'
 import type { ThrottledLog } from '#util/throttled-log.ts'
@@ -139,7 +140,7 @@ export class Link<Connection extends Peer = Peer> {
       if (proof !== null) this.#host.acceptProof(this.peer, proof)
       this.sendProof()
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       // The peer's last proof used only keys that were removed. Reject it with `unauthorized`, which does not
       // count as a permanent failure. The peer's proof with the new keys may already be in flight, so the
       // next connection may succeed.
@@ -196,10 +197,10 @@ export class Link<Connection extends Peer = Peer> {
 
   #onMalformed({ reason, requestId }: Extract<ParsedFrame, { ok: false }>): void {
     if (this.#peerHello === null)
-      return this.#reject(new SoukError('invalid-request', `neither a proof nor a hello: ${reason}`))
+      return this.#reject(invalidRequest(`neither a proof nor a hello: ${reason}`))
     const data = { peer: this.peer, lane: this.lane, reason }
     this.#host.throttled.log('warn', data, 'a peer sent a malformed frame; it is dropped')
-    if (requestId !== null) this.#respondWithError(requestId, new SoukError('invalid-request', reason))
+    if (requestId !== null) this.#respondWithError(requestId, invalidRequest(reason))
   }
 
   #handle(frame: Frame): void {
@@ -246,7 +247,7 @@ export class Link<Connection extends Peer = Peer> {
       check()
       return true
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       this.#reject(error)
       return false
     }

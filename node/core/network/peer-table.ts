@@ -1,6 +1,7 @@
 import type { RaftMessage } from '#node/core/raft/types.ts'
 import type { Clock, Logger } from '#util/clock.ts'
-import { SoukError, assert, type ErrorCode } from '#util/errors.ts'
+import { SoukError, assert, forbidden, type ErrorCode } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { compiled } from '#util/id-schemas.ts'
 import type { MemberId } from '#util/ids.ts'
 import { ThrottledLog } from '#util/throttled-log.ts'
@@ -344,7 +345,7 @@ export class PeerTable implements LinkHost<PeerConnection> {
     const schemas = Object.hasOwn(handlers.protocol.rpcs, kind) ? handlers.protocol.rpcs[kind] : undefined
     if (schemas === undefined) throw this.#invalidRequest(from, 'unknown request kind')
     if (!isSameCluster && schemas.openTo !== 'new-nodes')
-      throw new SoukError('forbidden', 'a node without a cluster may only send join and bootstrap requests')
+      throw forbidden('a node without a cluster may only send join and bootstrap requests')
     const body = compiled(schemas.request).safeParse(request)
     if (!body.success) throw this.#invalidRequest(from, `${kind}: ${formatIssues(body.error)}`)
     return await handlers.request(from, kind, body.data)
@@ -352,7 +353,7 @@ export class PeerTable implements LinkHost<PeerConnection> {
 
   #invalidRequest(peer: MemberId, reason: string): SoukError {
     this.throttled.log('warn', { peer, reason }, 'a peer sent a malformed request; it is refused')
-    return new SoukError('invalid-request', reason)
+    return invalidRequest(reason)
   }
 
   /**

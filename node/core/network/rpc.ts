@@ -1,6 +1,6 @@
 import type { Logger } from '#util/clock.ts'
 import { Emitter } from '#util/emitter.ts'
-import { assert, isSoukError } from '#util/errors.ts'
+import { assert, rethrowUnexpected } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import type { GossipVerdict, Protocol, Rpc, Topic } from './messages.ts'
 import type { PeerInfo, RequestOptions, Transport } from './port.ts'
@@ -47,7 +47,7 @@ export class RpcRouter {
     try {
       return await this.request(to, rpc, request, options)
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       this.#logger.debug({ member: to, kind: rpc.kind, reason: error.message }, 'an RPC failed')
       return null
     }

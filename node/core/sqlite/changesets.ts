@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { SoukError, assert } from '#util/errors.ts'
+import { SoukError, assert, conflict } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
 import type { Connection, RowKey, Value } from './connection.ts'
 import type { TableSchema, TableSchemas } from './migrations.ts'
@@ -286,5 +286,5 @@ export class Changesets {
 }
 
 function notAtLevel(table: string): SoukError {
-  return new SoukError('conflict', `this change of ${table} is not available until the upgrade is finalized`)
+  return conflict(`this change of ${table} is not available until the upgrade is finalized`)
 }

@@ -4,7 +4,7 @@
  */
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
-import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { seePage } from '#util/pages.ts'
 
 /**
@@ -54,7 +54,7 @@ export function findFormatRefusal(version: number): string | null {
  */
 export function checkBackupVersion(version: number): void {
   const refusal = findFormatRefusal(version)
-  if (refusal !== null) throw new SoukError('invalid-request', `this backup can't be restored: ${refusal}`)
+  if (refusal !== null) throw invalidRequest(`this backup can't be restored: ${refusal}`)
 }
 
 /**

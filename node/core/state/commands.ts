@@ -11,13 +11,14 @@ import { isTooOld, type ReleaseLevels } from '#node/core/log/feature-level.ts'
 import type { CommandResult } from '#node/core/log/outcome.ts'
 import type { LogRows } from '#node/core/log/rows.ts'
 import { SoukError, assert, isStorageFailure } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { compiled } from '#util/id-schemas.ts'
 import { getIssueMessage, nested, withValues, type Message } from '#util/message.ts'
 import { noPrimary } from '#util/timing.ts'
 
 function invalidCommand(path: readonly PropertyKey[], reason: Message): SoukError {
   const values = { path: ['body', ...path].join('.'), reason: nested(reason) }
-  return new SoukError('invalid-request', withValues('not a valid command: {path}: {reason}', values))
+  return invalidRequest(withValues('not a valid command: {path}: {reason}', values))
 }
 
 /** All commands of an application, by kind. */

@@ -3,7 +3,7 @@
 import type { Migration, TableSchemas } from '#node/core/sqlite/migrations.ts'
 import { openMemory, type Schema } from '#node/core/sqlite/open.ts'
 import { assert } from '#util/errors.ts'
-import { mapValues, type ByName } from '#util/objects.ts'
+import { mapValues, fromKeys, type ByName } from '#util/objects.ts'
 import { readTableSchemas } from './table-schemas.ts'
 
 /**
@@ -101,7 +101,7 @@ function merge<Value>(
 }
 
 function toSet(names: readonly string[] = []): Declarations<true> {
-  return Object.fromEntries(names.map((name) => [name, true]))
+  return fromKeys(names, () => true)
 }
 
 function normalize(declarations: Declarations<Scope | Declaration>): Declarations {

@@ -4,7 +4,7 @@ import { outcomes } from '#node/shop/mail/classify.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { normalizeEmail } from '#util/email.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { every } from '#util/timing.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
@@ -181,7 +181,7 @@ export class AlertService {
       await settings.update(alertTestSetting, () => test)
       return true
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       logger.warn({ reason: error.message }, 'a test alert was sent, but not recorded')
       return false
     }

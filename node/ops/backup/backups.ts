@@ -10,7 +10,7 @@ import type { ImageService } from '#node/shop/images/images.ts'
 import type { ImageMaintenance } from '#node/shop/images/maintenance.ts'
 import type { ImageSync } from '#node/shop/images/sync.ts'
 import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
-import { hasErrorCode, SoukError, isSoukError } from '#util/errors.ts'
+import { hasErrorCode, SoukError, rethrowUnexpected } from '#util/errors.ts'
 import { emptySchema } from '#util/id-schemas.ts'
 import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
@@ -220,7 +220,7 @@ export class BackupService {
       try {
         return { voter, ...(await this.#openAt(voter, index)) }
       } catch (error) {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         logger.warn(
           { voter, reason: error.message },
           'failed to open a backup snapshot; trying the next voter',

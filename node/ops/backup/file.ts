@@ -13,6 +13,7 @@ import { z } from 'zod'
 import { formerMemberSchema } from '#node/core/cluster/timelines/timelines-table.ts'
 import { checkBackupVersion, formatVersion } from '#node/core/sqlite/format.ts'
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { clusterIdSchema, nodeNameSchema, nonNegativeInt } from '#util/id-schemas.ts'
 import { asBuffer } from '#util/streams.ts'
 import { cartCopySchema, shopContentsSchema, type CartCopy } from './messages.ts'
@@ -97,7 +98,7 @@ export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<
 }
 
 function corruptBackup(reason: string): SoukError {
-  return new SoukError('invalid-request', `this is not a valid backup: ${reason}`)
+  return invalidRequest(`this is not a valid backup: ${reason}`)
 }
 
 /**

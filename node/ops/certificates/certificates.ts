@@ -3,7 +3,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { Semaphore } from '#util/concurrency.ts'
 import { dayMs } from '#util/durations.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import type { Collector } from '#util/metrics.ts'
 import type { Certificate, HttpsPorts } from './port.ts'
 import { Renewer } from './renewer.ts'
@@ -71,10 +71,7 @@ export class CertificateService {
   async replace(): Promise<number> {
     const { settings, clusterTime } = this.#options
     if (this.#renewers.size === 0)
-      throw new SoukError(
-        'conflict',
-        'this node orders no certificates; replace --tls-cert-file, or your proxy’s',
-      )
+      throw conflict('this node orders no certificates; replace --tls-cert-file, or your proxy’s')
     const withdrawnAtMs = clusterTime.calendarMs()
     await settings.update(acmeSetting, ({ entries }) => ({
       account: null,

@@ -3,8 +3,9 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { Semaphore } from '#util/concurrency.ts'
 import { formatDuration } from '#util/durations.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { repeatingTask } from '#util/timing.ts'
+import { truncate } from '#util/unicode.ts'
 import { PrivateKeys } from './keys.ts'
 import {
   orderTimeoutMs,
@@ -87,7 +88,7 @@ export class Renewer {
   start(): void {
     const poll = () =>
       this.#poll().catch((error: unknown) => {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         this.#options.logger.debug({ reason: error.message }, 'the ACME state was not stored; retrying')
       })
     repeatingTask(this.#options, pollIntervalMs, poll, 'the renewal of the certificate failed unexpectedly')
@@ -286,9 +287,7 @@ export class Renewer {
     if (clock.isStopped) return
     if ('error' in outcome) {
       this.#pollsToYield = pollsToYield
-      const error = outcome.error
-        .slice(0, errorLengthMax)
-        .toWellFormed()
+      const error = truncate(outcome.error, errorLengthMax)
         .replace(/\p{Cc}+/gu, ' ')
         .replace(/\.$/, '')
       metrics.add('certificate_orders_failed_total')

@@ -1,10 +1,10 @@
 import type { ReceiverResponse } from '#node/shop/events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '#node/shop/events/delivery/dispatcher.ts'
 import { retryWindowMs } from '#node/shop/events/delivery/queue.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { formatList } from '#util/format-list.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { ThrottledLog } from '#util/throttled-log.ts'
 import { every, repeatingTask } from '#util/timing.ts'
@@ -95,7 +95,7 @@ export class ExtensionService {
       const failing = states.filter((state) => state.failing !== undefined)
       if (failing.length > 0) {
         const nodes = failing.map(({ node }) => node).sort()
-        const parts = formatList([...new Set(failing.map((state) => state.failing!))].sort(), 'and')
+        const parts = formatList(unique(failing.map((state) => state.failing!)).sort(), 'and')
         issues.push({
           kind: 'extension-failing',
           nodes,
@@ -159,7 +159,7 @@ export class ExtensionService {
       for (const extension of extensions.loaded) await this.#subscribe(extension)
       await this.#deleteAbandoned()
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       const message = 'could not update the subscriptions of extensions; trying again'
       this.#log.log('warn', { reason: error.message }, message)
     }
@@ -177,7 +177,7 @@ export class ExtensionService {
     const created = { types: [], run: { id: random.bytes(8).toHex(), after } }
     await records.write((batch) => {
       const { types, run } = find() ?? created
-      batch.put(subscriptions, { name, types: [...new Set([...types, ...eventTypes])].sort(), run })
+      batch.put(subscriptions, { name, types: unique([...types, ...eventTypes]).sort(), run })
     })
   }
 

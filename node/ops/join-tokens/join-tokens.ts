@@ -2,8 +2,9 @@ import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
-import { SoukError } from '#util/errors.ts'
+import { forbidden } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
+import { unique } from '#util/lists.ts'
 
 const tokensMax = 100
 const addressesMax = 50
@@ -90,7 +91,7 @@ export class JoinTokenService {
   async redeem(id: string, address: string): Promise<void> {
     await this.#records.write((batch) => {
       const used = findToken(this.list(), id)
-      const usedBy = [...new Set([...used.usedBy, address])].slice(0, addressesMax)
+      const usedBy = unique([...used.usedBy, address]).slice(0, addressesMax)
       batch.put(joinTokenRecords, { ...used, usedBy })
     })
   }
@@ -112,6 +113,6 @@ export class JoinTokenService {
 
 function findToken(tokens: readonly JoinTokenRecord[], id: string): JoinTokenRecord {
   const found = tokens.find((token) => token.id === id)
-  if (found === undefined) throw new SoukError('forbidden', 'the join token has expired or was revoked')
+  if (found === undefined) throw forbidden('the join token has expired or was revoked')
   return found
 }

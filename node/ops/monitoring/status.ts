@@ -10,7 +10,7 @@ import type { BackupDamage } from '#node/ops/backup/damage.ts'
 import type { CertificateService } from '#node/ops/certificates/certificates.ts'
 import { cartsHeartbeat } from '#node/shop/carts/messages.ts'
 import type { OrderTable } from '#node/shop/orders/orders-table.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import type { MemberId, NodeName } from '#util/ids.ts'
 import type { Trouble } from '#util/troubles.ts'
 import { computeFaultTolerance } from './fault-tolerance.ts'
@@ -98,8 +98,7 @@ export class StatusReporter {
    * @throws `not-found`
    */
   member(node: NodeName) {
-    const member = this.#options.members.byName(node)
-    if (member === null) throw new SoukError('not-found', `${node} is no longer a member`)
+    const member = requireFound(this.#options.members.byName(node), `${node} is no longer a member`)
     return this.#describe(member)
   }
 

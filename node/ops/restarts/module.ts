@@ -7,7 +7,7 @@ import type { CoreRows } from '#node/core/state/rows.ts'
 import type { HealthIssue } from '#node/ops/monitoring/health.ts'
 import { monitoringModule } from '#node/ops/monitoring/module.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, conflict } from '#util/errors.ts'
 import { idSchema } from '#util/id-schemas.ts'
 import { parseNodeName, type NodeName } from '#util/ids.ts'
 
@@ -62,9 +62,9 @@ function checkDispensable({ node, members, condition }: ClusterView, acceptsDown
   const issue =
     condition.troubles.find(({ kind }) => condition.state === 'waiting' || redundancyIssues.has(kind)) ??
     members.flatMap((member) => (member.node === node ? [] : member.troubles))[0]
-  if (issue !== undefined) throw new SoukError('conflict', issue.sentence)
+  if (issue !== undefined) throw conflict(issue.sentence)
   const unseen = members.find(({ alive }) => !alive)
-  if (unseen !== undefined) throw new SoukError('conflict', `${unseen.node} has not responded yet.`)
+  if (unseen !== undefined) throw conflict(`${unseen.node} has not responded yet.`)
   const voters = members.filter(({ voter }) => voter)
   if (acceptsDowntime || voters.filter((voter) => voter.node !== node).length >= quorumSize(voters.length))
     return

@@ -5,7 +5,17 @@ import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { CartService } from '#node/shop/carts/carts.ts'
 import { isExpiredGuest } from '#node/shop/carts/guest-expiry.ts'
 import type { CancelTimer } from '#util/clock.ts'
-import { hasErrorCode, rethrowAfterSideEffect, SoukError, assert, isSoukError } from '#util/errors.ts'
+import {
+  hasErrorCode,
+  rethrowAfterSideEffect,
+  SoukError,
+  assert,
+  isSoukError,
+  forbidden,
+  rethrowUnexpected,
+  rethrowUnless,
+} from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import {
   createAccountId,
   createGuestId,
@@ -158,7 +168,7 @@ export class UserService {
     try {
       return await this.logIn(input)
     } catch (error) {
-      if (!hasErrorCode(error, 'unauthorized')) throw error
+      rethrowUnless(error, 'unauthorized')
     }
     await this.#create(account, this.#context.log.freshCommandId())
     return await this.#completeLogin(account, input.guest)
@@ -177,7 +187,7 @@ export class UserService {
     }
     // Validate before proposing: voters can't apply a log entry that does not parse.
     if (!accountRecordSchema.safeParse(account).success)
-      throw new SoukError('invalid-request', 'not a valid e-mail address or name')
+      throw invalidRequest('not a valid e-mail address or name')
     return account
   }
 
@@ -244,7 +254,7 @@ export class UserService {
       // lagging.
       return found === null ? { id: user, kind: 'account' } : toUserInfo(found)
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       logger.debug({ code: error.code }, 'no voter returned a profile')
       return { id: user, kind: 'account' }
     }
@@ -269,7 +279,7 @@ export class UserService {
   async changeEmail(user: UserId, change: Omit<Credentials, 'guest'>, locale?: string): Promise<LogIndex> {
     const email = cleanEmail(change.email)
     if (!accountRecordSchema.shape.email.safeParse(email).success)
-      throw new SoukError('invalid-request', 'not a valid e-mail address')
+      throw invalidRequest('not a valid e-mail address')
     const { passwordHash: previousHash } = await this.verifyPassword(user, change.password)
     return await this.endSessions(setEmail, { user, previousHash, email, locale })
   }
@@ -306,7 +316,7 @@ export class UserService {
       await this.endSessions(resetPassword, { ...link, passwordHash, successor })
     } catch (error) {
       // A second copy of the request may have used the link while this one was hashing.
-      if (!hasErrorCode(error, 'forbidden')) throw error
+      rethrowUnless(error, 'forbidden')
       return await this.#resetAgain(await this.#accountOrSuccessor(link.user), password, guest)
     }
     try {
@@ -320,7 +330,7 @@ export class UserService {
   async #resetAgain(account: AccountRecord, password: string, guest: UserId | undefined) {
     if (await this.#context.hasher.verify(password, account.passwordHash || null))
       return await this.#completeLogin(account, guest)
-    throw new SoukError('forbidden', 'this link has already been used')
+    throw forbidden('this link has already been used')
   }
 
   /**
@@ -368,10 +378,10 @@ export class UserService {
    * changed since.
    */
   async verifyPassword(user: UserId, password: string): Promise<AccountRecord> {
-    if (isGuest(user)) throw new SoukError('forbidden', 'a guest has no account')
+    if (isGuest(user)) throw forbidden('a guest has no account')
     const account = await this.#accountById(user)
     if (!(await this.#context.hasher.verify(password, account.passwordHash)))
-      throw new SoukError('forbidden', 'the current password is wrong')
+      throw forbidden('the current password is wrong')
     return account
   }
 
@@ -392,7 +402,7 @@ export class UserService {
       const merged = this.#carts.mergeGuest(guest, account)
       await Promise.all([merged, log.submit(linkGuest, { guest, account })])
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       if (attempt >= mergeAttemptsMax || this.#mergeTimers.size >= pendingMergesMax) {
         logger.warn(
           { code: error.code, reason: error.message },

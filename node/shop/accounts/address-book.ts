@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { query } from '#node/core/module.ts'
-import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { userIdSchema } from '#util/id-schemas.ts'
 import { isGuest, type UserId } from '#util/ids.ts'
 import { addressesMax, savedAddressSchema, type SavedAddress } from './account.ts'
@@ -38,7 +38,7 @@ export class AddressBook {
   async save(user: UserId, address: SavedAddress): Promise<void> {
     const parsed = savedAddressSchema.safeParse(address)
     // Validate before proposing: voters can't apply a log entry that does not parse.
-    if (!parsed.success) throw new SoukError('invalid-request', 'not a valid address')
+    if (!parsed.success) throw invalidRequest('not a valid address')
     await this.#context.log.submit(saveAddress, { user, address: parsed.data })
   }
 

@@ -1,4 +1,5 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
+import { unique } from '#util/lists.ts'
 import { getNoun, measureTail, readEntry, toSearchText } from './audit-rows.ts'
 import type { AuditEntry } from './entry.ts'
 
@@ -47,7 +48,7 @@ export class AuditTable {
       text += `${toSearchText(entry)}\n`
     }
     const times = entries.map(({ at }) => at).sort()
-    const words = [...new Set(text.split(/\s+/))].join(' ')
+    const words = unique(text.split(/\s+/)).join(' ')
     this.#connection.run(
       `INSERT INTO audit_ranges (last_id, first_id, earliest_at, latest_at, nouns, words)
         VALUES (?, ?, ?, ?, ?, ?)`,
@@ -55,7 +56,7 @@ export class AuditTable {
       first,
       times[0]!,
       times.at(-1)!,
-      [...new Set(entries.map(getNoun))].join(' '),
+      unique(entries.map(getNoun)).join(' '),
       words.length > wordsLengthMax ? null : words,
     )
   }

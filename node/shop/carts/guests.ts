@@ -3,7 +3,8 @@ import type { CartLine } from '#crdt/types.ts'
 import { noHome } from '#node/core/homes/retry-policy.ts'
 import type { RequestOf, ResponseOf } from '#node/core/network/messages.ts'
 import { batches } from '#util/batches.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { isSoukError, rethrowUnexpected } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { isGuest, type MemberId, type UserId } from '#util/ids.ts'
 import { TimeSlice, repeatingTask } from '#util/timing.ts'
 import type { CartContext } from './carts-table.ts'
@@ -191,7 +192,7 @@ export class GuestMerger {
     try {
       return await merge()
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       this.#context.logger.debug({ code: error.code }, 'failed to merge a guest cart; retrying')
       return null
     }
@@ -221,7 +222,7 @@ export class GuestMerger {
    */
   async #handleMerge({ guest, account, copy }: MergeRequest): Promise<MergeResponse> {
     if (!isGuest(guest) || isGuest(account))
-      throw new SoukError('invalid-request', 'only a guest’s cart merges into an account’s')
+      throw invalidRequest('only a guest’s cart merges into an account’s')
     if (this.#context.homes.isHome(account)) {
       if (copy !== undefined)
         return { bytes: null, isReplicated: await this.#mergeState(account, Buffer.from(copy, 'base64')) }

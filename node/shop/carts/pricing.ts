@@ -2,7 +2,7 @@ import { hash as hashOnce } from 'node:crypto'
 import { compareLines } from '#crdt/lines.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { convertItemPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, notFound } from '#util/errors.ts'
 import type { VariantId, Sku } from '#util/ids.ts'
 import { ascending, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
@@ -171,8 +171,7 @@ export function sortBySku<Line extends { readonly sku: Sku | null }>(lines: read
  * @throws `not-found`, `not-for-sale`
  */
 export function checkForSale(variant: VariantId, info: VariantInfo | null): void {
-  if (info === null)
-    throw new SoukError('not-found', withValues('no variant has the id {id}', { id: variant }))
+  if (info === null) throw notFound(withValues('no variant has the id {id}', { id: variant }))
   if (info.status === 'active') return
   throw new SoukError('not-for-sale', `${info.title} is not for sale`, {
     changes: [{ variant, sku: info.sku, old: info.price, new: null }],

@@ -7,8 +7,9 @@ import type { CartDocument } from '#crdt/cart.ts'
 import { toLineId, type LineKey } from '#crdt/lines.ts'
 import type { CartEdit, RequestKey } from '#crdt/types.ts'
 import type { VariantTable } from '#node/shop/catalog/variants-table.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, requireFound } from '#util/errors.ts'
 import type { Sku, VariantId } from '#util/ids.ts'
+import { unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { CartChange } from './cart.ts'
 
@@ -29,7 +30,7 @@ function requireUnambiguous(sku: Sku, candidates: readonly VariantId[]): Variant
 
 function findLines({ variants, document }: Scope, sku: Sku): VariantId[] {
   const ids = document.contents().lines.map(({ variant }) => variant)
-  return [...new Set(ids)].filter((id) => variants.getLabel(id).sku === sku)
+  return unique(ids).filter((id) => variants.getLabel(id).sku === sku)
 }
 
 /**
@@ -39,9 +40,10 @@ function findLines({ variants, document }: Scope, sku: Sku): VariantId[] {
 function findInCatalog({ variants }: Scope, sku: Sku): VariantId {
   const found = variants.findBySku(sku, candidatesMax)
   const forSale = found.filter(({ status }) => status === 'active').map(({ id }) => id)
-  const id = requireUnambiguous(sku, forSale) ?? found[0]?.id
-  if (id === undefined) throw new SoukError('not-found', withValues('no variant has the SKU {sku}', { sku }))
-  return id
+  return requireFound(
+    requireUnambiguous(sku, forSale) ?? found[0]?.id,
+    withValues('no variant has the SKU {sku}', { sku }),
+  )
 }
 
 /** Returns the variant that an id or a SKU names, preferring the cart's lines to the catalog. */

@@ -8,7 +8,7 @@ import { z } from 'zod'
 import type { CartDocument } from '#crdt/cart.ts'
 import { query } from '#node/core/module.ts'
 import { Emitter } from '#util/emitter.ts'
-import { hasErrorCode, isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected, rethrowUnless } from '#util/errors.ts'
 import { orderIdSchema, tagSchema } from '#util/id-schemas.ts'
 import type { OrderId, Tag, UserId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
@@ -116,7 +116,7 @@ export class SoldEntries {
     } catch (error) {
       // If the document is at its size limit, leave the sold entries unmarked, so the cart still shows them.
       // That is safe, because the state machine refuses to sell an entry twice.
-      if (!hasErrorCode(error, 'too-large')) throw error
+      rethrowUnless(error, 'too-large')
     }
   }
 
@@ -167,7 +167,7 @@ export class SoldEntries {
       )
       return invalidations === this.#invalidations && new Set(readTags()).isSubsetOf(new Set(tags))
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       logger.debug({ code: error.code }, 'failed to check a cart for sold entries')
       return false
     }

@@ -4,7 +4,9 @@
 
 import { z } from 'zod'
 import { text } from '#util/id-schemas.ts'
+import { unique } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
+import { truncate } from '#util/unicode.ts'
 
 /** The most attributes of a product or a vendor. */
 export const attributesMax = 50
@@ -38,7 +40,7 @@ export function splitLines(lines: string): string[] {
 
 function checkAttribute({ name, values }: Attribute): Message | null {
   const isLine = (line: string): boolean => /^[^\r\n]+$/.test(line)
-  const quoted = name.slice(0, 60).toWellFormed()
+  const quoted = truncate(name, 60)
   if (!isLine(name) || name.length > attributeNameLengthMax)
     return withValues('the attribute “{name}” needs a name of one line, with at most {count} characters', {
       name: quoted,
@@ -83,7 +85,7 @@ export function setAttributes(before: readonly Attribute[], changes: readonly At
   const filled = changes.filter(({ values }) => values.length > 0)
   for (const { name } of omitNamed(changes, filled)) byKey.delete(toNameKey(name))
   for (const [key, group] of Map.groupBy(filled, ({ name }) => toNameKey(name)))
-    byKey.set(key, { name: group[0]!.name, values: [...new Set(group.flatMap(({ values }) => values))] })
+    byKey.set(key, { name: group[0]!.name, values: unique(group.flatMap(({ values }) => values)) })
   return [...byKey.values()]
 }
 

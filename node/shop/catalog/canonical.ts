@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod'
+import { fromKeys } from '#util/objects.ts'
 import { selectFields, type FieldValues } from './fields.ts'
 import {
   productDefaults,
@@ -70,11 +71,7 @@ function canonicalOptions(
   const position = (name: string): number => positions.get(name) ?? positions.size
   const byPosition = (a: string, b: string): number =>
     position(a) - position(b) || (a < b ? -1 : a > b ? 1 : 0)
-  return Object.fromEntries(
-    Object.keys(options)
-      .sort(byPosition)
-      .map((name) => [name, options[name] ?? '']),
-  )
+  return fromKeys(Object.keys(options).sort(byPosition), (name) => options[name] ?? '')
 }
 
 /**

@@ -5,7 +5,8 @@ import { query } from '#node/core/module.ts'
 import { dryRun } from '#node/core/state/apply.ts'
 import { limitChanges } from '#util/audit.ts'
 import type { Currency } from '#util/currencies.ts'
-import { hasErrorCode, SoukError } from '#util/errors.ts'
+import { SoukError, rethrowUnless } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { boundedText, createPageSchema, handleSchema, omitUndefined, positiveInt } from '#util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
@@ -176,7 +177,7 @@ export class CatalogService {
     if (version > this.#options.replicator.highestKnownVersion() + versionsAheadMax) {
       const problem = `catalog version ${version} is too far ahead to be from this cluster`
       const advice = 'it may be from before a restore or recovery, so discard it'
-      throw new SoukError('invalid-request', `${problem}; ${advice}`)
+      throw invalidRequest(`${problem}; ${advice}`)
     }
     return this.#waitUntilApplied(version, behindWaitMs)
   }
@@ -254,7 +255,7 @@ export class CatalogService {
     try {
       return await log.query(historyQuery, request, { timeoutMs: historyTimeoutMs })
     } catch (error) {
-      if (!hasErrorCode(error, 'no-primary')) throw error
+      rethrowUnless(error, 'no-primary')
       // Without a quorum, fall back to a stale read from any voter: the history is only informational.
       return await log.query(historyQuery, request, { isLinearizable: false, timeoutMs: historyTimeoutMs })
     }

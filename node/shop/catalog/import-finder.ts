@@ -1,6 +1,6 @@
 import type { Core } from '#node/core/core.ts'
 import type { Rpc } from '#node/core/network/messages.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, conflict } from '#util/errors.ts'
 import { overloaded } from '#util/timing.ts'
 import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 
@@ -57,7 +57,7 @@ export class ImportFinder {
       (sheet ?? encoding ?? decimalMark ?? dateOrder) !== undefined &&
       !this.#context.log.supports({ level: 4 })
     )
-      throw new SoukError('conflict', 'you can choose how the file is read once the upgrade is finalized')
+      throw conflict('you can choose how the file is read once the upgrade is finalized')
     const responses = await this.#requestAll(importPreviewedRpc, { id, ...importer })
     const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
     // Don't report "not found" if a node did not respond: that node may have the file and may have started

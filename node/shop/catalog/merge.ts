@@ -2,7 +2,7 @@
 
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
+import { indexBy, unique } from '#util/lists.ts'
 import { nested, withValues, type MessageValue } from '#util/message.ts'
 import { mergeMetadata } from '#util/metadata.ts'
 import { selectFields } from './fields.ts'
@@ -183,10 +183,10 @@ export function mergeFields(
   const isGiftCard = (patch.isGiftCard ?? before?.isGiftCard) || undefined
   const fields = {
     ...selectFields<ProductFields>(productNames, patch, base),
-    tags: [...new Set(patch.tags ?? base.tags)],
+    tags: unique(patch.tags ?? base.tags),
     attributes: (patch.attributes ?? base.attributes).map(({ name, values }) => ({
       name,
-      values: [...new Set(values)],
+      values: unique(values),
     })),
     options,
     variants: isGiftCard

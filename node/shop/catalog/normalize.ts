@@ -1,3 +1,5 @@
+import { truncate } from '#util/unicode.ts'
+
 /**
  * Maximum length of a title's sort key, which bounds the index size. Titles with equal keys are sorted by
  * handle.
@@ -13,5 +15,5 @@ function normalizeText(text: string): string {
 
 /** Returns the sort key of a title. It is stored, so it must not change. */
 export function titleKey(title: string): string {
-  return normalizeText(title).slice(0, titleKeyLengthMax).toWellFormed()
+  return truncate(normalizeText(title), titleKeyLengthMax)
 }

@@ -1,6 +1,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle, LogIndex, Sku, VariantId } from '#util/ids.ts'
+import { unique } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { fullTitle, type Product } from './product.ts'
 import type { VariantInfo, VariantLabel } from './queries.ts'
@@ -80,7 +81,7 @@ export class VariantTable {
       )
     let prefixes = ['']
     for (const character of sku) {
-      const cases = [...new Set([character, character.toLowerCase(), character.toUpperCase()])]
+      const cases = unique([character, character.toLowerCase(), character.toUpperCase()])
       prefixes = prefixes.flatMap((prefix) => cases.map((one) => prefix + one))
       if (cases.length > 1) prefixes = prefixes.filter((prefix) => findNext(prefix)?.startsWith(prefix))
       if (prefixes.length === 0) break

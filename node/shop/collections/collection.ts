@@ -6,7 +6,7 @@ import { defineRecords } from '#node/shop/records/kind.ts'
 import type { ProductQuery, ScopeFilter } from '#node/shop/search/product-query.ts'
 import { normalize } from '#node/shop/search/text/characters.ts'
 import { lengthsMax, defineImageSchema, trimmed } from '#util/content-fields.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import type { FieldError } from '#util/field-errors.ts'
 import { nonEmptyText, nonNegativeInt, text } from '#util/id-schemas.ts'
 import { nested, withValues } from '#util/message.ts'
@@ -146,7 +146,7 @@ export function createFilterIndex(
  * @throws `not-found` if it is null
  */
 export function requireFound(collection: Collection | null): Collection {
-  if (collection === null) throw new SoukError('not-found', 'there is no such collection')
+  if (collection === null) throw notFound('there is no such collection')
   return collection
 }
 

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { boundedText } from '#util/id-schemas.ts'
+import { fromKeys } from '#util/objects.ts'
 
 /** The kinds of legal text that the storefront links to, in the order of their links. */
 export const legalPageKinds = ['imprint', 'terms', 'privacy', 'withdrawal', 'shipping', 'guarantee'] as const
@@ -10,7 +11,7 @@ export const legalPageKinds = ['imprint', 'terms', 'privacy', 'withdrawal', 'shi
 export type LegalPageKind = (typeof legalPageKinds)[number]
 
 export const legalSchema = z.object({
-  pages: z.object(Object.fromEntries(legalPageKinds.map((kind) => [kind, boundedText(200).optional()]))),
+  pages: z.object(fromKeys(legalPageKinds, () => boundedText(200).optional())),
   showsGuaranteeAtCheckout: z
     .boolean()
     .optional()

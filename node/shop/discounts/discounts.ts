@@ -3,7 +3,7 @@ import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { query } from '#node/core/module.ts'
 import { isFurther, sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
 import { boundedText, positiveInt, userIdSchema } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
@@ -143,8 +143,7 @@ export class DiscountService {
 
   /** Deletes a discount. Throws like `put`. */
   async delete(code: string, revision?: number): Promise<void> {
-    if (!discountCodeSchema.safeParse(code).success)
-      throw new SoukError('not-found', 'there is no such discount code')
+    if (!discountCodeSchema.safeParse(code).success) throw notFound('there is no such discount code')
     await this.#context.log.submit(deleteDiscount, { code, revision }, { waitLocal: true })
   }
 }

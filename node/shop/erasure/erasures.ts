@@ -11,7 +11,7 @@ import type { RecordRows } from '#node/shop/records/records-table.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
 import { dayMs } from '#util/durations.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
-import { isSoukError, ignoreNotFound, rethrowAfterSideEffect } from '#util/errors.ts'
+import { ignoreNotFound, rethrowAfterSideEffect, rethrowUnexpected } from '#util/errors.ts'
 import { boundedText, nonNegativeInt, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
 import { repeatingTask } from '#util/timing.ts'
@@ -310,7 +310,7 @@ export class ErasureService {
       await failedItems.attemptAsync(expireBuyers.kind, () => this.#expireBuyers())
       await this.#purgeDeletedRecords()
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       logger.debug({ code: error.code }, 'failed to continue an erasure; retrying')
     }
   }

@@ -1,7 +1,7 @@
 import { writeDurably } from '#node/core/sqlite/group-commit.ts'
 import type { AccountContext } from '#node/shop/accounts/accounts-table.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
-import { isSoukError, ignoreExpected } from '#util/errors.ts'
+import { ignoreExpected, rethrowUnexpected } from '#util/errors.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { repeatingTask, pause } from '#util/timing.ts'
 
@@ -46,7 +46,7 @@ export class Purger {
     try {
       await this.#purge(index)
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       logger.warn({ reason: error.message }, 'failed to purge erased data; retrying')
     }
   }

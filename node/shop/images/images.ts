@@ -1,4 +1,4 @@
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { SoukError, requireFound, rethrowUnexpected } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import { imageSizeBytesMax, type ImageName, type ImageSize } from '#util/image.ts'
 import { ascending } from '#util/lists.ts'
@@ -49,8 +49,10 @@ export class ImageService {
     context.rpc.handle(imageStoreRpc, async (from, { name }) => {
       const nowMs = context.clusterTime.nowMs()
       const own = await this.readLocal(name)
-      const file = own ?? (await this.fetch(name, nowMs, from)).file
-      if (file === null) throw new SoukError('not-found', 'the image could not be downloaded')
+      const file = requireFound(
+        own ?? (await this.fetch(name, nowMs, from)).file,
+        'the image could not be downloaded',
+      )
       // Write the file in two cases. If this node already had the image, writing it again postpones its
       // garbage collection. If `fetch` failed to store the image, `fetch` only logged the error, so write
       // again to report the error to the uploader.
@@ -93,7 +95,7 @@ export class ImageService {
         await this.#transfers.push(member, name)
         acks += 1
       } catch (error) {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         if (error.code !== 'disk-full') failed.push(member)
         logger.debug({ member, reason: error.message }, 'failed to replicate a new image to a member')
       }

@@ -1,5 +1,5 @@
 import type { Backlog } from '#node/core/cluster/backlog.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { conflict, rethrowUnexpected } from '#util/errors.ts'
 import type { CatalogVersion, MemberId } from '#util/ids.ts'
 import { findImageNames, type ImageName } from '#util/image.ts'
 import { CoalescedTask, Watermark, every, repeatingTask, yieldToEventLoop } from '#util/timing.ts'
@@ -179,8 +179,7 @@ export class ImageSync {
   }
 
   async #compareWith(member: MemberId): Promise<void> {
-    if (!this.#context.failureDetector.alive(member))
-      throw new SoukError('conflict', 'the member is unreachable')
+    if (!this.#context.failureDetector.alive(member)) throw conflict('the member is unreachable')
     await this.#inventory.checkFiles()
     await this.#list(member)
     // Wait for the newly listed images to be fetched. Otherwise, under steady uploads, this node would always
@@ -209,7 +208,7 @@ export class ImageSync {
   async #listPeers(peers: readonly MemberId[]): Promise<void> {
     const lists = peers.map((member) =>
       this.#list(member).catch((error: unknown) => {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         this.#context.logger.debug({ member, reason: error.message }, 'failed to list the images of a member')
       }),
     )

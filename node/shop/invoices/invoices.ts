@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { boundedText, createPageSchema, emptySchema, orderIdSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { setNumbering } from './commands.ts'
@@ -108,9 +108,7 @@ export class InvoiceService {
    * @throws `not-found`, `no-primary`
    */
   async getLogo(hash: string): Promise<Logo> {
-    const logo = await this.#context.log.query(logoQuery, { hash })
-    if (logo === null) throw new SoukError('not-found', 'no document has this logo')
-    return logo
+    return requireFound(await this.#context.log.query(logoQuery, { hash }), 'no document has this logo')
   }
 
   /**

@@ -7,7 +7,7 @@ import type { PatiencePort } from '#node/shop/events/delivery/failing.ts'
 import { collectReports, mergeDeliveries } from '#node/shop/events/delivery/history.ts'
 import { hourMs } from '#util/durations.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { ignoreExpected, SoukError } from '#util/errors.ts'
+import { ignoreExpected, conflict } from '#util/errors.ts'
 import { ascending } from '#util/lists.ts'
 import { every, noPrimary, repeatingTask } from '#util/timing.ts'
 import { MailChannel, type MailContext } from './channel.ts'
@@ -163,9 +163,8 @@ export class MailService {
   async resend(event: number, audience: Audience): Promise<void> {
     const { log, rpc } = this.#context
     const { mail } = await this.previews.get(event, audience)
-    if (mail.isObsolete)
-      throw new SoukError('conflict', 'this email is out of date, so it can’t be sent again')
-    if (!this.isOn()) throw new SoukError('conflict', 'email is off, because no node has an SMTP server')
+    if (mail.isObsolete) throw conflict('this email is out of date, so it can’t be sent again')
+    if (!this.isOn()) throw conflict('email is off, because no node has an SMTP server')
     const primary = log.primary()
     if (primary === null) throw noPrimary('no primary is known')
     await rpc.request(primary.id, resendMailRpc, { event, audience }, { timeoutMs: resendTimeoutMs })

@@ -1,5 +1,5 @@
 import { matchesTypeFilter, type FeedEvent } from '#node/shop/events/event.ts'
-import { isSoukError, SoukError } from '#util/errors.ts'
+import { isSoukError, notFound } from '#util/errors.ts'
 import { yieldToEventLoop } from '#util/timing.ts'
 import type { MailContext } from './channel.ts'
 import { redactAddresses } from './classify.ts'
@@ -67,10 +67,7 @@ export class MailPreviews {
     const [event] = (await this.#read(number + 1, 1)).items
     const preview = event?.number === number ? await this.#render(event, audience) : null
     if (preview !== null) return preview
-    throw new SoukError(
-      'not-found',
-      'there is no such email, or its link has expired or its recipient was erased',
-    )
+    throw notFound('there is no such email, or its link has expired or its recipient was erased')
   }
 
   /** Like `#render`, but reports an e-mail that fails and returns null, so that the list has the other e-mails. */

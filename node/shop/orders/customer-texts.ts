@@ -7,6 +7,7 @@ import { translateFullTitle, translateLineTitle } from '#node/shop/catalog/line-
 import type { AppliedPromotion } from '#node/shop/discounts/discount.ts'
 import { listNamedTaxes } from '#node/shop/quotes/totals.ts'
 import type { Translate } from '#util/text-contexts.ts'
+import { truncate } from '#util/unicode.ts'
 import { mapItems } from './ledger/history.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -37,7 +38,7 @@ export function withCustomerTexts(
     if (kept.some((old) => old.variant === id && old.title === title)) continue
     const info = tables.variants.get(id)
     const translated = translateFullTitle(translate, info && tables.products.get(info.handle), id) ?? title
-    texts[toKey(id, title)] ??= translated.slice(0, titleLengthMax).toWellFormed()
+    texts[toKey(id, title)] ??= truncate(translated, titleLengthMax)
   }
   // Skip a shipping method from an extension, which has a `code`. Its texts are personal data, and an erasure
   // would not find them here.

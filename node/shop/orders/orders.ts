@@ -5,7 +5,7 @@ import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { CartService } from '#node/shop/carts/carts.ts'
 import type { QuoteService } from '#node/shop/quotes/quotes.ts'
 import { Emitter } from '#util/emitter.ts'
-import { SoukError, rethrowAfterSideEffect, isSoukError } from '#util/errors.ts'
+import { SoukError, rethrowAfterSideEffect, notFound, requireFound, rethrowUnexpected } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId, VariantId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
@@ -251,9 +251,10 @@ export class OrderService {
    * @throws `not-found`
    */
   async get(id: OrderId, user?: UserId): Promise<OrderReadResult> {
-    const order = await this.#reads.find(id, user ?? this.#outbox.getIntents(id)?.[0]?.user)
-    if (order === null) throw new SoukError('not-found', 'there is no such order')
-    return order
+    return requireFound(
+      await this.#reads.find(id, user ?? this.#outbox.getIntents(id)?.[0]?.user),
+      'there is no such order',
+    )
   }
 
   /**
@@ -291,7 +292,7 @@ export class OrderService {
    */
   async cancel(user: UserId, id: OrderId): Promise<OrderRecord> {
     const { order: before } = await this.get(id, user)
-    if (before.user !== user) throw new SoukError('not-found', 'there is no such order')
+    if (before.user !== user) throw notFound('there is no such order')
     // After a restore, a shopper can't cancel an order until staff have reviewed it. Refuse that here,
     // without proposing the command. The log would store the refusal under the fixed command id below, and
     // repeat it even after the review.
@@ -419,7 +420,7 @@ export class OrderService {
     try {
       return withContact(after, (await this.#reads.getCommitted(after.id)) ?? {})
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       return after
     }
   }

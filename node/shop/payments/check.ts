@@ -1,6 +1,6 @@
 /** Runs a payment and a refund against a provider's sandbox, with the calls that a node makes. */
 
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { pause } from '#util/timing.ts'
 import type { GatewayPayment } from './gateway.ts'
 import { GuardedGateway, toKey, type GatewayEnvironment, type RemoteSession } from './guard.ts'
@@ -97,7 +97,7 @@ class GatewayCheck {
     try {
       result = { step, isPassed: true, detail: await work() }
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       result = { step, isPassed: false, detail: error.message }
     }
     this.steps.push(result)

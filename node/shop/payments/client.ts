@@ -2,7 +2,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { CurrencyService } from '#node/shop/currency/currencies.ts'
 import type { Purchase } from '#node/shop/orders/payment-methods.ts'
 import { dayMs } from '#util/durations.ts'
-import { isSoukError } from '#util/errors.ts'
+import { isSoukError, rethrowUnexpected } from '#util/errors.ts'
 import { ThrottledLog } from '#util/throttled-log.ts'
 import { overloaded } from '#util/timing.ts'
 import { guessStorefront, openTrialSession, type Storefront } from './check.ts'
@@ -248,7 +248,7 @@ export class GatewayClient {
       instance.verifiedAtMs = clock.monotonicMs()
       instance.refusal = null
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       const failure = getFailure(error)
       instance.verifyAtMs = clock.monotonicMs() + (failure === 'forbidden' ? verifyIdleMs : verifyAgainMs)
       if (failure === 'forbidden') instance.refusal = null
@@ -268,7 +268,7 @@ export class GatewayClient {
     try {
       await this.request('create-session', (gateway) => openTrialSession(gateway, order, this.#storefront))
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       const failure = getFailure(error)
       if (failure === 'amount') return endTrials(instance)
       instance.trialAtMs = clock.monotonicMs() + verifyAgainMs

@@ -7,7 +7,7 @@ import { updateHold } from '#node/shop/orders/changes/marks.ts'
 import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
+import { indexBy, unique } from '#util/lists.ts'
 import { applyRefunds } from './apply-refunds.ts'
 import {
   disputeSchema,
@@ -103,7 +103,7 @@ function mergeDispute(known: Dispute | undefined, report: Dispute): Dispute {
   // provider may stop listing a reversal with its dispute, and that money must not then be booked again as a
   // refund. Only the status `refunded` clears these ids.
   const earlier = report.status === 'refunded' ? [] : (known?.reversals ?? [])
-  const reversals = [...new Set([...earlier, ...(report.reversals ?? [])])].slice(0, reversalsMax)
+  const reversals = unique([...earlier, ...(report.reversals ?? [])]).slice(0, reversalsMax)
   const before = known === undefined ? 0 : getChargedBack(known)
   return { ...report, reversals, chargedBack: report.status === 'unclear' ? before : getChargedBack(report) }
 }

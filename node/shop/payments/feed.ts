@@ -4,7 +4,7 @@
  */
 
 import { dayMs, minuteMs } from '#util/durations.ts'
-import { isSoukError } from '#util/errors.ts'
+import { isSoukError, rethrowUnexpected } from '#util/errors.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
 import { repeatingTask } from '#util/timing.ts'
@@ -130,7 +130,7 @@ class Feed implements EventFeed {
       position.pass = null
       position.dueMs = clock.monotonicMs() + this.#computePauseMs(nowMs - position.changedMs)
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       // Restart the pass if the provider rejects the request, because its cursor may have expired.
       if (getFailure(error) === 'rejected') position.pass = null
       const nowMs = clock.monotonicMs()

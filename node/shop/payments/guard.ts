@@ -11,6 +11,7 @@ import { boundedText, nonNegativeInt, text } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 import { currencySchema } from '#util/money.ts'
 import { withTimeout } from '#util/timing.ts'
+import { truncate } from '#util/unicode.ts'
 import type {
   GatewayDefinition,
   GatewayHost,
@@ -252,14 +253,15 @@ export class GuardedGateway {
   /** Removes secrets, e-mail addresses and URLs with a token from a provider's message, and shortens it. */
   #redact(message: string): string {
     const words = Object.values(this.secrets).flatMap((secret) => secret.split(/[\s=]+/))
-    return words
-      .filter((word) => word.length >= secretLengthMin)
-      .reduce((rest, word) => rest.replaceAll(word, '…'), message)
-      .slice(0, 2 * messageLengthMax)
-      .replace(/\S+@\S+|\S+token=\S+/g, '…')
-      .replace(/\p{Cc}+/gu, ' ')
-      .slice(0, messageLengthMax)
-      .toWellFormed()
+    return truncate(
+      words
+        .filter((word) => word.length >= secretLengthMin)
+        .reduce((rest, word) => rest.replaceAll(word, '…'), message)
+        .slice(0, 2 * messageLengthMax)
+        .replace(/\S+@\S+|\S+token=\S+/g, '…')
+        .replace(/\p{Cc}+/gu, ' '),
+      messageLengthMax,
+    )
   }
 
   #toError(error: unknown): SoukError {

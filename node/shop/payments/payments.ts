@@ -1,9 +1,16 @@
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import type { Purchase } from '#node/shop/orders/payment-methods.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
-import { ignoreExpected, SoukError, isSoukError } from '#util/errors.ts'
+import {
+  ignoreExpected,
+  isSoukError,
+  conflict,
+  forbidden,
+  requireFound,
+  rethrowUnexpected,
+} from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending, sumBy } from '#util/lists.ts'
+import { ascending, sumBy, unique } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackValue } from '#util/read-set.ts'
 import { overloaded, repeatingTask } from '#util/timing.ts'
@@ -115,9 +122,7 @@ export class GatewayService {
   }
 
   #require(gateway: string): Reconciler {
-    const reconciler = this.#find(gateway)
-    if (reconciler === undefined) throw new SoukError('not-found', 'this node has no such payment gateway')
-    return reconciler
+    return requireFound(this.#find(gateway), 'this node has no such payment gateway')
   }
 
   start(): void {
@@ -157,7 +162,7 @@ export class GatewayService {
           .join('\n'),
       ),
     )
-    return [...new Set(read().split('\n').filter(Boolean))]
+    return unique(read().split('\n').filter(Boolean))
   }
 
   /** Returns the gateways that are in test mode, where payments move no real money. */
@@ -195,12 +200,10 @@ export class GatewayService {
     const reconciler = this.#require(gateway)
     let checked: Session | undefined
     for (let round = 0; round < roundsMax; round += 1) {
-      const state = await this.#read(id)
-      if (state === null) throw new SoukError('not-found', 'there is no such order')
+      const state = requireFound(await this.#read(id), 'there is no such order')
       if (getAmountToPay(state.order) === 0 || state.order.paymentMethod === 'on-delivery') return null
       const current = state.record.sessions.findLast(isCurrent)
-      if (current === undefined && state.isOverdue)
-        throw new SoukError('conflict', 'the time to pay has passed')
+      if (current === undefined && state.isOverdue) throw conflict('the time to pay has passed')
       if (current !== undefined && current.id === checked?.id && current.turn === checked.turn) return null
       checked = current
       const owner = current?.turn === 'shopper' ? this.#find(current.gateway) : undefined
@@ -208,7 +211,7 @@ export class GatewayService {
       // anybody who has a payment link. It can contain the name, the address and the tax number that the
       // payer typed.
       if (owner !== undefined && page.isPublic === true)
-        throw new SoukError('forbidden', 'only the customer may see the payment instructions')
+        throw forbidden('only the customer may see the payment instructions')
       const isReplaced = current !== undefined && owner === undefined && !isReusable(current, page, gateway)
       if (current === undefined || isReplaced) admit?.()
       if (isReplaced) {
@@ -250,7 +253,7 @@ export class GatewayService {
     } catch (error) {
       // Ignore the gateway's failure, and abandon the session below. `GatewayClient` has logged the failure,
       // and the primary keeps polling the session.
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
     }
     await this.#context.log.submit(abandonSession, toSessionKey(state.record, session))
   }

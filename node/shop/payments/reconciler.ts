@@ -5,6 +5,7 @@ import { getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import { dayMs, minuteMs } from '#util/durations.ts'
 import { omitUndefined, orderIdSchema } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
+import { unique } from '#util/lists.ts'
 import { overloaded } from '#util/timing.ts'
 import { mergeRefunds } from './apply-refunds.ts'
 import { isWanted, mergeSession } from './apply-session.ts'
@@ -129,7 +130,7 @@ function toGatewayPayment({ order, record }: OrderState, session: Session, named
     session: session.id,
     currency: order.currency,
     recorded: [...refunds, ...disputes].flatMap((one) => one.id ?? []),
-    disputes: [...new Set([...disputes.map((one) => one.id), ...(named === undefined ? [] : [named])])],
+    disputes: unique([...disputes.map((one) => one.id), ...(named === undefined ? [] : [named])]),
     reversals: disputes.flatMap(({ reversals = [] }) => reversals),
   }
 }

@@ -19,6 +19,7 @@ import { hourMs } from '#util/durations.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
+import { unique } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
 import { listQuotes, type BestQuoteRows } from './best-quote.ts'
@@ -162,7 +163,7 @@ export class QuoteService {
 
   /** Returns the tax classes that the tax rates name, sorted. */
   taxClasses(): string[] {
-    return [...new Set(this.settings().value.taxRates.flatMap(({ taxClass }) => taxClass ?? []))].sort()
+    return unique(this.settings().value.taxRates.flatMap(({ taxClass }) => taxClass ?? [])).sort()
   }
 
   /**

@@ -8,6 +8,7 @@ import {
   type SellingCurrency,
 } from '#node/shop/currency/conversion.ts'
 import { boundedText, nonEmptyText, nonNegativeInt } from '#util/id-schemas.ts'
+import { unique } from '#util/lists.ts'
 import { priceAmountSchema } from '#util/money.ts'
 import { countryOrOthersSchema, otherCountries, placeSchema, rankPlaces, type Destination } from './places.ts'
 
@@ -110,7 +111,7 @@ export function findShippingRates(rates: readonly ShippingRate[], destination: D
 
 /** Returns the names of the shipping methods, in the order in which the checkout lists them. */
 export function listMethodNames(rates: readonly ShippingRate[]): string[] {
-  return [...new Set(rates.map(({ name }) => name))]
+  return unique(rates.map(({ name }) => name))
 }
 
 function covers(rate: ShippingRate, weightGrams: number, subtotal: number): boolean {

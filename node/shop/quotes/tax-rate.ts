@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { taxClassSchema } from '#node/shop/catalog/variant.ts'
 import { nonEmptyText } from '#util/id-schemas.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, unique } from '#util/lists.ts'
 import { percentSchema } from '#util/money.ts'
 import { exemptionSchema } from './exemption.ts'
 import { countryOrOthersSchema, postalPrefixSchema, regionSchema } from './places.ts'
@@ -88,7 +88,7 @@ export function findTaxClass(known: Classes, name: string): string | undefined {
 
 /** Returns the classes that some rates name. */
 export function listRateClasses(rates: readonly TaxRate[]): string[] {
-  return [...new Set(rates.flatMap(({ taxClass }) => taxClass ?? []))]
+  return unique(rates.flatMap(({ taxClass }) => taxClass ?? []))
 }
 
 /** Returns the rates with each class spelled as in `known`, so that `reduced` joins the class `Reduced`. */

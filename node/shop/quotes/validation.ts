@@ -2,6 +2,7 @@
 
 import { isCountry } from '#util/countries.ts'
 import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
+import { unique } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 import { normalizePercent } from '#util/money.ts'
 import { Temporal } from '#util/temporal.ts'
@@ -248,7 +249,7 @@ export function normalizeSettings(settings: CheckoutSettings): CheckoutSettings 
       ...(only.length > 0 && { only: only.map(normalizePlace) }),
       ...(except.length > 0 && { except: except.map(normalizePlace) }),
       name: rate.name.replace(/\s+/g, ' '),
-      countries: [...new Set(rate.countries.map((code) => code.toUpperCase()))],
+      countries: unique(rate.countries.map((code) => code.toUpperCase())),
     })),
     taxRates: settings.taxRates.map((rate) => withStart(normalizeTaxRate(rate), timeZone)),
   }

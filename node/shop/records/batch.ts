@@ -1,6 +1,6 @@
 import type { Audited } from '#util/audit.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { assert, SoukError, staleRevisionMessage } from '#util/errors.ts'
+import { assert, SoukError, staleRevisionMessage, conflict } from '#util/errors.ts'
 import { invalidField, requireValid, toFieldErrors } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
@@ -239,7 +239,7 @@ export class Batch {
     if (after === undefined) return { kind, id, json: null }
     const { table, getReplica, supports } = this.#context
     if (level !== undefined && !supports({ level }))
-      throw new SoukError('conflict', 'this can be saved only after the upgrade is finalized')
+      throw conflict('this can be saved only after the upgrade is finalized')
     getReplica(codec).warnOfUnknownField(previousId ?? id)
     const products = new Set<string>()
     const toId = (handle: string): string => {

@@ -4,7 +4,7 @@ import type { ChangePuller } from '#node/core/log/change-puller.ts'
 import { query } from '#node/core/module.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { Emitter } from '#util/emitter.ts'
-import { hasErrorCode } from '#util/errors.ts'
+import { hasErrorCode, rethrowUnless } from '#util/errors.ts'
 import { boundedText, emptySchema, text } from '#util/id-schemas.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { TimeSlice, Watermark } from '#util/timing.ts'
@@ -241,7 +241,7 @@ export class RecordService {
     try {
       return this.#build(build)
     } catch (error) {
-      if (!hasErrorCode(error, 'precondition-failed', 'not-found')) throw error
+      rethrowUnless(error, 'precondition-failed', 'not-found')
       await this.catchUp()
       return this.#build(build)
     }

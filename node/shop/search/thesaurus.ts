@@ -1,3 +1,4 @@
+import { unique } from '#util/lists.ts'
 import type { Synonyms } from './synonyms.ts'
 import { joinTokens, tokenize, type Token } from './text/analyzer.ts'
 import { fold, listSpellings, normalize } from './text/characters.ts'
@@ -40,8 +41,8 @@ export class Thesaurus {
       if (text === undefined) return []
       return (typed[at] ??= [...this.#toKeys(text), ...this.language.inflect(fold(text))])
     }
-    const entries = [...new Set(getKeys(0).flatMap((key) => this.#entries.get(key) ?? []))].filter(
-      ({ words }) => words.every((keys, at) => keys.some((key) => getKeys(at).includes(key))),
+    const entries = unique(getKeys(0).flatMap((key) => this.#entries.get(key) ?? [])).filter(({ words }) =>
+      words.every((keys, at) => keys.some((key) => getKeys(at).includes(key))),
     )
     const length = Math.max(0, ...entries.map(({ words }) => words.length))
     const longest = entries.filter(({ words }) => words.length === length)

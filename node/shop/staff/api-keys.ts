@@ -3,7 +3,8 @@ import type { Core } from '#node/core/core.ts'
 import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
 import type { Batch } from '#node/shop/records/batch.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { isSoukError, conflict, forbidden, requireFound } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { indexBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { Staff } from '#util/staff.ts'
@@ -127,7 +128,7 @@ export class ApiKeys {
     { deriveSecrets, isNew = false }: PutOptions,
   ): Promise<PutKeyResult> {
     requireExpiryWithin(creator, ends)
-    if (this.isExpired({ ends })) throw new SoukError('invalid-request', 'the expiry is in the past')
+    if (this.isExpired({ ends })) throw invalidRequest('the expiry is in the past')
     const id = createUuid(this.#core)
     const fresh = {
       id,
@@ -142,7 +143,7 @@ export class ApiKeys {
       requireGrantor(this.#records, creator)
       const former = batch.get(apiKeyRecords, name)
       if (former !== undefined && isNew && this.#recoverSecret(former, deriveSecrets) === null)
-        throw new SoukError('conflict', withValues('{name} has a key already', { name }))
+        throw conflict(withValues('{name} has a key already', { name }))
       if (former === undefined) return batch.put(apiKeyRecords, { ...fresh, role, ends })
       // Record who changed this key's role or extended its life, so that revoking them also ends this key.
       // Otherwise a stolen key could promote a second key, which would outlive the revocation.
@@ -187,9 +188,8 @@ export class ApiKeys {
   async adopt(name: string, by: Staff): Promise<void> {
     await this.#records.write((batch) => {
       requireGrantor(this.#records, by)
-      const key = batch.get(apiKeyRecords, name)
-      if (key === undefined) throw new SoukError('not-found', 'there is no such API key')
-      if (by.kind === 'key') throw new SoukError('forbidden', 'only an owner or the admin token can do this')
+      const key = requireFound(batch.get(apiKeyRecords, name), 'there is no such API key')
+      if (by.kind === 'key') throw forbidden('only an owner or the admin token can do this')
       const byPerson = by.kind === 'person' ? by.id : undefined
       batch.put(apiKeyRecords, { ...key, by: by.name, byPerson, grantedBy: undefined })
     })
@@ -217,8 +217,7 @@ function outlasts(ends: string | null, other: string | null): boolean {
  */
 function requireExpiryWithin({ ends: last }: Staff, ends: string | null): void {
   if (last === null || !outlasts(ends, last)) return
-  throw new SoukError(
-    'forbidden',
+  throw forbidden(
     withValues('your own key expires at {time}, and this key must not outlive it', { time: last }),
   )
 }

@@ -5,7 +5,7 @@
 
 import type { Batch } from '#node/shop/records/batch.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
-import { SoukError } from '#util/errors.ts'
+import { forbidden } from '#util/errors.ts'
 import type { Role, Staff } from '#util/staff.ts'
 import { apiKeyRecords, apiKeyUseRecords, type ApiKey } from './api-key.ts'
 import { personRecords, type Person } from './person.ts'
@@ -70,5 +70,5 @@ export function requireGrantor(records: RecordService, { kind, id, ends }: Staff
     kind === 'key'
       ? records.list(apiKeyRecords).some((key) => key.id === id && mayGrant(key.role) && key.ends === ends)
       : records.list(personRecords).some((person) => person.id === id && mayGrant(person.role))
-  if (!isCurrent) throw new SoukError('forbidden', 'your own access has changed in the meantime')
+  if (!isCurrent) throw forbidden('your own access has changed in the meantime')
 }

@@ -4,7 +4,7 @@ import type { RecordService } from '#node/shop/records/records.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { dayMs } from '#util/durations.ts'
 import { normalizeEmail } from '#util/email.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, conflict, forbidden, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { Staff } from '#util/staff.ts'
 import { apiKeyRecords, type ApiKey } from './api-key.ts'
@@ -22,9 +22,10 @@ function isJoinedOwner({ role, joinedAt }: Person): boolean {
 }
 
 function requirePerson({ people }: Directory, id: string): Person {
-  const person = people.find((one) => one.id === id)
-  if (person === undefined) throw new SoukError('not-found', 'there is no such staff member')
-  return person
+  return requireFound(
+    people.find((one) => one.id === id),
+    'there is no such staff member',
+  )
 }
 
 /**
@@ -33,7 +34,7 @@ function requirePerson({ people }: Directory, id: string): Person {
  * @throws `forbidden`
  */
 function requireLasting({ ends }: Staff): void {
-  if (ends !== null) throw new SoukError('forbidden', 'an API key that expires can’t give people access')
+  if (ends !== null) throw forbidden('an API key that expires can’t give people access')
 }
 
 function hasOwner(people: readonly Person[], id: string): boolean {
@@ -53,7 +54,7 @@ function losesOwnership({ id, role, passwordHash }: Person, after: readonly Pers
 function checkRules(before: readonly Person[], after: readonly Person[]): void {
   const isOwnerLeaving = before.some((one) => isJoinedOwner(one) && !hasOwner(after, one.id))
   if (isOwnerLeaving && !after.some(({ role, passwordHash }) => role === 'owner' && passwordHash !== null))
-    throw new SoukError('conflict', 'the shop needs an owner; make somebody else an owner first')
+    throw conflict('the shop needs an owner; make somebody else an owner first')
   if (new Set(after.map(({ email }) => normalizeEmail(email))).size < after.length)
     throw invalidField('email', 'a staff member already has this email address')
   if (new Set(after.map(({ name }) => name.toLowerCase())).size < after.length)
@@ -165,7 +166,7 @@ export class People {
     const person = { ...this.#create({ ...fields, role: 'owner' }), passwordHash, joinedAt: this.now() }
     await this.#change(({ people }) => {
       requireGrantor(this.#needs.records, by)
-      if (people.some(isJoinedOwner)) throw new SoukError('conflict', 'the shop already has an owner')
+      if (people.some(isJoinedOwner)) throw conflict('the shop already has an owner')
       return { people: [...people, person] }
     })
     return person
@@ -192,14 +193,14 @@ export class People {
    */
   async reset(id: string, by: Staff): Promise<Person> {
     requireLasting(by)
-    if (id === by.id) throw new SoukError('conflict', 'change your own login in your profile')
+    if (id === by.id) throw conflict('change your own login in your profile')
     const cleared = { passwordHash: null, passkeys: [], invitation: this.#createInvitation(by) }
     return await this.#changePerson(id, ({ version }) => {
       requireGrantor(this.#needs.records, by)
       // Refuse if the caller is an API key that this reset would revoke. Otherwise the new invitation would
       // outlive the key that created it.
       if (findDependents(this.#needs.records, { kind: 'person', id }).keys.some((key) => key.id === by.id))
-        throw new SoukError('conflict', 'this reset would revoke your own key; take the key over first')
+        throw conflict('this reset would revoke your own key; take the key over first')
       return { ...cleared, version: version + 1 }
     })
   }
@@ -224,7 +225,7 @@ export class People {
         throw new SoukError('unauthorized', 'your login has changed in the meantime; log in again')
       const changed = change(person)
       if (requiresPasskeys && changed.passkeys?.length === 0)
-        throw new SoukError('conflict', 'this shop requires a passkey; add another one first')
+        throw conflict('this shop requires a passkey; add another one first')
       return changed
     })
   }
@@ -240,7 +241,7 @@ export class People {
     await this.#change(({ people }) => {
       const owners = people.filter(({ id, role }) => (by.kind === 'person' ? id === by.id : role === 'owner'))
       if (requiresPasskeys && owners.every(({ passkeys }) => passkeys.length === 0))
-        throw new SoukError('conflict', 'as an owner, add a passkey to your own profile first')
+        throw conflict('as an owner, add a passkey to your own profile first')
       return { requiresPasskeys }
     })
   }
@@ -251,7 +252,7 @@ export class People {
    */
   async finishReview(by: Staff): Promise<void> {
     if (this.needsReview() && by.kind !== 'person' && by.kind !== 'admin-token')
-      throw new SoukError('forbidden', 'only an owner or the admin token can do this')
+      throw forbidden('only an owner or the admin token can do this')
     await this.#change(() => ({ cluster: this.#needs.users.cluster(), suspendedKeys: undefined }))
   }
 

@@ -7,7 +7,7 @@ import { omitRemovedDelivery } from '#node/shop/catalog/merge.ts'
 import type { CatalogChangeResult } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { dayMs } from '#util/durations.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { boundedText, positiveInt, variantIdSchema } from '#util/id-schemas.ts'
 import type { CommandId, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
@@ -222,10 +222,7 @@ export class StockService {
   ): Promise<CatalogChangeResult> {
     const { log, nodeConfig } = this.#context
     if (products.some(({ expectedQuantities }) => expectedQuantities) && !log.supports({ level: 4 }))
-      throw new SoukError(
-        'conflict',
-        'a preview that sets stock can be confirmed once the upgrade is finalized',
-      )
+      throw conflict('a preview that sets stock can be confirmed once the upgrade is finalized')
     const body = {
       products: log.supports({ level: 4 }) ? [...products] : products.map(omitUnsupported),
       importId,

@@ -2,6 +2,7 @@
 
 import { lengthsMax } from '#util/content-fields.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { unique } from '#util/lists.ts'
 import { listSectionCollections, type Section } from './schema/sections.ts'
 import type { ThemeFields } from './schema/theme.ts'
 
@@ -38,7 +39,7 @@ function mapSection(section: Section, kind: Kind, map: MapHandle): Section {
   if (kind !== 'collections') return section
   if (section.type === 'collection')
     return { ...section, collection: section.collection && map(section.collection) }
-  return { ...section, collections: [...new Set(section.collections.map((one) => map(one)))] }
+  return { ...section, collections: unique(section.collections.map((one) => map(one))) }
 }
 
 function editSections(fields: ThemeFields, edit: (section: Section) => Section | []): ThemeFields {

@@ -4,7 +4,7 @@ import type { Delivery, ReceiverResponse } from '#node/shop/events/delivery/deli
 import { Dispatcher, tickIntervalMs } from '#node/shop/events/delivery/dispatcher.ts'
 import type { PatiencePort } from '#node/shop/events/delivery/failing.ts'
 import { collectReports, mergeDeliveries, timeAttempt } from '#node/shop/events/delivery/history.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, notFound, conflict } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { ascending } from '#util/lists.ts'
 import { atField, withValues } from '#util/message.ts'
@@ -103,7 +103,7 @@ export class WebhookService {
       const isOwn =
         newest === fresh || (idempotencyKey !== undefined && newest.idempotencyKey === idempotencyKey)
       if (idempotencyKey !== undefined && !isOwn)
-        throw new SoukError('conflict', withValues('the webhook {name} already exists', { name }))
+        throw conflict(withValues('the webhook {name} already exists', { name }))
       shown = isOwn ? newest.secret : null
       if (before !== null) return { ...before, ...fields }
       return { name, ...fields, secrets: [fresh], run: this.#newRun(after) }
@@ -235,5 +235,5 @@ function toView({ name, url, events, disabled }: Webhook, reports: readonly Repo
 }
 
 function notFoundError(name: string): SoukError {
-  return new SoukError('not-found', withValues('there is no webhook {name}', { name }))
+  return notFound(withValues('there is no webhook {name}', { name }))
 }

@@ -12,6 +12,7 @@ import {
 } from '#http/core/ui/theme/styles.ts'
 import { logoExtensions, logoFiles, type LogoField } from '#node/shop/theme/schema/brand.ts'
 import type { Theme } from '#node/shop/theme/schema/theme.ts'
+import { unique } from '#util/lists.ts'
 import { lowerCss } from './lower.ts'
 import type { AssetSource } from './sources.ts'
 import { trimPico } from './trim-pico.ts'
@@ -69,7 +70,7 @@ function readSource(url: string): Buffer {
 }
 
 function readAssets(sources: readonly AssetSource[]): Files {
-  const urls = [...new Set(sources.flatMap(({ files }) => files.map(String)))]
+  const urls = unique(sources.flatMap(({ files }) => files.map(String)))
   const contents = new Map(urls.map((url) => [url, readSource(url)]))
   const ownCss = [
     ...urls.flatMap((url) => (url.endsWith('.css') && !isPico(url) ? contents.get(url)! : [])),

@@ -3,7 +3,7 @@ import { listLanguages } from '#http/core/languages.ts'
 import { sharedFile } from '#http/core/routes/shared.ts'
 import type { Encoding } from '#http/core/server/compression.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import type { Assets } from './assets.ts'
 import { waitingPage } from './waiting-page.ts'
 
@@ -18,8 +18,7 @@ const svgPolicy = "default-src 'none'; style-src 'unsafe-inline'; sandbox"
  * @throws `not-found`
  */
 export async function readAsset(assets: Assets, name: string, accepted: Encoding | null) {
-  const found = assets.find(name)
-  if (found === null) throw new SoukError('not-found', 'there is no such file')
+  const found = requireFound(assets.find(name), 'there is no such file')
   const { asset, cacheControl } = found
   const encoding = asset.isCompressible ? accepted : null
   const headers = {

@@ -12,6 +12,7 @@ import {
   toNames,
   type Attributes,
 } from '#util/html.ts'
+import { fromKeys } from '#util/objects.ts'
 import { findImageSource, findMediaUrl, toImageAttributes } from './media.ts'
 
 /** The elements that the storefront allows in a merchant's HTML. */
@@ -89,7 +90,7 @@ function rewriteElement(name: string, given: Attributes): readonly [start: strin
   if (shown === null) return name === 'button' || name === 'label' ? [' ', ' '] : ['', '']
   const keptNames = [...(keptAttributes['*'] ?? []), ...(keptAttributes[shown] ?? [])]
   const attributes = {
-    ...Object.fromEntries(keptNames.map((key) => [key, given[key]])),
+    ...fromKeys(keptNames, (key) => given[key]),
     class: toClasses(name, given) || undefined,
   }
   if (shown === 'img') {

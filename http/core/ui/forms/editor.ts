@@ -12,7 +12,7 @@ import { capitalize } from '#http/core/ui/admin-components.ts'
 import { alert } from '#http/core/ui/components.ts'
 import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { SoukError, ignoreNotFound } from '#util/errors.ts'
+import { ignoreNotFound, notFound } from '#util/errors.ts'
 import { type Content, type FormValues, type Errors, hasErrors } from './fields.ts'
 import { doneNotice, type FormPage, formPageView } from './form-page.ts'
 import {
@@ -148,7 +148,7 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     const { notices } = this.#form
     const noun = t(this.#form.noun)
     const edit = await this.#load(visit)
-    if (this.#isGone(edit)) throw new SoukError('not-found', t('there is no such {noun}', { noun }))
+    if (this.#isGone(edit)) throw notFound(t('there is no such {noun}', { noun }))
     return await this.render(edit, { message: message ?? doneNotice(visit, capitalize(noun), notices) })
   }
 

@@ -4,6 +4,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { formatPrice, getSeparators, parsePrice } from '#http/core/ui/i18n/price.ts'
 import type { Currency } from '#util/currencies.ts'
+import { truncate } from '#util/unicode.ts'
 import { toPlainText } from './typed-text.ts'
 
 /** The shop's currency, and the locale in which forms write its amounts. */
@@ -79,7 +80,7 @@ export function readAmount(typed: string, locale: string, digits: number): numbe
     return t('"{text}" is ambiguous', { text })
   const number = readDecimal(text, locale)
   if (!/^\d{1,12}(?:\.\d{1,12})?$/.test(number))
-    return t('"{text}" is not a price', { text: typed.trim().slice(0, 40).toWellFormed() })
+    return t('"{text}" is not a price', { text: truncate(typed.trim(), 40) })
   const amount = parsePrice(number, digits)
   if (typeof amount === 'number') return amount
   return digits === 0 ? t('a price has no decimals') : t('a price has at most {digits} decimals', { digits })

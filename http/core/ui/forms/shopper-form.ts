@@ -10,7 +10,7 @@ import { alert } from '#http/core/ui/components.ts'
 import { type MessageKey, I18n } from '#http/core/ui/i18n/messages.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
 import { withProblemStatus } from '#http/core/ui/problem-view.ts'
-import { type ErrorCode, isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected, type ErrorCode } from '#util/errors.ts'
 import type { Content, FormValues, Errors } from './fields.ts'
 import {
   type Inputs,
@@ -63,7 +63,7 @@ export function shopperForm<Of extends Inputs, Request extends Visit = Visit>(fo
     try {
       return await form.run(values, { ...visit, typed })
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       const place = isCommonPasswordError(error) ? 'entry.passwordCommon' : form.errors?.[error.code]
       if (place === undefined) throw error
       const reason = typeof place === 'string' ? i18n.t(place) : { [place[0]]: i18n.t(place[1]) }

@@ -8,7 +8,7 @@ import { describeError, toSentence } from '#http/core/ui/admin-components.ts'
 import { alert } from '#http/core/ui/components.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { SoukError, isSoukError, rethrowUnexpected } from '#util/errors.ts'
 import { getFieldErrors, invalidRequest } from '#util/field-errors.ts'
 import { isCleanText } from '#util/ids.ts'
 import { type Errors, hasErrors } from './fields.ts'
@@ -51,7 +51,7 @@ export async function readInputs(context: Context, inputs: Inputs) {
     try {
       Object.assign(typed, await input.definition.upload?.(file))
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       errors[name] = describeError(error)
       status ??= problemKinds[error.code].status
     }

@@ -18,6 +18,7 @@ import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
+import { fromKeys } from '#util/objects.ts'
 import { columnSelects, readColumnSelects } from './columns.ts'
 import { disclosure, type Content, type FormValues } from './fields.ts'
 import { attempt, readFormWithFiles } from './submission.ts'
@@ -100,7 +101,7 @@ export async function handleTableUpload<Opened extends Table>(
   let table: Opened | undefined
   const form = (name: string, content: Content): Html =>
     html`<form method="post" action="${context.req.path}" enctype="multipart/form-data" class="${name}">
-      ${hidden({ ...Object.fromEntries(kept.map((key) => [key, typed[key]])), packed })} ${content}
+      ${hidden({ ...fromKeys(kept, (key) => typed[key]), packed })} ${content}
     </form>`
   const choicesForm = (isOpen: boolean, sheets = table?.sheets): Html => {
     const selects = html`${hidden({ shownSheet: tableChoice.sheet })}

@@ -2,6 +2,7 @@
 
 import { IntlMessageFormat } from 'intl-messageformat'
 import en from '#http/i18n/en.json' with { type: 'json' }
+import { unique } from '#util/lists.ts'
 import { formatMessage, nested, withValues, type Message } from '#util/message.ts'
 import type { ByName } from '#util/objects.ts'
 import type { MessageKey } from './messages.ts'
@@ -13,7 +14,7 @@ function isMessageKey(name: string): name is MessageKey {
 type Part = {
   readonly type: number
   readonly value?: unknown
-  readonly options?: { readonly [name: string]: { readonly value: readonly Part[] } }
+  readonly options?: ByName<{ readonly value: readonly Part[] }>
 }
 
 /** Element types in the AST of an ICU message: text, `{name}` and `#`. */
@@ -62,7 +63,7 @@ export function validateMessage(name: string, text: string, original = text): Me
     const code = error instanceof Error ? error.message : ''
     return reasons[code] ?? withValues('invalid ICU message ({code})', { code })
   }
-  const values = [...new Set([...known].map((use) => use.slice(0, use.lastIndexOf(':'))))]
+  const values = unique([...known].map((use) => use.slice(0, use.lastIndexOf(':'))))
   const unknown = uses.find((use) => !known.has(use) && !values.some((value) => use === `${value}:${plain}`))
   if (unknown === undefined) return null
   const value = unknown.slice(0, unknown.lastIndexOf(':'))
@@ -87,7 +88,7 @@ export function listLostPlaceholders(original: string, text: string): string[] {
  * Lists the messages that a language lacks, and those that are unknown, invalid, or leave out a placeholder.
  */
 export function listLanguageProblems(messages: ByName<string>): string[] {
-  return [...new Set([...Object.keys(en), ...Object.keys(messages)])].flatMap((name) => {
+  return unique([...Object.keys(en), ...Object.keys(messages)]).flatMap((name) => {
     const text = messages[name]
     if (!text) return `${name}: missing`
     const reason = validateMessage(name, text)

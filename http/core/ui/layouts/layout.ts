@@ -3,6 +3,7 @@ import type { AppRequest, SharedContext } from '#http/core/context.ts'
 import { getServedRoute, type ServedRoute } from '#http/core/routes/options.ts'
 import { type AssetSource, coreAssets } from '#http/core/ui/assets/sources.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import { unique } from '#util/lists.ts'
 import type { ViewParts } from './parts.ts'
 
 /** An escaped HTML fragment. */
@@ -85,7 +86,7 @@ function head(shop: SharedContext, view: View, layout: Layout): Html {
     ${styleLinks} ${fontLinks}
     <link rel="icon" href="${layout.icon}" />
     ${layout.head(view)}${view.head}
-    ${[...new Set([coreAssets.shopScript, ...(layout.scripts ?? []), ...scripts])].map(own)}
+    ${unique([coreAssets.shopScript, ...(layout.scripts ?? []), ...scripts]).map(own)}
   </head>`
 }
 

@@ -4,6 +4,7 @@ import { queryTextLengthMax } from '#http/core/limits.ts'
 import { itemList } from '#http/core/ui/components.ts'
 import { findFontAsset, getColorScheme } from '#http/core/ui/theme/styles.ts'
 import type { Link } from '#node/shop/theme/schema/sections.ts'
+import { unique } from '#util/lists.ts'
 import type { Layout, Html, View } from './layout.ts'
 import type { NavigationItem, PageLocation, StorefrontParts } from './parts.ts'
 import { seoHead } from './seo.ts'
@@ -166,9 +167,7 @@ export function storefrontLayout(shop: SharedContext, accountName?: AccountName,
     language: i18n.languages.page,
     kind: 'storefront',
     colorScheme: getColorScheme(theme),
-    fonts: [...new Set([theme.bodyFont, theme.headingFont])].flatMap(
-      (font) => findFontAsset(theme, font) ?? [],
-    ),
+    fonts: unique([theme.bodyFont, theme.headingFont]).flatMap((font) => findFontAsset(theme, font) ?? []),
     skip: i18n.t('frame.skip'),
     head: (view) => html`${seoHead(shop, view)}${parts.map((part) => part.head)}`,
     header: header(shop, shown, accountName, parts),

@@ -3,6 +3,7 @@
 import { escapeHtml } from '#http/core/ui/format.ts'
 import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
 import type { Theme } from '#node/shop/theme/schema/theme.ts'
+import { unique } from '#util/lists.ts'
 import { computePalette, computePalettes, darkPaper, formatPalette, isDark } from './colors.ts'
 import { builtInFonts, unicodeRanges, uploadedFont } from './fonts.ts'
 
@@ -76,7 +77,7 @@ export function themeStyles(theme: Theme): string {
       : ''
   return [
     // Always declare Figtree, because the admin uses it whatever the theme.
-    ...[...new Set(['Figtree', headingFont, bodyFont])].map((font) => fontFaces(theme, font)),
+    ...unique(['Figtree', headingFont, bodyFont]).map((font) => fontFaces(theme, font)),
     rule({ ...properties, ...light }),
     getColorScheme(theme) === null ? `@media (prefers-color-scheme:dark){${rule(dark)}${plate}}` : '',
   ].join('')
@@ -132,5 +133,5 @@ export function listBrokenUrls(theme: Theme): string[] {
       : !/^(https?:|data:|[/#])/i.test(url)
   const imports = theme.css.matchAll(/@import\s{0,20}(?:url\()?["']?([^\s"'()]{1,2000})/gi)
   const urls = Array.from(theme.css.matchAll(cssUrl), ([, url = '']) => url).filter(isBroken)
-  return [...new Set([...imports.map(([, url = '']) => url), ...urls].map((url) => url.slice(0, 100)))]
+  return unique([...imports.map(([, url = '']) => url), ...urls].map((url) => url.slice(0, 100)))
 }

@@ -5,6 +5,7 @@ import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { NodeApi } from '#node/api.ts'
 import { omitUndefined, idSchema, positiveInt } from '#util/id-schemas.ts'
 import { parseNodeName } from '#util/ids.ts'
@@ -54,7 +55,7 @@ const operators = administrator('system')
 const ttlSecondsMax = 30 * 86_400
 
 function serializeToken({ expiresAtMs, ...token }: ReturnType<NodeApi['joinTokens']['list']>[number]) {
-  return { ...token, expiresAt: new Date(expiresAtMs).toISOString() }
+  return { ...token, expiresAt: toIsoTime(expiresAtMs) }
 }
 
 /** The endpoints for cluster status, membership changes, join tokens and backups. */
@@ -94,7 +95,7 @@ export const clusterRoutes = [
     summary: 'Order new certificates, with new keys and a new account, before they are due',
     response: z.object({ requestedAt: z.iso.datetime().describe('Each `renewsAt` passes it when done') }),
     handler: async ({ shop }) => ({
-      requestedAt: new Date(await shop.node.certificates.replace()).toISOString(),
+      requestedAt: toIsoTime(await shop.node.certificates.replace()),
     }),
   }),
   operators.post('/api/admin/cluster/clock-confirmation', {
@@ -103,7 +104,7 @@ export const clusterRoutes = [
       'and issue the held invoices',
     response: z.object({ now: z.iso.datetime().describe('The shop’s date and time from now on') }),
     problems: commitProblems,
-    handler: async ({ shop }) => ({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
+    handler: async ({ shop }) => ({ now: toIsoTime(await shop.node.cluster.confirmClocks()) }),
   }),
   operators.post('/api/admin/cluster/upgrade-finalization', {
     summary: 'Put the rules of the members’ release into effect now. After that, no host can go back',

@@ -11,7 +11,7 @@ type Content = { readonly [media: string]: { readonly schema?: Schema } }
 type Operation = {
   readonly summary?: string
   readonly tags?: readonly string[]
-  readonly security?: readonly { readonly [name: string]: readonly string[] }[]
+  readonly security?: readonly ByName<readonly string[]>[]
   readonly parameters?: readonly {
     readonly name: string
     readonly in: string

@@ -6,7 +6,7 @@ import { resolve } from 'node:path'
 import { html, raw } from 'hono/html'
 import MarkdownIt from 'markdown-it'
 import type { View } from '#http/core/ui/layouts/layout.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { docsDirectory } from '#util/pages.ts'
 
 /** A page's path within the manual. It has no dot before its extension, so it can't leave the directory. */
@@ -19,8 +19,7 @@ const markdown = new MarkdownIt()
  */
 export async function manualView(page: string): Promise<View> {
   const path = resolve(docsDirectory, page)
-  if (!pagePattern.test(page) || !existsSync(path))
-    throw new SoukError('not-found', 'the manual on this host has no such page')
+  if (!pagePattern.test(page) || !existsSync(path)) throw notFound('the manual on this host has no such page')
   const text = await readFile(path, 'utf8')
   return {
     title: /^# (.+)/.exec(text)?.[1] ?? page,

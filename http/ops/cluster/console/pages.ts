@@ -6,7 +6,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { table, textLink } from '#http/core/ui/components.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { manualPath } from '#http/core/ui/manual-links.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { consoleView } from './console.ts'
 import { docsView } from './docs-page.ts'
 import { manualView } from './manual.ts'
@@ -26,7 +26,7 @@ function problemsView(): View {
 }
 
 function problemView(name: string): View {
-  if (!Object.hasOwn(problemKinds, name)) throw new SoukError('not-found', 'there is no such problem')
+  if (!Object.hasOwn(problemKinds, name)) throw notFound('there is no such problem')
   const { title, status, meaning, remedy } = problemKinds[name as keyof typeof problemKinds]
   const body = html`<article>
     <hgroup>

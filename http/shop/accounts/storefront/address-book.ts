@@ -18,7 +18,7 @@ import {
   addressScript,
 } from '#http/shop/addresses/address.ts'
 import type { SavedAddress } from '#node/shop/accounts/account.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { type CustomerVisit, customers } from './components.ts'
 
 const addressBookPath = '/account/addresses'
@@ -71,8 +71,10 @@ export const addressPages = [
   }),
   customers().get(`${addressBookPath}/:address`, { cost: costs.remote }, async (visit) => {
     const saved = await visit.shop.node.addresses.list(visit.user)
-    const found = saved.find(({ id }) => id === visit.context.req.param('address'))
-    if (found === undefined) throw new SoukError('not-found', 'there is no such address')
+    const found = requireFound(
+      saved.find(({ id }) => id === visit.context.req.param('address')),
+      'there is no such address',
+    )
     return await form.show(visit, addressToFormValues(found))
   }),
   customers().post(`${addressBookPath}/:address`, { cost: costs.accountChange }, async (visit) => {

@@ -23,7 +23,7 @@ import type { View } from '#http/core/ui/layouts/layout.ts'
 import { requestPasswordReset, resetPassword } from '#http/shop/accounts/actions.ts'
 import { isKnownTo } from '#http/shop/accounts/known-browser.ts'
 import { resetBody } from '#http/shop/accounts/schemas.ts'
-import { hasErrorCode } from '#util/errors.ts'
+import { rethrowUnless } from '#util/errors.ts'
 import { ownEmail, newPassword, usernameField, loggedInResponse } from './components.ts'
 import { prefillIdentity } from './prefill.ts'
 
@@ -76,7 +76,7 @@ const passwordForm = shopperForm({
       const account = await resetPassword(visit, checkForm(resetBody, values))
       return await loggedInResponse(visit, account, '/account?changed=password')
     } catch (error) {
-      if (!hasErrorCode(error, 'forbidden', 'unauthorized')) throw error
+      rethrowUnless(error, 'forbidden', 'unauthorized')
       return await linkExpiredView(visit)
     }
   },

@@ -50,6 +50,7 @@ import { saveCode } from '#http/shop/discounts/link.ts'
 import { quantityMax, type CartChange, type CartItemView, type CartView } from '#node/shop/carts/cart.ts'
 import { normalizeCode } from '#node/shop/discounts/discount.ts'
 import { hasErrorCode, SoukError, isSoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { skuSchema, variantIdSchema } from '#util/id-schemas.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
 import { codePanel } from './code-panel.ts'
@@ -332,7 +333,7 @@ async function cartErrorResult(
  * @throws `invalid-request`
  */
 function requireQuantity(typed: number | null, min: number): number {
-  if (typed === null || typed < min) throw new SoukError('invalid-request', 'quantity: not a valid quantity')
+  if (typed === null || typed < min) throw invalidRequest('quantity: not a valid quantity')
   return typed
 }
 

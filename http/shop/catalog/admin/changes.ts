@@ -14,6 +14,7 @@ import {
 import { singleVariantTitle, type VariantPatch } from '#node/shop/catalog/variant.ts'
 import type { FieldChange } from '#util/audit.ts'
 import { tryParseJson } from '#util/json.ts'
+import type { ByName } from '#util/objects.ts'
 import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
 
@@ -91,7 +92,7 @@ function formatScheduledSale(text: string, i18n: I18n): string {
     : t('{price} from {start} until {end}', { ...values, end: formatSaleEnd(i18n, end) })
 }
 
-const productFields: { readonly [field: string]: FieldFormat } = {
+const productFields: ByName<FieldFormat> = {
   title: { label: msg('Title') },
   status: { label: msg('Status'), format: formatStatus },
   category: { label: msg('Category') },
@@ -106,7 +107,7 @@ const productFields: { readonly [field: string]: FieldFormat } = {
   seoDescription: { label: msg('SEO description') },
   isGiftCard: { label: msg('Gift card') },
 } satisfies Record<Exclude<keyof ProductFields, 'metadata'>, FieldFormat>
-const variantFields: { readonly [field: string]: FieldFormat } = {
+const variantFields: ByName<FieldFormat> = {
   title: { label: msg('Name') },
   options: { label: msg('Options'), format: formatOptions },
   price: { label: msg('Price'), format: formatMoney },

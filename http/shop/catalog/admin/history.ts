@@ -16,7 +16,7 @@ import { readHistory } from '#http/shop/catalog/actions.ts'
 import { productHref, productLink } from '#http/shop/catalog/paths.ts'
 import { historyQuery } from '#http/shop/catalog/schemas.ts'
 import type { CatalogHistoryEntry } from '#node/shop/catalog/product.ts'
-import { hasErrorCode } from '#util/errors.ts'
+import { rethrowUnless } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
 import { changeHtml } from './changes.ts'
@@ -82,7 +82,7 @@ export async function productHistory(visit: AdminVisit, handle: Handle, current:
     const more = nextPageLink('/admin/history', { handle }, next)
     return historySection(html`${listTable('list history', [], rows, t('No changes recorded.'))} ${more}`)
   } catch (error) {
-    if (!hasErrorCode(error, 'no-primary')) throw error
+    rethrowUnless(error, 'no-primary')
     return historySection(paragraph(t('The history is temporarily unavailable.')))
   }
 }

@@ -9,6 +9,7 @@ import { createPropertyLister, isLetterSize } from '#http/shop/catalog/propertie
 import { createPhotoFinder } from '#http/shop/catalog/storefront/gallery.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { parseImageUrl } from '#util/image.ts'
+import { unique } from '#util/lists.ts'
 import { createAudienceFinder } from './audience.ts'
 import { mapFeedProperties } from './items.ts'
 
@@ -64,7 +65,7 @@ function listReasons(shop: AppContext, stored: Product): string[] {
       isClothing && !hasColor() && msg('If it is clothing, it needs a color for each variant.'),
     ]
   })
-  return [...new Set(reasons)].filter((reason) => typeof reason === 'string')
+  return unique(reasons).filter((reason) => typeof reason === 'string')
 }
 
 /** A page of refused products. `next` is the handle after which the next page begins, or null at the end. */

@@ -14,6 +14,7 @@ import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import { productCardNotes } from '#http/shop/catalog/slots.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
+import { unique } from '#util/lists.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { createPhotoFinder } from './gallery.ts'
@@ -26,7 +27,7 @@ const swatchesMax = 5
 /** Renders the colors of a product that has several. Their count includes those without a swatch. */
 function colors(i18n: I18n, { options, variants }: Product): Html | '' {
   const option = options.find(({ name }) => isColorOption(name))
-  const names = option ? [...new Set(variants.flatMap((one) => one.options[option.name] ?? []))] : []
+  const names = option ? unique(variants.flatMap((one) => one.options[option.name] ?? [])) : []
   if (names.length < 2) return ''
   const shown = names
     .values()

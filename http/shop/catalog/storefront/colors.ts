@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { fold, normalize } from '#node/shop/search/text/characters.ts'
+import { unique } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 
 function toColorsByWord(wordsByColor: { readonly [hex: string]: string }): ReadonlyMap<string, string> {
@@ -121,7 +122,7 @@ function findPartColors(part: string): string[] {
  */
 export function findColors(name: string): string[] {
   const parts = fold(normalize(name)).split(separators).map(findPartColors)
-  return parts.some((colors) => colors.length === 0) ? [] : [...new Set(parts.flat())].slice(0, 2)
+  return parts.some((colors) => colors.length === 0) ? [] : unique(parts.flat()).slice(0, 2)
 }
 
 /** Returns whether an option's name says that its values are colors, such as `Colour` or `Rahmenfarbe`. */

@@ -14,6 +14,7 @@ import type { productsQuery } from '#http/shop/catalog/schemas.ts'
 import type { FacetCount, ProductFacets } from '#node/shop/search/product-query.ts'
 import type { Currency } from '#util/currencies.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { fromKeys } from '#util/objects.ts'
 import type { Translate } from '#util/text-contexts.ts'
 
 /** What the facet menus need to render their links. */
@@ -85,7 +86,7 @@ function parseTypedPrice(text: string, { digits }: Currency) {
 /** Renders a link that toggles a filter value. */
 function filterLink({ path, filter }: FacetPanel, change: FormValues, label: string, count?: number): Html {
   const isCurrent = Object.entries(change).every(([name, value]) => (filter[name] ?? '') === value)
-  const none = Object.fromEntries(Object.keys(change).map((name) => [name, '']))
+  const none = fromKeys(Object.keys(change), () => '')
   const href = path + toQueryString({ ...filter, ...(isCurrent ? none : change) })
   // Mark the link as `nofollow`, unless it leads to the whole catalog or a whole category. Those are the only
   // filtered lists that search engines should index.

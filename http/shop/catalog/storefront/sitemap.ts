@@ -10,7 +10,8 @@ import { productPath } from '#http/shop/catalog/paths.ts'
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { sitemapPaths } from '#http/shop/catalog/slots.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
+import { unique } from '#util/lists.ts'
 
 /**
  * The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds.
@@ -75,7 +76,7 @@ function sitemapPage(shop: AppContext, base: string, page: number): string {
   const { search } = shop.node
   const first = (page - 1) * urlsPerPage
   const products = search.activeHandles(first, urlsPerPage)
-  if (products.length === 0 && page > 1) throw new SoukError('not-found', 'the sitemap has no such page')
+  if (products.length === 0 && page > 1) throw notFound('the sitemap has no such page')
   const categories = search.categories().filter(({ name }) => name !== '')
   const others = [
     '/',
@@ -95,7 +96,7 @@ function sitemap(shop: AppContext, context: Context): string {
   const base = getBaseUrl(shop, context)
   const page = context.req.query('page')
   if (page !== undefined) {
-    if (!/^[1-9]\d{0,5}$/.test(page)) throw new SoukError('not-found', 'the sitemap has no such page')
+    if (!/^[1-9]\d{0,5}$/.test(page)) throw notFound('the sitemap has no such page')
     return sitemapPage(shop, base, Number(page))
   }
   const { total } = shop.node.search.products({ status: 'active', sort: 'title', limit: 1 })
@@ -111,7 +112,9 @@ function robots(shop: AppContext, context: Context): string {
   const paths = listLanguages(shop).flatMap(({ i18n }) =>
     [...disallowedPaths, ...disallowedLists].map(i18n.toPath),
   )
-  const rules = [...new Set(paths)].map((path) => `Disallow: ${path}\n`).join('')
+  const rules = unique(paths)
+    .map((path) => `Disallow: ${path}\n`)
+    .join('')
   // A copy of the shop (a cluster restored for testing) omits the sitemap, but doesn't block crawlers. They
   // must be able to fetch its pages to see the `noindex` on them.
   if (shop.node.isCopy()) return `User-agent: *\n${rules}`

@@ -31,6 +31,7 @@ import {
 import type { FacetCount } from '#node/shop/search/product-query.ts'
 import { lengthsMax } from '#util/content-fields.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { unique } from '#util/lists.ts'
 import { getRevision, isStoredSince, requireRevision } from '#util/revisions.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
@@ -64,7 +65,7 @@ function isRetry({ node }: AppContext, added: Collection, newSince: number): boo
 
 function readValues(typed: FormValues, name: string): string[] {
   const values = Array.from({ length: filterValuesMax }, (_, at) => typed[`${name}.${at}`]?.trim() ?? '')
-  return [...new Set(values.filter((value) => value !== ''))]
+  return unique(values.filter((value) => value !== ''))
 }
 
 /**

@@ -33,7 +33,7 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { chosenProductsMax, type Collection, requireFound } from '#node/shop/collections/collection.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Handle } from '#util/ids.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, unique } from '#util/lists.ts'
 import { collectionHead, editHref, listPath } from './components.ts'
 import { describeMembers } from './list.ts'
 
@@ -176,9 +176,7 @@ async function productsView(visit: AdminVisit, message: Html | '', typed: FormVa
  * identifies each change by product handle, so other people's concurrent changes are preserved.
  */
 function applyForm(products: readonly string[], typed: FormValues): string[] {
-  const kept = [...new Set([...products, ...selectedIds(typed)])].filter(
-    (handle) => !(`remove.${handle}` in typed),
-  )
+  const kept = unique([...products, ...selectedIds(typed)]).filter((handle) => !(`remove.${handle}` in typed))
   const moves = new Map<string, number>()
   for (const handle of kept) {
     const position = typed[`position.${handle}`]?.trim() ?? ''

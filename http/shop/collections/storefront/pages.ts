@@ -18,7 +18,7 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { type Cover, type Collection, toCollectionQuery } from '#node/shop/collections/collection.ts'
 import type { ProductPage } from '#node/shop/search/product-query.ts'
 import { lengthsMax } from '#util/content-fields.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { trackReads } from '#util/read-set.ts'
 
 type Tile = { readonly collection: Collection; readonly image: Cover | undefined }
@@ -88,7 +88,7 @@ function listCollections({ shop, query }: SharedVisit) {
     .slice((page - 1) * listLimitDefault, page * listLimitDefault)
     .flatMap(({ handle }) => shop.node.collections.find(handle) ?? [])
   if (!Number.isInteger(page) || page < 1 || (page > 1 && shown.length === 0))
-    throw new SoukError('not-found', 'there is no such page')
+    throw notFound('there is no such page')
   return { page, shown, hasMore: page * listLimitDefault < published.length }
 }
 
@@ -132,7 +132,7 @@ const pathTagsMax = 5
 function parsePathTags(segment = ''): string[] {
   const tags = segment.split('+').filter(Boolean)
   if (tags.length > pathTagsMax || segment.length > pathTagsMax * lengthsMax.name)
-    throw new SoukError('not-found', 'there is no such page')
+    throw notFound('there is no such page')
   return tags
 }
 

@@ -25,7 +25,7 @@ import {
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { findTypeMismatch } from '#util/image-types.ts'
-import type { ByName } from '#util/objects.ts'
+import { fromKeys, type ByName } from '#util/objects.ts'
 import { localeInput } from './locale-input.ts'
 
 /** The script that turns a chosen SVG logo into a PNG. */
@@ -132,7 +132,7 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
       // Carry the uploaded file along in hidden inputs, so that staff needn't choose it again after an error
       // in another field.
       const names = form.errors?.[name] === undefined ? [`${name}Type`, `${name}Data`] : []
-      const pendingFile = hidden(Object.fromEntries(names.map((one) => [one, form.typed[one]])))
+      const pendingFile = hidden(fromKeys(names, (one) => form.typed[one]))
       return html`<div>
         ${pendingFile}
         ${pendingFile.length > 0 ? notice(t('The file that you chose is kept until you save.')) : ''}

@@ -7,7 +7,7 @@ import { readFormWithFiles } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import { imageUploadSizeBytesMax, getUploader } from '#http/shop/images/uploads.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { describeUploaded, type Image, imageRow } from './section.ts'
 
@@ -20,7 +20,7 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
       const { src } = await getUploader(shop).addFile(file)
       images.push({ src, alt: '' })
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       errors.push(`${file.name}: ${translateMessage(error.source.message)}.`)
     }
   }

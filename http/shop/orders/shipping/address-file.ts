@@ -8,7 +8,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderPage } from '#node/shop/orders/requests.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { listUnshippedLines, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { sumBy } from '#util/lists.ts'
 import { customsColumns, listCustomsItems, needsCustoms, type CustomsItem } from './customs.ts'
 import { splitStreet } from './house-number.ts'
@@ -116,7 +116,7 @@ export async function exportAddresses(
     selected === undefined ? await readOrdersToShip(shop) : { items: selected, next: null },
   )
   if (first.items.length < (selected?.length ?? 0))
-    throw new SoukError('conflict', 'an order has changed meanwhile; select the orders again')
+    throw conflict('an order has changed meanwhile; select the orders again')
   const shown = { ...columns, ...(customs && customsColumns) }
   const format = (order: OrderRecord): string => {
     const row = toRow(shop, order)

@@ -13,7 +13,7 @@ import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 
 /**
@@ -63,7 +63,7 @@ export function findVariant({ node: { catalog } }: AppContext, id: VariantId) {
 export async function loadOrders(shop: AppContext, ids: readonly string[]): Promise<OrderRecord[]> {
   if (ids.length > listLimitMax)
     throw invalidRequest(withValues('select at most {count} orders at a time', { count: listLimitMax }))
-  const wanted = [...new Set(ids)].map((id) => check(orderIdSchema, id, 'form: pick'))
+  const wanted = unique(ids).map((id) => check(orderIdSchema, id, 'form: pick'))
   const found = await mapConcurrently(wanted, concurrentReadsMax, (id) => shop.node.orders.get(id))
   return found.map(({ order }) => order).toSorted(ascending(({ createdAt }) => Date.parse(createdAt)))
 }

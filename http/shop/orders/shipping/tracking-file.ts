@@ -27,9 +27,10 @@ import {
 } from '#node/shop/orders/shipments/shipments.ts'
 import { trackingLengthMax, trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { isCleanText } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
+import { truncate } from '#util/unicode.ts'
 import { isReadyToShip } from './ready.ts'
 
 const concurrentOrdersMax = 20
@@ -147,9 +148,7 @@ export async function readTrackingRows(table: Table, carrier: string) {
     // Cut each cell to one character more than its limit. That bounds its size, and an overlong value is
     // still rejected later, instead of being silently shortened.
     const read = (column: number | undefined, lengthMax = textLengthMax): string =>
-      dropZeroDecimals(readCode(row, column))
-        .slice(0, lengthMax + 1)
-        .toWellFormed()
+      truncate(dropZeroDecimals(readCode(row, column)), lengthMax + 1)
     return {
       line: row.line,
       reference: read(order),
@@ -262,7 +261,7 @@ export async function importTracking(
       order = (await shop.node.orders.findByNumber(number)) ?? null
       if (order !== null) outcomes = await importRows(shop, order, group, options)
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       outcomes.fill(error.code === 'conflict' ? 'not-ready' : 'failed')
     }
     return group.map((row, index) => ({ ...row, order, outcome: outcomes[index]! }))

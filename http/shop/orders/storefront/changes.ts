@@ -21,7 +21,7 @@ import { replay } from '#node/shop/orders/ledger/ledger.ts'
 import { isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { otherMethodSchema } from '#node/shop/payments/choice.ts'
-import { hasErrorCode, ignoreExpected, isSoukError, SoukError } from '#util/errors.ts'
+import { hasErrorCode, ignoreExpected, isSoukError, SoukError, notFound } from '#util/errors.ts'
 import { mayChange, openOrder, orderPath, type OrderAccess } from './access.ts'
 import { orderView } from './pages.ts'
 import { addToCart, listLinesToReorder, restoreCart } from './reorder.ts'
@@ -90,7 +90,7 @@ const choiceForm = z.object({ paymentMethod: otherMethodSchema })
 async function choose(visit: Visit): Promise<Response> {
   const { shop, context } = visit
   const access = await openOrder(visit)
-  if (access === null || !mayChange(access)) throw new SoukError('not-found', 'there is no such order')
+  if (access === null || !mayChange(access)) throw notFound('there is no such order')
   const { paymentMethod } = check(choiceForm, await readForm(context), 'form')
   try {
     await chooseMethod(shop, access.found.order, paymentMethod)

@@ -22,7 +22,7 @@ import { lookupResponses } from '#http/shop/orders/slots.ts'
 import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { createChallenge } from './challenge.ts'
 import { orderHistory, staleNotice, headline, orderContents } from './components.ts'
 
@@ -62,7 +62,7 @@ async function findOrder({ node }: AppContext, typed: FormValues) {
     number === null ? { items: [], stale: false } : await node.orders.list({ number, limit: 1 })
   const order = items.find(isLinkable)
   if (email === '' || order?.contact?.email === undefined || toComparableEmail(order.contact.email) !== email)
-    throw new SoukError('not-found', 'there is no such order')
+    throw notFound('there is no such order')
   return { found: { order: toPublicOrder(order), stale }, challenge: createChallenge(order) }
 }
 

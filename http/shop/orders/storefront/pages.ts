@@ -50,7 +50,7 @@ import { isByStaff } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel, isPickup, needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isGuest, parseOrderId } from '#util/ids.ts'
 import { openLinkedOrder, openOwnOrder, orderPath, withoutReferrer, type OrderAccess } from './access.ts'
@@ -374,7 +374,7 @@ async function showOrder(visit: Visit): Promise<View | Response> {
   if (linked !== null) return await orderPage(visit, linked)
   if (link !== null) return { ...anonymousView(visit, shop.i18n.t('order.linkExpired')), status: 404 }
   if (shopper === null) return anonymousView(visit)
-  throw new SoukError('not-found', 'there is no such order')
+  throw notFound('there is no such order')
 }
 
 /** The storefront pages for the order lookup and the shopper's orders. */

@@ -13,7 +13,7 @@ import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { getOrdered } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
-import { hasErrorCode } from '#util/errors.ts'
+import { rethrowUnless } from '#util/errors.ts'
 import type { UserId } from '#util/ids.ts'
 
 const changeConcurrency = 20
@@ -65,7 +65,7 @@ export async function addToCart(
       chargeMetadata({ shop, context }, user, cart, change)
       return true
     } catch (error) {
-      if (!hasErrorCode(error, 'not-for-sale', 'not-found')) throw error
+      rethrowUnless(error, 'not-for-sale', 'not-found')
       return false
     }
   }

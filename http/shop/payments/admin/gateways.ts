@@ -10,6 +10,7 @@ import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { reviewPath } from '#http/shop/orders/admin/holds.ts'
 import type { Connection, Failure, GatewayStatus } from '#node/shop/payments/payment.ts'
+import { unique } from '#util/lists.ts'
 
 const ordersShown = 5
 
@@ -66,7 +67,7 @@ const remedies = {
 }
 
 const listNames = (nodes: readonly { node: string }[]): string =>
-  [...new Set(nodes.map(({ node }) => node))].join(', ')
+  unique(nodes.map(({ node }) => node)).join(', ')
 
 function problemHtml(title: string, remedy: string, detail = ''): Html {
   return html`<li>

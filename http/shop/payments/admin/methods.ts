@@ -15,6 +15,7 @@ import { methodLabels } from '#http/shop/orders/admin/payment.ts'
 import { lacksBic } from '#http/shop/orders/payment/epc-qr.ts'
 import { preparePaymentSettings } from '#http/shop/payments/settings.ts'
 import { instructionsLengthMax } from '#node/shop/orders/payment-methods.ts'
+import { unique } from '#util/lists.ts'
 import { gatewaySections } from './gateways.ts'
 
 /**
@@ -140,7 +141,7 @@ function methodInputs(input: InputTypes) {
       countries: input
         .text(t('Only for these countries'), { lengthMax: 1_000, hint: countriesHint })
         .convert<string[]>(
-          (text) => [...new Set(text.toUpperCase().match(/[^\s,;]+/g) ?? [text])],
+          (text) => unique(text.toUpperCase().match(/[^\s,;]+/g) ?? [text]),
           (codes) => codes.join(', '),
         )
         .default(undefined),

@@ -31,7 +31,7 @@ import { findPostalRates } from '#node/shop/quotes/postal-rates.ts'
 import { isCurrent, isLocal, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { listCountryRates } from '#node/shop/quotes/tax.ts'
 import { isCountry } from '#util/countries.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import { isInEuropeanUnion } from '#util/european-union.ts'
 import { ascending } from '#util/lists.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
@@ -250,7 +250,7 @@ function countryView(visit: AdminVisit, message: Content): View {
 function requireCountry({ context }: AdminVisit): string {
   const country = pathParameter(context, 'country')
   if (country === othersSegment) return otherCountries
-  if (!isCountry(country)) throw new SoukError('not-found', t('there is no such country'))
+  if (!isCountry(country)) throw notFound(t('there is no such country'))
   return country
 }
 

@@ -18,7 +18,7 @@ import { productSections } from '#http/shop/catalog/slots.ts'
 import { listVariants, readLevels, readConflicts } from '#http/shop/stock/actions.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle } from '#node/shop/catalog/variant.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { checkRows, readRows, stockTable, toRow, type StockRow, withConflicts } from './rows.ts'
 import { stockHref, timeoutMs } from './summaries.ts'
 
@@ -87,7 +87,7 @@ export const stockSection = productSections.fill({
         await visit.shop.node.stock.update(changes, computeCommandId('stock-form', [form['key'], changes]))
         return null
       } catch (error) {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         const isConflict = error.code === 'precondition-failed'
         if (isConflict) shownRows = withConflicts(rows, readConflicts(error))
         const reason = isConflict ? t('Orders also change stock.') : describeError(error)

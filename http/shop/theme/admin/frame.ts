@@ -25,6 +25,8 @@ import {
 } from '#http/shop/theme/draft.ts'
 import { themeBody, type ThemeField } from '#node/shop/theme/schema/theme.ts'
 import { SoukError } from '#util/errors.ts'
+import { unique } from '#util/lists.ts'
+import type { ByName } from '#util/objects.ts'
 import { toPreviewHref } from './preview.ts'
 
 /** The script that adds and reorders rows, and saves the draft. */
@@ -55,7 +57,7 @@ export const notices = {
   discarded: msg('Unpublished changes discarded.'),
 }
 
-const partNames: { readonly [field: string]: string } = {
+const partNames: ByName<string> = {
   home: msg('Home page'),
   pages: msg('Pages'),
   announcement: msg('Announcement bar'),
@@ -74,7 +76,7 @@ const partNames: { readonly [field: string]: string } = {
 
 /** Returns the display names of the theme's parts that these fields belong to, such as "Menu, Footer". */
 export function nameParts(fields: readonly string[]): string {
-  return [...new Set(fields.map((field) => t(partNames[field] ?? tabTitles['/admin/theme'])))].join(', ')
+  return unique(fields.map((field) => t(partNames[field] ?? tabTitles['/admin/theme']))).join(', ')
 }
 
 /** Renders warnings, or nothing if there are none. */

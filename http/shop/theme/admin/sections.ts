@@ -28,7 +28,7 @@ import {
   sectionsMax,
   withIds,
 } from '#node/shop/theme/schema/sections.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound, requireFound } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
 import { requireRevision } from '#util/revisions.ts'
@@ -54,8 +54,7 @@ function loadPage({ shop, context }: AdminVisit) {
   const name = context.req.param('page') ?? null
   const sections = getSections(readDraft(shop).theme, name)
   if (name === null) return { name, sections, title: t('Home page'), listPath: homePath, href: '/' }
-  const page = shop.node.content.findPage(name)
-  if (page === null) throw new SoukError('not-found', 'there is no such page')
+  const page = requireFound(shop.node.content.findPage(name), 'there is no such page')
   return { name, sections, title: page.title, listPath: toSectionsPath(name), href: contentPageHref(page) }
 }
 
@@ -121,8 +120,7 @@ function moveSection(visit: AdminVisit): Promise<View | Response> {
     const { id, position = '' } = await readForm(visit.context)
     await editSections(visit, (sections) => {
       const moved = sections.find((section) => section.id === id)
-      if (moved === undefined || !/^[1-9]\d?$/.test(position))
-        throw new SoukError('not-found', 'there is no such section')
+      if (moved === undefined || !/^[1-9]\d?$/.test(position)) throw notFound('there is no such section')
       return sections.filter((section) => section !== moved).toSpliced(Number(position) - 1, 0, moved)
     })
     return seeOther(visit.shop, `${loadPage(visit).listPath}?done=saved`)

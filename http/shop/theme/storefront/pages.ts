@@ -16,7 +16,7 @@ import { toShopData } from '#http/shop/catalog/storefront/structured-data.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { type Hero, isHero, type Section } from '#node/shop/theme/schema/sections.ts'
 import { defaultTheme, type Theme } from '#node/shop/theme/schema/theme.ts'
-import { SoukError } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { heroSection, isList, renderSections } from './sections.ts'
 
 /**
@@ -73,8 +73,7 @@ function homePage(visit: SharedVisit): View {
 }
 
 function contentPage({ shop, params }: SharedVisit): View {
-  const page = shop.node.content.findPage(params['name'])
-  if (page === null) throw new SoukError('not-found', 'there is no such page')
+  const page = requireFound(shop.node.content.findPage(params['name']), 'there is no such page')
   const { name } = page
   const title = shop.i18n.translate(page.title, 'page')
   const text = shop.i18n.translate(page.text, 'page')

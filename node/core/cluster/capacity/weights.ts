@@ -3,7 +3,7 @@ import type { FailureDetector } from '#node/core/cluster/failure-detector.ts'
 import type { Members } from '#node/core/cluster/members.ts'
 import type { LogClient } from '#node/core/log/client.ts'
 import type { Environment } from '#util/environment.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { OverloadDetector, type WeightChange } from './overload.ts'
 
 /**
@@ -59,7 +59,7 @@ export class WeightController {
       .then(
         () => logger.info(data, 'changed a member’s weight because of its load'),
         (error: unknown) => {
-          if (!isSoukError(error)) throw error
+          rethrowUnexpected(error)
           logger.info({ ...data, reason: error.message }, 'could not change a member’s weight')
         },
       )

@@ -6,7 +6,7 @@ import type { MessageOf } from '#node/core/network/messages.ts'
 import type { PeerInfo, Transport } from '#node/core/network/port.ts'
 import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { Environment } from '#util/environment.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, forbidden } from '#util/errors.ts'
 import { findForkIndex } from '#util/generations.ts'
 import type { IncarnationId, MemberId } from '#util/ids.ts'
 import { seePage } from '#util/pages.ts'
@@ -141,8 +141,7 @@ export class IncarnationTracker {
    */
   admit({ id, hello }: PeerInfo): void {
     if (this.#hasForked(hello))
-      throw new SoukError(
-        'forbidden',
+      throw forbidden(
         `${hello.node} and ${this.#options.nodeConfig.node} hold two histories of this cluster, because a ` +
           `host has run from an old copy of its disk. ${seePage('troubles/two-histories')}`,
       )

@@ -10,7 +10,7 @@ import type { ClusterClock } from '#node/core/log/cluster-clock.ts'
 import type { Transport } from '#node/core/network/port.ts'
 import type { RpcRouter } from '#node/core/network/rpc.ts'
 import type { Environment } from '#util/environment.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict, forbidden } from '#util/errors.ts'
 import type { CommandId, MemberId } from '#util/ids.ts'
 import { every, noPrimary } from '#util/timing.ts'
 
@@ -138,11 +138,11 @@ export class Admission {
   async admit(from: MemberId, request: { readonly member: MemberJoin }): Promise<MemberList> {
     const { members, log, random, fields, stores } = this.#options
     const { member } = request
-    if (member.id !== from) throw new SoukError('forbidden', 'a node can request only its own membership')
+    if (member.id !== from) throw forbidden('a node can request only its own membership')
     // Admit no node before `cluster.create` is applied, because that command fails once any member exists.
     if (!members.selfIsMember()) throw noPrimary('this node is not in a cluster yet')
     const refusal = fields.check(joinSchema, request)
-    if (refusal !== null) throw new SoukError('conflict', refusal)
+    if (refusal !== null) throw conflict(refusal)
     if (!matchesRecord(members.get(from), member)) {
       const nameOwner = members.byName(member.node)
       if (nameOwner !== null && nameOwner.id !== from) this.#assertReplaceable(nameOwner)
@@ -162,8 +162,7 @@ export class Admission {
   async #checkAddress({ p2p }: MemberJoin): Promise<void> {
     const { transport, nodeConfig } = this.#options
     if ((await transport.resolve(p2p)).length > 0) return
-    throw new SoukError(
-      'conflict',
+    throw conflict(
       `${nodeConfig.node} finds no host for ${p2p}, this node's advertised address; ` +
         'give it another --p2p-public',
     )
@@ -175,9 +174,9 @@ export class Admission {
    */
   #assertReplaceable(nameOwner: MemberRecord): void {
     const refusal = findNameConflict(nameOwner)
-    if (refusal !== null) throw new SoukError('conflict', refusal)
+    if (refusal !== null) throw conflict(refusal)
     if (this.#options.failureDetector.alive(nameOwner.id))
-      throw new SoukError('conflict', `${nameOwner.node} was to be replaced, but is alive; stop it first`)
+      throw conflict(`${nameOwner.node} was to be replaced, but is alive; stop it first`)
   }
 
   /** Fetches the member list from the primary, so that a non-voter reads its own writes. */

@@ -8,7 +8,7 @@ import type { Connection } from '#node/core/sqlite/connection.ts'
 import { countMigrations } from '#node/core/sqlite/migrations.ts'
 import { select, type Declaration, type Layout } from '#node/core/state/layout.ts'
 import type { Clock } from '#util/clock.ts'
-import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { Digest } from '#util/ids.ts'
 import { TimeSlice } from '#util/timing.ts'
 
@@ -115,7 +115,7 @@ export class RowRanges {
   ): { table: Table; size: string; keys: string; from: string } {
     const table = this.#readSchema().get(name)
     if (table === undefined || (after !== null && after.length !== table.keys.length))
-      throw new SoukError('invalid-request', 'there is no such range of rows')
+      throw invalidRequest('there is no such range of rows')
     const keys = table.keys.map(quote).join(', ')
     const start = after === null ? 'true' : `(${keys}) > (${after.map(() => '?').join(', ')})`
     const filter = name === 'meta' ? this.#metaFilter : 'true'

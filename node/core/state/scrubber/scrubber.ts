@@ -15,7 +15,7 @@ import { scrubRangeRpc, scrubVerifyRpc } from '#node/core/state/messages.ts'
 import type { ShopDatabase } from '#node/core/state/shop.ts'
 import type { SnapshotTransfer } from '#node/core/state/snapshots/transfer.ts'
 import type { Environment } from '#util/environment.ts'
-import { ignoreExpected, isSoukError } from '#util/errors.ts'
+import { ignoreExpected, rethrowUnexpected } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import { every, exponentialDelayMs, pause } from '#util/timing.ts'
 import type { RowKey } from './ranges.ts'
@@ -297,7 +297,7 @@ export class Scrubber {
     try {
       return (await rpc.request(voter, scrubRangeRpc, request, { timeoutMs: requestTimeoutMs })).sample
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       if (error.code === 'invalid-request') refusals.add(voter)
       return null
     }
@@ -367,7 +367,7 @@ export class Scrubber {
       try {
         if (from !== undefined) return await snapshots.pullCatalog(from)
       } catch (error) {
-        if (!isSoukError(error)) throw error
+        rethrowUnexpected(error)
         logger.warn({ from, reason: error.message }, 'failed to install a catalog snapshot; retrying')
       }
       await pause(clock, exponentialDelayMs(attempt, pullBackoff))

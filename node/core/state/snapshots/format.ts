@@ -4,7 +4,7 @@
  */
 
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, conflict } from '#util/errors.ts'
 import { asBuffer } from '#util/streams.ts'
 
 const magic = Buffer.from('soukcop1')
@@ -26,7 +26,7 @@ const zstdOptions = {
 
 /** Creates the `conflict` error for a rejected snapshot. */
 export function snapshotRejected(reason: string): SoukError {
-  return new SoukError('conflict', `the snapshot is rejected: ${reason}`)
+  return conflict(`the snapshot is rejected: ${reason}`)
 }
 
 function length(sizeBytes: number): Buffer {

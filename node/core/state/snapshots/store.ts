@@ -1,7 +1,7 @@
 import type { ShopDatabase } from '#node/core/state/shop.ts'
 import type { CancelTimer } from '#util/clock.ts'
 import type { Environment } from '#util/environment.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, notFound } from '#util/errors.ts'
 import type { CatalogVersion, LogIndex, MemberId } from '#util/ids.ts'
 import type { CopyKind } from './copy.ts'
 import type { SnapshotSource } from './source.ts'
@@ -143,8 +143,7 @@ export class SnapshotStore {
    */
   async read(member: MemberId, id: string, offset: number, sizeBytesMax: number): Promise<Uint8Array> {
     const reader = this.#readers.get(id)
-    if (reader === undefined || reader.member !== member)
-      throw new SoukError('not-found', 'no such snapshot is open for you')
+    if (reader === undefined || reader.member !== member) throw notFound('no such snapshot is open for you')
     reader.readAtMs = this.#options.clock.monotonicMs()
     this.keepAlive(id)
     const source = await reader.snapshot.creation

@@ -7,7 +7,7 @@ import type { RpcRouter } from '#node/core/network/rpc.ts'
 import { snapshotInstallRpc, snapshotOpenRpc, snapshotReadRpc } from '#node/core/state/messages.ts'
 import type { ShopDatabase } from '#node/core/state/shop.ts'
 import type { Environment } from '#util/environment.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { SoukError, isSoukError, conflict, forbidden } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import { pause, overloaded } from '#util/timing.ts'
 import type { SnapshotKind } from './copy.ts'
@@ -85,7 +85,7 @@ export class SnapshotTransfer {
       return { bytes: bytes.toBase64() }
     })
     options.rpc.handle(snapshotInstallRpc, async (from, request) => {
-      if (!this.#isPrimary(from)) throw new SoukError('forbidden', 'only the primary sends full snapshots')
+      if (!this.#isPrimary(from)) throw forbidden('only the primary sends full snapshots')
       await this.#installFull(from, request)
       return { installed: true }
     })
@@ -174,10 +174,7 @@ export class SnapshotTransfer {
     )
     const own = this.#options.shop.versions.current().version
     if (offer.version < own)
-      throw new SoukError(
-        'conflict',
-        `the snapshot has catalog version ${offer.version}, older than ${own} here`,
-      )
+      throw conflict(`the snapshot has catalog version ${offer.version}, older than ${own} here`)
     const received = this.#receive('catalog', from, offer)
     this.#keepOpen(from, offer.snapshot)
     await received
@@ -297,8 +294,7 @@ export class SnapshotTransfer {
     // Reject a snapshot with an older catalog, unless this node's rows have diverged. Diverged rows may have
     // catalog versions that the cluster never had.
     if (request.catalogVersion < own && shop.diverged() === null)
-      throw new SoukError(
-        'conflict',
+      throw conflict(
         `the snapshot has catalog version ${request.catalogVersion}, older than ${own} here; ` +
           'waiting for a newer one',
       )

@@ -7,7 +7,7 @@ import type { Core } from '#node/core/core.ts'
 import { fencingRecordSchema, type FencingRecord } from '#node/core/network/handshake.ts'
 import type { Random } from '#util/clock.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import type { ClusterId } from '#util/ids.ts'
 import { tryParseJson } from '#util/json.ts'
 import { createKey, formatFencingPrefix } from './keys.ts'
@@ -67,7 +67,7 @@ export function guardBucket({ fence }: Core, bucket: Bucket, prepare: () => Prom
   const checkPermit = async (isLastEntries: boolean): Promise<void> => {
     const refusal = await fence.permit()
     if (refusal === null || (refusal === 'replaced' && isLastEntries && fence.wasLive)) return
-    throw new SoukError('conflict', 'this cluster is not the live shop')
+    throw conflict('this cluster is not the live shop')
   }
   return {
     url: bucket.url,

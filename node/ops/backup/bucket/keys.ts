@@ -17,11 +17,11 @@
 import { createHash, hash } from 'node:crypto'
 import type { FencingSigner } from '#node/core/cluster/timelines/fencing.ts'
 import type { Random } from '#util/clock.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { findGeneration, type Generations } from '#util/generations.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
-import type { ByName } from '#util/objects.ts'
+import { fromKeys, type ByName } from '#util/objects.ts'
 import { ignoreRefused, type Bucket, type ListedObject } from './port.ts'
 
 /** The numbers in the key of each kind of object. The first is always a log index. */
@@ -178,8 +178,7 @@ export function describeEncryption(key: string): string | null {
 export function checkEncryption(timelines: readonly StoredTimeline[], images: readonly StoredImage[]): void {
   const lists = [...timelines.map(({ full }) => full), images]
   if (!lists.some((objects) => objects.some(({ key }) => key.endsWith('.age')))) return
-  throw new SoukError(
-    'conflict',
+  throw conflict(
     '--backup-to is encrypted with a key that this host lacks; give it that ' +
       '--backup-key-file, or choose another prefix',
   )
@@ -284,7 +283,7 @@ function createTimeline(
     origin,
     cluster,
     listedAfter,
-    ...Object.fromEntries(kinds.map((kind) => [kind, list(kind)])),
+    ...fromKeys(kinds, (kind) => list(kind)),
   } as StoredTimeline
 }
 

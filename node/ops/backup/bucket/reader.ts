@@ -2,7 +2,7 @@ import type { ClusterIndexes } from '#node/core/cluster/timelines/timeline.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { FencingRecord } from '#node/core/network/handshake.ts'
 import { formatName, type History } from '#node/ops/backup/history/histories.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound, conflict, requireFound } from '#util/errors.ts'
 import { ascending } from '#util/lists.ts'
 import {
   listObjects,
@@ -167,7 +167,7 @@ export function chooseHistory(
   { url, cluster, toMs }: { readonly url: string; readonly cluster: string | null; readonly toMs: number },
 ) {
   const { all, kept } = dateHistories(histories, records)
-  if (all.length === 0) throw new SoukError('not-found', `${url} holds no backup`)
+  if (all.length === 0) throw notFound(`${url} holds no backup`)
   const choices = all.map((history) => `\n  ${describeHistory(history, records)}`).join('')
   // Look for the `--cluster` name among the histories that the operator has not deleted. If none matches,
   // also consider the deleted ones, which a bucket with versioning still has.
@@ -177,9 +177,7 @@ export function chooseHistory(
   const candidates = named.filter(
     (one) => !named.some((other) => other.startMs < one.startMs && hasReplaced(other, one, records)),
   )
-  const head = candidates.at(-1)
-  if (head === undefined)
-    throw new SoukError('not-found', `${url} holds no cluster ${cluster}; it has these:${choices}`)
+  const head = requireFound(candidates.at(-1), `${url} holds no cluster ${cluster}; it has these:${choices}`)
   const target = candidates.findLast(({ startMs }) => startMs <= toMs) ?? candidates[0]!
   const hasStopped = (other: DatedHistory): boolean =>
     other.endMs <= target.startMs || hasReplaced(target, other, records)
@@ -188,8 +186,7 @@ export function chooseHistory(
     other.cluster === target.cluster ||
     (other.startMs <= target.startMs && !hasStopped(other))
   if (named.some((other) => other !== target && isRival(other)))
-    throw new SoukError(
-      'conflict',
+    throw conflict(
       `several clusters have written to ${url} side by side; choose one with --cluster ID:${choices}`,
     )
   return { target, head, kept, others: all.filter((history) => history !== target) }

@@ -13,7 +13,15 @@ import {
 } from '#node/ops/backup/history/histories.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import { dayMs } from '#util/durations.ts'
-import { getErrorMessage, hasErrorCode, SoukError, ignoreExpected, isSoukError } from '#util/errors.ts'
+import {
+  getErrorMessage,
+  hasErrorCode,
+  SoukError,
+  ignoreExpected,
+  isSoukError,
+  conflict,
+  rethrowUnexpected,
+} from '#util/errors.ts'
 import { TimeSlice, backoffMs, every, withTimeout } from '#util/timing.ts'
 import { segmentsMax, findCartList, isDifferentialEnough } from './backup-plan.ts'
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
@@ -137,7 +145,7 @@ export class BucketWriter {
     const uploads = Promise.all([this.#log.ship(), this.#isListed() ? this.#images.ship() : undefined])
     const createError = () => new SoukError('too-slow', 'the bucket did not respond in time')
     await withTimeout(clock, uploads, flushTimeoutMs, createError).catch((error: unknown) => {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       logger.warn({ reason: error.message }, 'stopping although the bucket may lack the newest changes')
     })
   }
@@ -285,10 +293,7 @@ export class BucketWriter {
     const { timelines, images } = await listBucket(bucket)
     const related = timelines.filter(({ origin }) => origin === id.origin)
     if (related.length === 0 && timelines.length > 0)
-      throw new SoukError(
-        'conflict',
-        '--backup-to holds another shop; restore that one, or choose another prefix',
-      )
+      throw conflict('--backup-to holds another shop; restore that one, or choose another prefix')
     const ownImages = images.filter(({ origin }) => origin === id.origin)
     checkEncryption(related, ownImages)
     const whole = related.find(({ cluster }) => cluster === id.cluster) ?? createEmptyTimeline(id)
@@ -313,8 +318,7 @@ export class BucketWriter {
     const differs = entry !== undefined && !isDamaged(entry) && computeEntryCrc(entry) !== last?.lastCrc
     if (differs || (last?.through ?? 0) > raftDriver.appliedIndex) this.#conflictingKey = last!.key
     if (isAhead || own.log.some(({ key }) => key === this.#conflictingKey))
-      throw new SoukError(
-        'conflict',
+      throw conflict(
         '--backup-to has changes that this cluster lacks, so the cluster is running from old disks; ' +
           'restore from the bucket, or choose another prefix',
       )

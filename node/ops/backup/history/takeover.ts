@@ -8,7 +8,7 @@ import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
 import { putFencingRecord } from '#node/ops/backup/bucket/fencing.ts'
 import { isSigned } from '#node/ops/backup/bucket/keys.ts'
 import { listBucket } from '#node/ops/backup/bucket/listing.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, conflict } from '#util/errors.ts'
 import { seePage } from '#util/pages.ts'
 import { findSignsOfLife, watchMs, type LifePorts, type ReplacedShop } from './signs-of-life.ts'
 
@@ -36,8 +36,7 @@ export type TakeoverPorts = LifePorts & {
 export async function checkStopped(shop: ReplacedShop, ports: TakeoverPorts): Promise<boolean> {
   const signs = await findSignsOfLife(shop, ports)
   if (signs.length === 0 || ports.isForced) return signs.length > 0
-  throw new SoukError(
-    'conflict',
+  throw conflict(
     `the shop is still running: ${signs.join('; ')}. Nothing was changed.\n` +
       'If a firewall separates this host from the others, repair that. For a rehearsal, use --copy.\n' +
       'To replace the running shop, stop its nodes first, or add --force. ' +

@@ -15,7 +15,7 @@ import { deletesPerCommitMax, pace, prefetch, queryInSlices } from '#node/shop/c
 import type { CartStore } from '#node/shop/carts/store.ts'
 import { batches } from '#util/batches.ts'
 import { minuteMs } from '#util/durations.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
 import { TimeSlice, repeatingTask } from '#util/timing.ts'
@@ -344,7 +344,7 @@ export class BulkTransfer {
     try {
       await rpc.request(member, cartsCopiedRpc, { receipts, placement }, sendOptions)
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       homes.lookup.recordFailure('carts-copied', member, error)
     }
   }
@@ -427,7 +427,7 @@ export class BulkTransfer {
       }
       await members.learn(membersVersion, member)
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       homes.lookup.recordFailure('cart-copy', member, error)
     }
     return rest

@@ -4,6 +4,7 @@ import type { RequestOf } from '#node/core/network/messages.ts'
 import type { CartContext } from '#node/shop/carts/carts-table.ts'
 import { cartPushRpc, cartRelayRpc, type CartTransfer, type Envelope } from '#node/shop/carts/messages.ts'
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import { tryParseJson } from '#util/json.ts'
 import type { CartReplicator } from './replicator.ts'
@@ -25,7 +26,7 @@ export function seal(message: object): Envelope {
  */
 export function unseal<Message>({ content, digest }: Envelope, schema: z.ZodType<Message>): Message {
   const parsed = hash('sha256', content) === digest ? schema.safeParse(tryParseJson(content)) : null
-  if (parsed?.success !== true) throw new SoukError('invalid-request', 'an envelope of carts is damaged')
+  if (parsed?.success !== true) throw invalidRequest('an envelope of carts is damaged')
   return parsed.data
 }
 

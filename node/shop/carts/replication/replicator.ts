@@ -8,7 +8,7 @@ import { prefetch } from '#node/shop/carts/scans.ts'
 import type { CartStore, Change } from '#node/shop/carts/store.ts'
 import { Semaphore } from '#util/concurrency.ts'
 import { Emitter } from '#util/emitter.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { SoukError, forbidden, rethrowUnexpected } from '#util/errors.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
 import { yieldToEventLoop } from '#util/timing.ts'
 import type { CartBacklog } from './backlog.ts'
@@ -107,7 +107,7 @@ export class CartReplicator {
       await members.learn(response.membersVersion, member)
       return response.acks
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       this.#context.homes.lookup.recordFailure('cart-push', member, error)
       return []
     }
@@ -206,7 +206,7 @@ export class CartReplicator {
         this.#backlog.renew(user, { member: from, incarnation, sequence })
       return { user, member: selfId, needFull }
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       metrics.add('cart_updates_refused_total')
       logger.debug({ from, code: error.code, reason: error.message }, 'rejected a cart from a peer')
       return null
@@ -226,9 +226,9 @@ export class CartReplicator {
   #checkMayExist(user: UserId, isStored: boolean): void {
     const { nodeConfig, clusterTime, stores } = this.#context
     if (isOverdueGuest(user, clusterTime.nowMs(), nodeConfig.guestCartDays))
-      throw new SoukError('forbidden', 'this guest’s cart has expired')
+      throw forbidden('this guest’s cart has expired')
     // Skip the erasure lookup if the cart is stored here, because an erased user has no stored cart.
-    if (!isStored && stores.local.isErased(user)) throw new SoukError('forbidden', 'this account was erased')
+    if (!isStored && stores.local.isErased(user)) throw forbidden('this account was erased')
   }
 
   /**
@@ -300,7 +300,7 @@ export class CartReplicator {
       const item = { user, assignment, bytes, hash, before: null, holders: [member] }
       return (await this.#receive(member, item))?.needFull === false && isCurrent
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       this.#context.homes.lookup.recordFailure('cart-pull', member, error)
       const version = error.data['membersVersion']
       if (typeof version === 'number') await members.learn(version, member)

@@ -10,7 +10,8 @@ import type { Core } from '#node/core/core.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { feedEventSchema, type FeedEvent } from '#node/shop/events/event.ts'
 import type { EventFeed } from '#node/shop/events/feed.ts'
-import { isSoukError, SoukError } from '#util/errors.ts'
+import { isSoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { boundedText, compiled, nonNegativeInt, text } from '#util/id-schemas.ts'
 import type { LogIndex, MemberId } from '#util/ids.ts'
 import { sumBy } from '#util/lists.ts'
@@ -128,7 +129,7 @@ export class Senders<Result extends object> {
     context.rpc.handle(channel.rpcs.assign, async (from, { id, reader, event, settingsRevision }) => {
       if (from === context.selfId) return { result: await this.#attempt(from, id, reader, event) }
       const { data } = compiled(context.feed.eventSchema).safeParse(event)
-      if (data === undefined) throw new SoukError('invalid-request', 'not a valid event')
+      if (data === undefined) throw invalidRequest('not a valid event')
       if (!(await this.#prepareToSend(settingsRevision)) || this.#isStopping) return { result: 'declined' }
       const attempt = this.#attempt(from, id, reader, data)
       this.#running.add(attempt)

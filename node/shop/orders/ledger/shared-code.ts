@@ -7,7 +7,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { scale, allocate } from '#node/shop/quotes/rounding.ts'
 import { computeDiscount, type Reduction, sumByRate } from '#node/shop/quotes/totals.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending, sumBy } from '#util/lists.ts'
+import { ascending, sumBy, unique } from '#util/lists.ts'
 import { getCurrent } from './current.ts'
 import { listEventsOf, listEvents, getCredit } from './events.ts'
 import { listExchanges, listRelated, type ReadOrder, findFirst } from './exchanges.ts'
@@ -216,7 +216,7 @@ export function divideByRate(
   step?: number,
 ) {
   const pick = (lines: readonly Covered[], rate: string) => lines.filter((line) => line.rate === rate)
-  const rates = [...new Set(all.map(({ rate }) => rate))].sort()
+  const rates = unique(all.map(({ rate }) => rate)).sort()
   const precedent = precedents.find(
     (lines) =>
       sumGiven(lines) === whole &&

@@ -30,6 +30,7 @@ import type { OrderId, Tag, UserId, VariantId } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
 import { sumMetadataSizeBytes } from '#util/metadata.ts'
 import { orderTotalMax } from '#util/money.ts'
+import { truncate } from '#util/unicode.ts'
 import { choiceFields, getShownTotal, orderIntentSchema, pickPaymentMethod } from './intent.ts'
 import { findEvidence, stripIntent } from './refusals.ts'
 
@@ -115,7 +116,7 @@ function priceLines(lines: readonly CartLine[], { catalog, currency }: CheckoutI
   return lines.map(({ variant, quantity, metadata }) => {
     const { sku, title } = variants.getLabel(variant)
     const unitPrice = catalog.pricing.convertPrice(variant, variants.get(variant)?.price ?? 0, rule)
-    const line = { variant, sku, title: title.slice(0, titleLengthMax).toWellFormed(), quantity, unitPrice }
+    const line = { variant, sku, title: truncate(title, titleLengthMax), quantity, unitPrice }
     return withMetadata(line, metadata)
   })
 }

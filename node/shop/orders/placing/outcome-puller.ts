@@ -8,7 +8,7 @@ import { orderOutcomeChanges } from '#node/shop/orders/messages.ts'
 import type { OrderUpdate } from '#node/shop/orders/order.ts'
 import type { OrderTable, OrderContext } from '#node/shop/orders/orders-table.ts'
 import { batches } from '#util/batches.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { every } from '#util/timing.ts'
 import { toOrderOutcome } from './checkout.ts'
@@ -114,7 +114,7 @@ async function applyOutcome(context: OrderContext, carts: CartService, item: Ord
   } catch (error) {
     // Ignore a full disk. The cart's intent then stays pending, so the outbox records the outcome later.
     if (isDiskFull(error)) return
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     const { code, message: reason } = error
     logger.error({ order, code, reason }, 'failed to apply an order outcome to a cart')
   }

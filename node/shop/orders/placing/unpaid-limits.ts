@@ -10,7 +10,7 @@ import type { UnpaidLimit } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
 import type { VariantId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, unique } from '#util/lists.ts'
 import type { UnpaidItem } from './unpaid-table.ts'
 
 /**
@@ -71,7 +71,7 @@ export function checkUnpaidShares(
   // client's earlier variants scarce, and that must not block an order of plentiful ones.
   if (![...wanted.keys()].some(isScarce)) return null
   const taken = tables.unpaid.getTotals(client, 'variant')
-  const scarce = [...new Set([...taken.keys(), ...wanted.keys()])].filter(isScarce)
+  const scarce = unique([...taken.keys(), ...wanted.keys()]).filter(isScarce)
   return scarce.length > unpaidScarceVariantsMax
     ? { limit: 'scarce-variants', max: unpaidScarceVariantsMax }
     : null

@@ -16,7 +16,7 @@ import {
   type OrderPage,
   type OrderPageQuery,
 } from '#node/shop/orders/requests.ts'
-import { hasErrorCode, ignoreExpected, isSoukError, SoukError } from '#util/errors.ts'
+import { ignoreExpected, SoukError, conflict, rethrowUnexpected, rethrowUnless } from '#util/errors.ts'
 import { createSearchPageSchema, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
@@ -73,7 +73,7 @@ function isLookup({ user, number, payment, open, review, discount, q, from, to }
 
 /** Turns `no-primary` into a stale result without a value, and rethrows other errors. */
 function toFailedRead(error: unknown): { value: null; stale: true; error: SoukError } {
-  if (!hasErrorCode(error, 'no-primary')) throw error
+  rethrowUnless(error, 'no-primary')
   return { value: null, stale: true, error }
 }
 
@@ -136,7 +136,7 @@ export class OrderReads {
     if (delivery !== undefined && !this.#context.log.supports({ level: 4 })) {
       // Staff must still see what is to ship, so that list keeps its pickups until then.
       if (query.pickup === 'none') return await this.list({ ...query, pickup: undefined })
-      throw new SoukError('conflict', 'this filter can be used once the upgrade is finalized')
+      throw conflict('this filter can be used once the upgrade is finalized')
     }
     const isPlain = [
       delivery,
@@ -233,11 +233,11 @@ export class OrderReads {
       const value = await ask({ timeoutMs: linearizableTimeoutMs })
       return { value, stale: false }
     } catch (error) {
-      if (!hasErrorCode(error, 'no-primary')) throw error
+      rethrowUnless(error, 'no-primary')
       logger.debug({}, 'no quorum confirmed a read; falling back to a stale read')
       const value = await ask({ isLinearizable: false, timeoutMs: staleTimeoutMs }).catch(
         (staleError: unknown) => {
-          if (!isSoukError(staleError)) throw staleError
+          rethrowUnexpected(staleError)
           if (stores.shop.replicationMode() !== 'log') throw error
           return readLocal()
         },
@@ -294,7 +294,7 @@ export class OrderReads {
       const { orders } = await rpc.request(member, pendingOrdersRpc, request, { timeoutMs: pendingTimeoutMs })
       return orders.filter((order) => order.user === user && order.status === 'pending')
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       metrics.add('peer_requests_failed_total')
       logger.debug({ member, reason: error.message }, 'failed to fetch pending orders from a member')
       return []

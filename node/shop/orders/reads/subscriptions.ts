@@ -1,7 +1,7 @@
 import type { OrderRecord, OrderUpdate } from '#node/shop/orders/order.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import type { CancelTimer } from '#util/clock.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
 import type { OrderReads } from './reads.ts'
 
@@ -90,7 +90,7 @@ export class OrderSubscriptions {
       this.#notify(found.order)
       return true
     } catch (error) {
-      if (!isSoukError(error)) throw error
+      rethrowUnexpected(error)
       return false
     }
   }

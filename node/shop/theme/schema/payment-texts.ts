@@ -1,6 +1,6 @@
 /** The storefront's texts that tell a shopper how and where to pay. Only owners change them. */
 
-import { SoukError } from '#util/errors.ts'
+import { SoukError, forbidden } from '#util/errors.ts'
 import { withValues } from '#util/message.ts'
 import type { Brand } from './brand.ts'
 
@@ -36,5 +36,5 @@ export function onlyOwners(fields: readonly string[]): SoukError {
   const message = withValues('only an owner may change what tells shoppers where to pay: {fields}', {
     fields,
   })
-  return new SoukError('forbidden', message)
+  return forbidden(message)
 }

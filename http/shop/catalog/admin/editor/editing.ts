@@ -15,6 +15,7 @@ import type { ImportedProduct } from '#node/shop/stock/stock.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { parseHandle, type Handle } from '#util/ids.ts'
+import { truncate } from '#util/unicode.ts'
 import { toDraft, type Draft } from './draft.ts'
 import { toPatch, type PatchResult } from './patch.ts'
 import { applySteps, type StepResult } from './steps.ts'
@@ -67,7 +68,7 @@ export function toNewSource(shop: AppContext, from: string | undefined): Source 
     priorPrice: undefined,
     metadata: undefined,
   }))
-  const title = t('Copy of {title}', { title: product.title }).slice(0, 500).toWellFormed().trim()
+  const title = truncate(t('Copy of {title}', { title: product.title }), 500).trim()
   const base = { ...product, title, status: 'draft', variants, metadata: undefined } as const
   return { base, stored: toStored(base), version: null, copyOf: product.handle }
 }

@@ -7,6 +7,7 @@ import { type Errors, hasErrors } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { getSeparators } from '#http/core/ui/i18n/price.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { unique } from '#util/lists.ts'
 import {
   blankVariant,
   toCombinationKey,
@@ -52,7 +53,7 @@ function findSeparator(text: string, locale: string): string | RegExp {
  */
 export function splitValues(text: string, locale: string): string[] {
   const values = text.split(findSeparator(text, locale)).map((value) => value.trim())
-  return [...new Set(values)].filter((value) => value !== '')
+  return unique(values).filter((value) => value !== '')
 }
 
 function isCleared({ value, text }: OptionDraft['values'][number]): boolean {

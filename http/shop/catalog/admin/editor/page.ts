@@ -29,6 +29,7 @@ import { toQueryString, slugify } from '#http/core/ui/format.ts'
 import { type Errors, hasErrors, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
 import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { withUsages } from '#http/core/ui/usages.ts'
 import { requireProduct, toHandles } from '#http/shop/catalog/actions.ts'
@@ -42,10 +43,10 @@ import { productPage } from '#http/shop/catalog/storefront/product-page.ts'
 import { imageFormLimits } from '#http/shop/images/uploads.ts'
 import { diffProducts } from '#node/shop/catalog/diff.ts'
 import type { Product, ProductFields } from '#node/shop/catalog/product.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { SoukError, isSoukError, requireFound, rethrowUnexpected } from '#util/errors.ts'
 import { handleSchema } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, unique } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
 import {
   parseVersion,
@@ -225,7 +226,7 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
       read.stock,
     )
   } catch (error) {
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     if (error.code !== 'precondition-failed') return await show(toFailedState(editing, error))
     const own = applyPatch(handle, read.fields, base)
     return await show(toConflictState(shop, editing.draft, requireProduct(shop, handle), own))
@@ -265,7 +266,7 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
     if (copyOf !== null) for (const { copy } of productCopies.list(shop)) await copy(shop, copyOf, handle)
     return seeOther(shop, savedHref(handle))
   } catch (error) {
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     if (error.code !== 'precondition-failed') return newView(shop, toFailedState(editing, error))
     const errors = { handle: t('The handle {handle} is already in use. Choose a different one.', { handle }) }
     const draft = { ...editing.draft, texts: { ...texts, handle } }
@@ -292,7 +293,7 @@ async function deleteProduct(visit: AdminVisit): Promise<Response | View> {
     await save(visit, form, { op: 'delete', handle, ifMatch: parseVersion(form['version']) })
     return seeOther(shop, '/admin/products')
   } catch (error) {
-    if (!isSoukError(error)) throw error
+    rethrowUnexpected(error)
     return await failedActionView(visit, requireProduct(shop, handle), t('Not deleted.'), error)
   }
 }
@@ -302,9 +303,10 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   const { shop, context } = visit
   const handle = pathHandle(context)
   const form = await readForm(context)
-  const earlier = shop.node.catalog.productAt(handle, parseVersion(form['to']))
-  if (earlier === null)
-    throw new SoukError('not-found', t('this version of the product is no longer available'))
+  const earlier = requireFound(
+    shop.node.catalog.productAt(handle, parseVersion(form['to'])),
+    t('this version of the product is no longer available'),
+  )
   const { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, ...fields } = earlier
   const ifMatch = form['version'] === undefined ? 'none' : parseVersion(form['version'])
   // Restore a variant's scheduled sale only if its start is still in the future, because a past start date
@@ -333,12 +335,12 @@ async function previewProduct(visit: AdminVisit): Promise<Response | View> {
   if ('errors' in read) {
     const body = html`<h1>${t('Preview unavailable')}</h1>
       <p>${t('The form has errors:')}</p>
-      ${itemList([...new Set(Object.values(read.errors))])}
+      ${itemList(unique(Object.values(read.errors)))}
       <p>${t('Close this tab and correct the form.')}</p>`
     return { title: t('Preview'), body, status: 400 }
   }
   const fields = applyPatch(handle, read.fields, editing.source.base)
-  const product = { ...fields, handle, catalogVersion: 0, updatedAt: new Date(shop.now()).toISOString() }
+  const product = { ...fields, handle, catalogVersion: 0, updatedAt: toIsoTime(shop.now()) }
   return await serveVisitor(shop, context, () => productPage({ shop, query: {} }, product))
 }
 

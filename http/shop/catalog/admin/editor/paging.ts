@@ -1,6 +1,7 @@
 /** Selects the variants that the product form shows. */
 
 import type { Errors } from '#http/core/ui/forms/fields.ts'
+import { unique } from '#util/lists.ts'
 import type { Draft, VariantDraft } from './draft.ts'
 
 /**
@@ -25,7 +26,7 @@ function splitWords(text: string): string[] {
  */
 export function findMatchingRows({ variants, filter }: Draft): Row[] {
   const rows = [...variants.entries()]
-  const wanted = [...new Set(splitWords(filter))]
+  const wanted = unique(splitWords(filter))
   if (wanted.length === 0) return rows
   const texts = variants.map(
     ({ values, name, sku, barcode }) =>

@@ -8,6 +8,7 @@ import { readAmount, type AmountFormat } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { truncate } from '#util/unicode.ts'
 import { blankVariant, type Draft } from './draft.ts'
 import {
   addMissingVariants,
@@ -98,7 +99,7 @@ export function applySteps(submitted: Draft, form: FormValues, currency: AmountF
     const unmoved = applyOptionEdits(submitted, currency.locale)
     return failed('errors' in unmoved ? unmoved.errors : edited.errors)
   }
-  const filter = (form['filter'] ?? submitted.filter).trim().slice(0, filterLengthMax).toWellFormed()
+  const filter = truncate((form['filter'] ?? submitted.filter).trim(), filterLengthMax)
   const isFiltered = filter !== submitted.filter
   const draft = applyVariantButton(isFiltered ? { ...edited.draft, filter, page: 1 } : edited.draft, step)
   const counts = {

@@ -11,7 +11,9 @@ import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
 import { formatUnitPrice } from '#http/shop/catalog/storefront/price-notes.ts'
 import { exceedsPriorPrice, variantsMax, deliveryNames } from '#node/shop/catalog/variant.ts'
 import { findTaxClass } from '#node/shop/quotes/tax-rate.ts'
+import { unique } from '#util/lists.ts'
 import { priceAmountMax } from '#util/money.ts'
+import { truncate } from '#util/unicode.ts'
 import { checked, nameVariant, type Draft, type VariantDraft, type VariantTexts } from './draft.ts'
 import { stepButton, draftField, metadataField, type Section } from './inputs.ts'
 import { readMeasurement } from './measurement.ts'
@@ -41,7 +43,7 @@ type List = Section & {
 function toImageChoices({ images }: Draft): [string, string][] {
   const choices = images.map(({ src, alt }, index): [string, string] => {
     const name = alt || (src.startsWith('/pictures/') ? '' : (src.split('?')[0]?.split('/').at(-1) ?? ''))
-    const short = name.slice(0, imageNameLengthMax).toWellFormed()
+    const short = truncate(name, imageNameLengthMax)
     return [String(index), `${t('Image {number}', { number: index + 1 })}${short === '' ? '' : `: ${short}`}`]
   })
   return [['', t('No image')], ...choices]
@@ -57,7 +59,7 @@ function imageField({ draft, errors, imageChoices }: List, [index, { image }]: R
 
 /** Renders the choice of tax class, unless there is only the standard one. */
 function taxClassField({ errors, taxClasses }: List, [index, { taxClass }]: Row): Html | '' {
-  const names = [...new Set(['', ...taxClasses, taxClass])]
+  const names = unique(['', ...taxClasses, taxClass])
   if (names.length === 1) return ''
   const choices = names.map((name) => [name, name || t('Standard')] as const)
   const hasNoRate = taxClass !== '' && findTaxClass(taxClasses, taxClass) === undefined

@@ -28,9 +28,9 @@ export function timeFlag(help: string) {
   return { value: 'TIME', help, schema: duration } as const
 }
 
-/** Returns the flag that limits how long a command waits for replication. */
-export function replicationWaitFlag(help: string) {
-  return { value: 'TIME', help, schema: duration, fallback: '10m' } as const
+/** Defines a flag that limits a wait. The default suits the replication of a node's data. */
+export function waitFlag(help: string, fallback = '10m') {
+  return { ...timeFlag(help), fallback }
 }
 
 /** Default token paths: that of the local cluster launcher, then that of a production installation. */

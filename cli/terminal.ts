@@ -55,3 +55,8 @@ export function formatSize(sizeBytes: number): string {
   const power = Math.min(units.length, Math.floor(Math.log10(sizeBytes) / 3))
   return `${(sizeBytes / 1_000 ** power).toFixed(1)} ${units[power - 1]}`
 }
+
+/** Prints a line on standard error, which keeps standard output for the result. */
+export function printError(text: string): void {
+  process.stderr.write(`${text}\n`)
+}

@@ -4,7 +4,7 @@
  * width. That is acceptable, because all writers are trusted and the digest only detects bugs and corruption.
  */
 
-import { hash } from 'node:crypto'
+import { hash, timingSafeEqual } from 'node:crypto'
 import type { Digest } from './ids.ts'
 
 /** The digest of zero rows. */
@@ -35,4 +35,9 @@ export class RunningDigest {
   toDigest(): Digest {
     return this.#sum.toString(16).padStart(64, '0') as Digest
   }
+}
+
+/** Compares two secrets in a time that tells neither their lengths nor where they differ. */
+export function isSameSecret(one: string, other: string): boolean {
+  return timingSafeEqual(hash('sha256', one, 'buffer'), hash('sha256', other, 'buffer'))
 }

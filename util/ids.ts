@@ -7,37 +7,40 @@ import { dayMs } from './durations.ts'
 import { SoukError } from './errors.ts'
 import { invalidRequest } from './field-errors.ts'
 
+/** A string that the compiler keeps apart from other strings. */
+export type Branded<Name> = string & { readonly __brand: Name }
+
 /** A member's libp2p peer id in base58. It never changes for the lifetime of the member's `log.db`. */
-export type MemberId = string & { readonly __brand: 'MemberId' }
+export type MemberId = Branded<'MemberId'>
 /** The operator's name for a node, such as `n1`. It is unique within a cluster. */
-export type NodeName = string & { readonly __brand: 'NodeName' }
+export type NodeName = Branded<'NodeName'>
 /** A cluster's id: 32 random hex digits, generated at bootstrap. */
-export type ClusterId = string & { readonly __brand: 'ClusterId' }
+export type ClusterId = Branded<'ClusterId'>
 /** A shopper's id: `a…` for an account, or `g…` for a guest. */
-export type UserId = string & { readonly __brand: 'UserId' }
+export type UserId = Branded<'UserId'>
 /** A variant's id, which never changes. The catalog generates it, unless a client chooses one. */
-export type VariantId = string & { readonly __brand: 'VariantId' }
+export type VariantId = Branded<'VariantId'>
 /** A stock keeping unit: the merchant's own code for a variant. Several variants may have the same one. */
-export type Sku = string & { readonly __brand: 'Sku' }
+export type Sku = Branded<'Sku'>
 /** A product's URL slug. */
-export type Handle = string & { readonly __brand: 'Handle' }
+export type Handle = Branded<'Handle'>
 /**
  * An order's id. It is derived from the user and the idempotency key, so a retry at any node yields the same
  * order.
  */
-export type OrderId = string & { readonly __brand: 'OrderId' }
+export type OrderId = Branded<'OrderId'>
 /** A command's id. The log deduplicates by it: a retry gets the stored result. */
-export type CommandId = string & { readonly __brand: 'CommandId' }
+export type CommandId = Branded<'CommandId'>
 /** Identifies one run of a node: 32 random hex digits, generated at each start. */
-export type IncarnationId = string & { readonly __brand: 'IncarnationId' }
+export type IncarnationId = Branded<'IncarnationId'>
 /** A 256-bit digest as 64 lowercase hex digits. */
-export type Digest = string & { readonly __brand: 'Digest' }
+export type Digest = Branded<'Digest'>
 /**
  * The id of the shopper's request that created a cart entry, which retries share. It is `k:…` if derived from
  * an idempotency key. Otherwise it equals the entry's own id, `WRITER.COUNTER`, where `WRITER` identifies the
  * node process that created the entry.
  */
-export type Tag = string & { readonly __brand: 'Tag' }
+export type Tag = Branded<'Tag'>
 
 /** A Raft term. */
 export type Term = number

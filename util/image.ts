@@ -1,8 +1,9 @@
 import { z } from 'zod'
 import { hexIdSchema, nonNegativeInt } from './id-schemas.ts'
+import type { Branded } from './ids.ts'
 
 /** The content hash that identifies an image: 32 lowercase hex digits. */
-export type ImageName = string & { readonly __brand: 'ImageName' }
+export type ImageName = Branded<'ImageName'>
 /** Validates an `ImageName`. */
 export const imageNameSchema = hexIdSchema as unknown as z.ZodType<ImageName>
 

@@ -1,8 +1,8 @@
 import { z } from 'zod'
+import { waitFlag } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
-import { print } from '#cli/terminal.ts'
+import { print, printError } from '#cli/terminal.ts'
 import { UsageError } from '#server/flags/command-line.ts'
-import { duration } from '#server/flags/flag-values.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { checkGatewayFlags, gatewayFlags } from '#server/flags/gateway-flags.ts'
 
@@ -31,7 +31,7 @@ export const command = defineCommand({
         .transform(Number),
       fallback: '2000',
     },
-    wait: { value: 'TIME', help: 'wait up to TIME for you to pay', schema: duration, fallback: '10m' },
+    wait: waitFlag('wait up to TIME for you to pay'),
     json: { help: 'print JSON' },
   },
   async run({ flags, operands: [action, wanted] }) {
@@ -42,7 +42,7 @@ export const command = defineCommand({
     const ports = (await openGateways(flags, files)).filter(({ definition: { id } }) => id === (wanted ?? id))
     if (ports.length === 0)
       throw new UsageError(`${wanted ?? 'a gateway'} is not configured; give the flag with its test keys`)
-    const report = flags.json ? (line: string) => void process.stderr.write(`${line}\n`) : print
+    const report = flags.json ? printError : print
     const gateways = []
     for (const port of ports) {
       report(`Checking ${port.definition.name}.`)

@@ -1,4 +1,4 @@
-import { ClusterClient, clusterFlags, fetchClusterStatus, replicationWaitFlag } from '#cli/client.ts'
+import { ClusterClient, clusterFlags, fetchClusterStatus, waitFlag } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
 import { waitForHandOff, removeMember, retryWhileReplicating } from '#cli/members.ts'
@@ -18,7 +18,7 @@ export const command = defineCommand({
   operands: ['NODE'],
   flags: {
     ...clusterFlags,
-    wait: replicationWaitFlag('wait up to TIME for its images to be replicated, and again for its carts'),
+    wait: waitFlag('wait up to TIME for its images to be replicated, and again for its carts'),
     yes: {
       help:
         'proceed even if orders will have only one replica, ' +

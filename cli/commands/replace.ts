@@ -1,4 +1,4 @@
-import { ClusterClient, clusterFlags, replicationWaitFlag } from '#cli/client.ts'
+import { ClusterClient, clusterFlags, waitFlag } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
 import { updateMember, retryWhileReplicating } from '#cli/members.ts'
 
@@ -10,7 +10,7 @@ export const command = defineCommand({
   operands: ['NODE'],
   flags: {
     ...clusterFlags,
-    wait: replicationWaitFlag('wait up to TIME until another member is known to have all images'),
+    wait: waitFlag('wait up to TIME until another member is known to have all images'),
     yes: { help: 'proceed even if the node may have had the only copies of images', typed: true },
   },
   async run({ flags, operands: [node = ''] }) {

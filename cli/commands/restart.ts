@@ -1,9 +1,8 @@
-import { ClusterClient, clusterFlags } from '#cli/client.ts'
+import { ClusterClient, clusterFlags, waitFlag } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
 import { readDataDirectory } from '#cli/host/settings-file.ts'
 import { restartNode } from '#cli/restart.ts'
-import { duration } from '#server/flags/flag-values.ts'
 
 /** `souk restart`: restarts this host's service when the other nodes can spare it. */
 export const command = defineCommand({
@@ -17,12 +16,7 @@ export const command = defineCommand({
   flags: {
     ...clusterFlags,
     url: { ...clusterFlags.url, help: 'URL of this host’s node' },
-    wait: {
-      value: 'TIME',
-      help: 'wait up to TIME for the other nodes, and again for this one',
-      schema: duration,
-      fallback: '2m',
-    },
+    wait: waitFlag('wait up to TIME for the other nodes, and again for this one', '2m'),
     yes: { help: 'restart now, even if that interrupts the shop', typed: true },
     check: {
       help: 'only check that this release can use this host’s settings and data directory',

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { replicationWaitFlag } from '#cli/client.ts'
+import { waitFlag } from '#cli/client.ts'
 import type { FlagTable, FlagValues, Variables } from '#server/flags/command-line.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 
@@ -21,7 +21,7 @@ export const hostFlags = {
       .pipe(z.array(z.enum(checkNames, checkNames.join(', ')))),
     typed: true,
   },
-  wait: { ...replicationWaitFlag('wait up to TIME until the node serves and has all data'), typed: true },
+  wait: { ...waitFlag('wait up to TIME until the node serves and has all data'), typed: true },
   yes: { help: 'proceed even if a restart interrupts the shop, or a restore loses orders', typed: true },
   json: { help: 'print JSON', typed: true },
 } as const satisfies FlagTable

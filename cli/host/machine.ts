@@ -5,6 +5,7 @@ import { hostname, networkInterfaces } from 'node:os'
 import { ClusterClient } from '#cli/client.ts'
 import { CliError } from '#cli/errors.ts'
 import { restartNode } from '#cli/restart.ts'
+import { printError } from '#cli/terminal.ts'
 import type { Variables } from '#server/flags/command-line.ts'
 import {
   configDirectory,
@@ -127,10 +128,7 @@ function lockHost(waitMs: number): void {
  * Returns this machine.
  * @throws CliError unless the caller is root, systemd has the service, and no other host command runs.
  */
-export function openMachine({
-  lockWaitMs = 0,
-  report = (line: string): void => void process.stderr.write(`${line}\n`),
-} = {}): Machine {
+export function openMachine({ lockWaitMs = 0, report = printError } = {}): Machine {
   if (!existsSync('/run/systemd/system') || showService('LoadState') !== 'loaded')
     throw new CliError('this command needs systemd and the .deb of Souk; elsewhere, run `souk start`')
   if (process.getuid?.() !== 0) throw new CliError('this command changes /etc/souk; run it with sudo')

@@ -7,6 +7,7 @@ import { UsageError, type Variables } from '#server/flags/command-line.ts'
 import { trustAuthorities } from '#server/network/extra-ca.ts'
 import { deriveNodeUrl } from '#server/network/reachable.ts'
 import { stripBom } from '#util/bom.ts'
+import { filterKeys } from '#util/objects.ts'
 
 /** The directory of the service's settings and secrets. */
 export const configDirectory = '/etc/souk'
@@ -80,8 +81,8 @@ export function readCommandDefaults(): Variables {
   if (text === null) return {}
   const settings = parseSettings(text)
   trustAuthorities(readIfPresent(settings['NODE_EXTRA_CA_CERTS'] ?? '', ['ENOENT', 'EACCES']) ?? '')
-  const backups = Object.entries(settings).filter(([name]) =>
+  const backups = filterKeys(settings, (name) =>
     /^SOUK_(BACKUP_TO$|BACKUP_EVERY$|BACKUP_KEY_FILE$|PUBLIC_URL$|SECRET_FILE$|S3_)/.test(name),
   )
-  return { ...Object.fromEntries(backups), SOUK_URL: toLocalUrl(settings) }
+  return { ...backups, SOUK_URL: toLocalUrl(settings) }
 }

@@ -18,6 +18,7 @@ import { environmentName } from '#server/flags/command-line.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { makeDirectory } from '#server/local.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
+import { filterKeys } from '#util/objects.ts'
 import { getCaller, progress } from './caller.ts'
 import {
   getClusterFiles,
@@ -179,12 +180,12 @@ export function listIgnoredVariables(env: NodeJS.ProcessEnv, running: readonly s
  * sets.
  */
 export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const given = Object.entries(env).filter(([name]) => !ownVariable.test(name))
+  const given = filterKeys(env, (name) => !ownVariable.test(name))
   const shoppers =
     env['SOUK_TRUSTED_PROXY'] === undefined ? { SOUK_SHOPPERS_PER_ADDRESS: localShoppersPerAddress } : {}
   // Turn off the shutdown delay. It gives a load balancer time to notice, and a local cluster has no load
   // balancer.
-  return { ...shoppers, SOUK_STOP_DELAY: '0s', ...Object.fromEntries(given) }
+  return { ...shoppers, SOUK_STOP_DELAY: '0s', ...given }
 }
 
 /**

@@ -4,7 +4,7 @@
  * and embedded only in admin pages.
  */
 
-import { hash, timingSafeEqual } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
 import { inAdminLanguage } from '#http/core/routes/admin-language.ts'
@@ -12,6 +12,7 @@ import { type Page, problemPage, securityHeaders } from '#http/core/routes/page.
 import { toProblem } from '#http/core/routes/problems.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
+import { isSameSecret } from '#util/digest.ts'
 import { forbidden } from '#util/errors.ts'
 import { listEnabled } from './actions.ts'
 import { snippetRecords } from './schemas.ts'
@@ -28,8 +29,7 @@ const filePath = /\.(css|woff2?|svg|png|jpg|webp)$/
 const fileType = /^(text\/css|font\/|image\/)/
 
 function hasToken({ req }: Context, token: string): boolean {
-  const given = req.header('souk-page-token') ?? req.query(tokenParameter) ?? ''
-  return timingSafeEqual(hash('sha256', given, 'buffer'), hash('sha256', token, 'buffer'))
+  return isSameSecret(req.header('souk-page-token') ?? req.query(tokenParameter) ?? '', token)
 }
 
 /**

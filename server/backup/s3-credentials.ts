@@ -1,5 +1,4 @@
 import { readFlagFile, UsageError } from '#server/flags/command-line.ts'
-import type { ByName } from '#util/objects.ts'
 
 /** An access key. Temporary ones have a `sessionToken`. */
 export type S3Credentials = {
@@ -8,12 +7,10 @@ export type S3Credentials = {
   readonly sessionToken?: string
 }
 
-type Variables = ByName<string | undefined>
-
 /**
  * Returns the values of the profile `default`, or else of the only profile, with their names in upper case.
  */
-function readProfile(text: string): Variables {
+function readProfile(text: string): NodeJS.ProcessEnv {
   const profiles = new Map<string, Record<string, string>>()
   let profile = 'default'
   for (const line of text.split('\n').map((each) => each.trim())) {
@@ -28,7 +25,10 @@ function readProfile(text: string): Variables {
  * Reads a file in the format of `~/.aws/credentials`, or the AWS_* variables if `path` is null.
  * @throws UsageError, whose message never contains the credentials.
  */
-export function readS3Credentials(path: string | null, environment: Variables = process.env): S3Credentials {
+export function readS3Credentials(
+  path: string | null,
+  environment: NodeJS.ProcessEnv = process.env,
+): S3Credentials {
   if (path === null) return toCredentials(environment, null)
   return parseS3Credentials(readFlagFile(path, '--s3-credentials-file'), path)
 }
@@ -38,7 +38,7 @@ export function parseS3Credentials(text: string, path: string): S3Credentials {
   return toCredentials(readProfile(text), path)
 }
 
-function toCredentials(variables: Variables, path: string | null): S3Credentials {
+function toCredentials(variables: NodeJS.ProcessEnv, path: string | null): S3Credentials {
   const {
     AWS_ACCESS_KEY_ID: accessKeyId = '',
     AWS_SECRET_ACCESS_KEY: secretAccessKey = '',

@@ -52,7 +52,6 @@ type CommandLine<Table extends FlagTable> = {
    */
   readonly operands: readonly string[]
 }
-type Environment = ByName<string | undefined>
 
 /** Unparsed flags, by the names of their environment variables. An empty value stands for the default. */
 export type Variables = ByName<string>
@@ -74,7 +73,7 @@ export function toCamelCase(flag: string): string {
 const foreignVariable = /^SOUK_(TEST_\w+|ENTRY|KILLS|CHROMIUM|(\w+_)?(SERVICE_(HOST|PORT)|PORT_\d+_)\w*)$/
 
 /** Returns the `SOUK_*` variables that set none of the flags in `tables`, and so have no effect. */
-export function findUnknownVariables(environment: Environment, tables: readonly FlagTable[]): string[] {
+export function findUnknownVariables(environment: NodeJS.ProcessEnv, tables: readonly FlagTable[]): string[] {
   const flags = tables.flatMap((table) => Object.entries(table)).filter(([, { typed }]) => typed !== true)
   const known = new Set(flags.map(([name]) => environmentName(name)))
   return Object.entries(environment)
@@ -96,7 +95,7 @@ export function parseChoices(value: string): readonly string[] | null {
 export function parseCommandLine<Table extends FlagTable>(
   { flags, operands }: CommandLine<Table>,
   args: readonly string[],
-  environment: Environment,
+  environment: NodeJS.ProcessEnv,
 ): { readonly flags: FlagValues<Table>; readonly operands: readonly string[] } {
   const { values, positionals } = splitCommandLine<FlagTable>(flags, args)
   checkOperands(operands, positionals)
@@ -115,7 +114,11 @@ export function parseCommandLine<Table extends FlagTable>(
  * Returns the flags that the arguments or the environment set, without defaults and `typed` flags.
  * @throws UsageError
  */
-export function toVariables(flags: FlagTable, args: readonly string[], environment: Environment): Variables {
+export function toVariables(
+  flags: FlagTable,
+  args: readonly string[],
+  environment: NodeJS.ProcessEnv,
+): Variables {
   const { values } = splitCommandLine<FlagTable>(flags, args)
   const given = Object.entries(flags).flatMap(([name, { typed }]) => {
     const value = values[name] ?? environment[environmentName(name)]

@@ -4,11 +4,10 @@ import { z } from 'zod'
 import type { Address } from '#node/core/network/address.ts'
 import { isReachable, deriveNodeUrl, derivePublicAddress } from '#server/network/reachable.ts'
 import { defaultCurrencyCode } from '#util/currencies.ts'
-import { zoneSchema } from '#util/id-schemas.ts'
-import { parseNodeName } from '#util/ids.ts'
+import { hourMs } from '#util/durations.ts'
+import { nodeNameSchema, zoneSchema } from '#util/id-schemas.ts'
 import { currencySchema } from '#util/money.ts'
 import type { NodeConfig } from '#util/node-config.ts'
-import type { ByName } from '#util/objects.ts'
 import { backupFlags, checkBackupFlags } from './backup-flags.ts'
 import { parseCommandLine, UsageError, type FlagTable, type FlagValues } from './command-line.ts'
 import {
@@ -107,7 +106,7 @@ export const nodeFlags = {
   'alert-after': {
     value: 'TIME',
     help: 'how long a health issue must last before the owners get an e-mail',
-    schema: duration.refine((ms) => ms >= 1_000 && ms <= 3_600_000, 'from 1s to 1h'),
+    schema: duration.refine((ms) => ms >= 1_000 && ms <= hourMs, 'from 1s to 1h'),
     fallback: '5m',
   },
   ...gatewayFlags,
@@ -261,7 +260,7 @@ type ParsedFlags = FlagValues<typeof nodeFlags>
  */
 export function parseFlags(
   args: readonly string[],
-  environment: ByName<string | undefined> = {},
+  environment: NodeJS.ProcessEnv = {},
   hostName = hostname(),
 ): NodeFlags {
   return checkFlags(parseCommandLine({ flags: nodeFlags, operands: [] }, args, environment).flags, hostName)
@@ -297,7 +296,7 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
     trustedProxies: given.trustedProxy ?? new BlockList(),
     p2pListen: given.p2p,
     corsOrigins: given.corsOrigin ?? [],
-    extensionFiles: (given.extension ?? '').split(',').filter((file) => file !== ''),
+    extensionFiles: given.extension?.split(',').filter(Boolean) ?? [],
     backups: checkBackupFlags(given),
   }
 }
@@ -328,7 +327,7 @@ function requireReachable(address: string, flag: string, remedy: string): string
 }
 
 function toNodeConfig(given: ParsedFlags, hostName: string): NodeConfig {
-  const join = (given.join ?? '').split(',').filter((address) => address !== '')
+  const join = given.join?.split(',').filter(Boolean) ?? []
   for (const address of join) {
     if (!hostPort.safeParse(address).success) throw new UsageError(`--join: ${address} is not HOST:PORT`)
     requireReachable(address, '--join', 'give the --p2p-public of each node')
@@ -338,8 +337,11 @@ function toNodeConfig(given: ParsedFlags, hostName: string): NodeConfig {
     given.p2pPublic === null ? '--p2p' : '--p2p-public',
     'give --p2p-public HOST:PORT, at which the other nodes reach this one',
   )
+  const node = nodeNameSchema.safeParse(given.name ?? hostName).data
+  if (node === undefined)
+    throw new UsageError('--name: letters, digits, dots, dashes and underscores, up to 63')
   return {
-    node: nodeName(given.name ?? hostName),
+    node,
     nodeUrl:
       given.nodeUrl ??
       requireReachable(
@@ -364,14 +366,6 @@ function toNodeConfig(given: ParsedFlags, hostName: string): NodeConfig {
     electionTimeoutMinMs: given.electionTimeoutMin,
     electionTimeoutMaxMs: given.electionTimeoutMax,
     replaceVoterAfterMs: given.replaceVoterAfter,
-  }
-}
-
-function nodeName(raw: string): NodeConfig['node'] {
-  try {
-    return parseNodeName(raw)
-  } catch {
-    throw new UsageError('--name: letters, digits, dots, dashes and underscores, up to 63')
   }
 }
 

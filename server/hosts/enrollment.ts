@@ -3,7 +3,7 @@
  * node/ops/join-tokens.
  */
 
-import { createHmac, timingSafeEqual } from 'node:crypto'
+import { createHmac } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import ipaddr from 'ipaddr.js'
@@ -14,6 +14,7 @@ import { UsageError, type Variables } from '#server/flags/command-line.ts'
 import { hostPort, splitHostPort } from '#server/flags/flag-values.ts'
 import type { Keyring } from '#server/secrets/keyring.ts'
 import type { Logger } from '#util/clock.ts'
+import { isSameSecret } from '#util/digest.ts'
 import { getErrorMessage, isSoukError, conflict } from '#util/errors.ts'
 import { mapFiles, toPortable } from './host-settings.ts'
 
@@ -93,12 +94,6 @@ function prove(secret: string, side: 'host' | 'member', binding: string): string
   return createHmac('sha256', secret).update(`${side} ${binding}`).digest('base64url')
 }
 
-function isSameProof(given: string, expected: string): boolean {
-  const one = Buffer.from(given)
-  const other = Buffer.from(expected)
-  return one.length === other.length && timingSafeEqual(one, other)
-}
-
 /** Returns whether a TCP connection to `HOST:PORT` opens within 2.5 s. */
 export async function canConnect(address: string): Promise<boolean> {
   const socket = connect({ ...splitHostPort(address), timeout: connectTimeoutMs })
@@ -144,7 +139,7 @@ export function createEnrollmentHandler(ports: MemberPorts): EnrollmentHandler {
   return async (text, { binding, host }) => {
     const { id, proof: given, probes } = requestSchema.parse(JSON.parse(text))
     const secret = deriveSecrets(ports.keyring, id).find((one) =>
-      isSameProof(given, prove(one, 'host', binding)),
+      isSameSecret(given, prove(one, 'host', binding)),
     )
     if (secret === undefined) return JSON.stringify({ proof: '', refusal: '' })
     const proof = prove(secret, 'member', binding)
@@ -189,7 +184,7 @@ export class EnrollmentClient {
           JSON.stringify({ id, proof: prove(secret, 'host', own), probes }),
         )
         const reply = responseSchema.parse(JSON.parse(response))
-        if (!isSameProof(reply.proof, prove(secret, 'member', binding)))
+        if (!isSameSecret(reply.proof, prove(secret, 'member', binding)))
           reasons.push(`${address}: the join token is mistyped, or belongs to another shop`)
         else if ('refusal' in reply) reasons.push(`${address}: ${reply.refusal}`)
         else return reply.body

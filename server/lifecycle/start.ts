@@ -20,11 +20,10 @@ const httpDelayMaxMs = 2 * startupWaitMaxMs
 
 /** Logs which member, release and extensions are starting. */
 export function logStart({ flags, stores, logger, version, extensions, machineId }: ProcessParts): void {
-  const identity = stores.log.identity()
   const { starts } = stores.log.incarnation()
   logger.info(
     {
-      member: identity.memberId,
+      member: stores.log.identity().memberId,
       starts,
       version,
       runtime: process.version,

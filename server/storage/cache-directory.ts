@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { createFlushCounter, removeInSteps, stepSizeBytes } from '#node/core/state/large-files.ts'
 import type { CacheStorage } from '#node/shop/search/cache/file.ts'
 import { writeAtomically } from './atomic-write.ts'
+import { unlessMissing } from './image-directory.ts'
 import { sourceHash } from './source-hash.ts'
 
 /** Returns the buffers without their first `sizeBytes` bytes, and without empty ones. */
@@ -25,10 +26,7 @@ export class CacheDirectory implements CacheStorage {
   }
 
   async read(name: string, start: number, buffers: readonly Uint8Array[]): Promise<boolean> {
-    await using file = await open(this.#getPath(name), 'r').catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return null
-      throw error
-    })
+    await using file = await unlessMissing(open(this.#getPath(name), 'r'))
     if (file === null) return false
     for (let rest = skipBytes(buffers, 0), position = start; rest.length > 0;) {
       const { bytesRead } = await file.readv(rest, position)

@@ -29,7 +29,7 @@ function isCode(error: unknown, ...codes: readonly string[]): boolean {
 }
 
 /** Maps ENOENT to null, because an image may be deleted concurrently. */
-async function unlessMissing<T>(work: Promise<T>): Promise<T | null> {
+export async function unlessMissing<T>(work: Promise<T>): Promise<T | null> {
   try {
     return await work
   } catch (error) {

@@ -1,12 +1,12 @@
-import { timingSafeEqual } from 'node:crypto'
 import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { query } from '#node/core/module.ts'
+import { isSameSecret } from '#util/digest.ts'
 import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { isSoukError, requireFound, rethrowUnexpected } from '#util/errors.ts'
+import { hasErrorCode, requireFound, rethrowUnexpected } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
@@ -42,7 +42,6 @@ const retryTimeMs = 30 * minuteMs
 const retryDelays = { minMs: 1_000, maxMs: 30_000 }
 /** The most requests that one node retries at a time. */
 const retriesMax = 1_000
-const transientCodes = new Set(['no-primary', 'outcome-unknown', 'overloaded'])
 
 type Consent = Pick<NonNullable<Subscriber['request']>, 'source' | 'wording' | 'client' | 'locale'>
 
@@ -106,9 +105,7 @@ export class SubscriberService {
     const id = subscriberIdSchema.safeParse(token.split('.')[0]).data
     const found = id === undefined ? null : await log.query(getQuery, { id })
     if (found === null || found[`${kind}Secret`] === null) return null
-    const given = Buffer.from(token)
-    const own = Buffer.from(toLinkToken(found, kind))
-    if (given.length !== own.length || !timingSafeEqual(given, own)) return null
+    if (!isSameSecret(token, toLinkToken(found, kind))) return null
     const isCurrent = found.status === 'subscribed' || isOpen(found.request, clusterTime.calendarMs())
     return kind === 'unsubscribe' || isCurrent ? found : null
   }
@@ -136,7 +133,7 @@ export class SubscriberService {
         try {
           return await this.request(email, consent)
         } catch (error) {
-          const isTransient = isSoukError(error) && transientCodes.has(error.code)
+          const isTransient = hasErrorCode(error, 'no-primary', 'outcome-unknown', 'overloaded')
           if (!isTransient || clock.monotonicMs() >= deadlineMs) throw error
         }
         await pause(clock, backoffMs(failures, random.next(), retryDelays))

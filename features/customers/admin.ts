@@ -28,7 +28,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressHtml } from '#http/shop/addresses/address.ts'
 import { resultsShownMax, resultsSection, resultsHref } from '#http/shop/dashboard/search.ts'
 import { searchResults } from '#http/shop/dashboard/slots.ts'
-import { orderLink, statusBadge } from '#http/shop/orders/admin/components.ts'
+import { numberCell, statusBadge } from '#http/shop/orders/admin/components.ts'
 import { customerPaths } from '#http/shop/orders/slots.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
@@ -139,7 +139,7 @@ async function customerView(visit: AdminVisit): Promise<View> {
   const { id, email, notes } = customer
   const page = await listOrders(visit, customer)
   const rows = page.items.map((order) => [
-    withDetail(orderLink(order), relativeTime(shop, order.createdAt)),
+    numberCell(shop, order),
     statusBadge(shop, order),
     shop.i18n.money(getCurrent(order).total, order.currency),
   ])

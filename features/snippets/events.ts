@@ -17,7 +17,7 @@ import { fullTitle } from '#node/shop/catalog/product.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
-import { allocateTaxes } from '#node/shop/quotes/totals.ts'
+import { allocateTaxes, sumTax } from '#node/shop/quotes/totals.ts'
 import { sum, sumBy } from '#util/lists.ts'
 import { listEnabled } from './actions.ts'
 
@@ -96,10 +96,7 @@ export function describePurchase(visited: SharedContext, order: OrderRecord): Sn
   const shop = { ...visited, currencyCode: currency }
   const { lines, quote } = getCurrent(order)
   const total = toDecimal(shop, quote.total)
-  const tax = toDecimal(
-    shop,
-    sumBy(quote.taxes, (line) => line.tax),
-  )
+  const tax = toDecimal(shop, sumTax(quote.taxes))
   const shipping = sumBy(quote.shipping, ({ amount }) => amount)
   const included = quote.pricesIncludeTax ? allocateTaxes(quote) : null
   const nets = quote.lines.map(({ amount, discount }, at) => amount - discount - (included?.lines[at] ?? 0))

@@ -282,7 +282,7 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
     })
     return { draft: { ...draft, contact, exemption, note, ...fields }, currency, rows, errors, ...others }
   }
-  const base = { order: order.id, revision: readRevision(shop, typed) }
+  const base = { order: order.id, revision: readRevision(shop, typed['revision']) }
   const returned = order.lines
     .map((_, line) => ({
       line,

@@ -14,6 +14,7 @@ import { hasErrors, type Errors, type FormValues } from '#http/core/ui/forms/fie
 import { correctFields } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
+import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { orderHref, readRevision, staleMessage } from '#http/shop/orders/admin/components.ts'
 import { orderButtonPage } from '#http/shop/orders/admin/page.ts'
 import { readPrefill } from '#http/shop/orders/admin/returns.ts'
@@ -206,7 +207,7 @@ async function submit(visit: AdminVisit, task: Task): Promise<View | Response> {
 
 async function loadTask({ shop, context }: AdminVisit, kind: Task['kind']): Promise<Task> {
   if (kind === 'create') return { kind, order: null }
-  return { kind, order: (await shop.node.orders.get(pathOrder(context))).order }
+  return { kind, order: await loadPathOrder({ shop, context }) }
 }
 
 /** Shows a new form. `?from=ID` fills in the customer of that order or account. */
@@ -244,7 +245,12 @@ export const staffOrderPages = [
   orderButtonPage('orders:write', 'payment-method', async ({ shop, context, staff }, order) => {
     const typed = await readForm(context)
     const method = check(paymentMethodSchema, typed['paymentMethod'], 'form')
-    await changePaymentMethod(shop, { order, revision: readRevision(shop, typed) }, method, staff.name)
+    await changePaymentMethod(
+      shop,
+      { order, revision: readRevision(shop, typed['revision']) },
+      method,
+      staff.name,
+    )
   }),
   adminPage('orders:write').post('/admin/orders/:id/request-payment', async ({ shop, context }) => {
     const id = pathOrder(context)

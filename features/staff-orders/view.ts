@@ -24,7 +24,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressFields } from '#http/shop/addresses/address.ts'
 import { billingInput } from '#http/shop/addresses/billing.ts'
 import { describeField, listFields } from '#http/shop/carts/fields.ts'
-import { formatOrderNumber, orderHref } from '#http/shop/orders/admin/components.ts'
+import { nameOrder, orderHref } from '#http/shop/orders/admin/components.ts'
 import { packingNotice } from '#http/shop/orders/admin/holds.ts'
 import { restockChoice } from '#http/shop/orders/admin/returns.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
@@ -360,7 +360,7 @@ export function draftView(page: DraftPage): View {
   const back =
     order === null
       ? breadcrumb('/admin/orders', t('Orders'))
-      : breadcrumb(orderHref(order.id), t('Order {number}', { number: formatOrderNumber(order) }))
+      : breadcrumb(orderHref(order.id), nameOrder(order))
   const priced = (content: Content): Html => html`<div ${refreshes('summary')}>${content}</div>`
   const itemsTitle = kind === 'exchange' ? t('New items') : t('Items')
   const body = html`${back}

@@ -8,7 +8,7 @@ import { priceChangesResponse } from '#http/shop/carts/schemas.ts'
 import { serializeCart } from '#http/shop/carts/serializers.ts'
 import { requireBillingAddress, requireRecipient, type Attempt } from '#http/shop/orders/order-contact.ts'
 import type { OrderBody } from '#http/shop/orders/schemas.ts'
-import { getShopperSerializer } from '#http/shop/orders/serializers.ts'
+import { serializeForShopper } from '#http/shop/orders/serializers.ts'
 import { discountRefusalResponse } from '#http/shop/quotes/schemas.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -74,7 +74,7 @@ async function toRefusalError(
     }),
     'discount-invalid': () => encode(discountRefusalResponse, discountRefusal, currency),
     'not-shippable': async () => await explainNotShippable(attempt, await readCart(shop, user), body),
-    conflict: () => ({ order: getShopperSerializer(shop)(order, shop.node.catalog.currency()) }),
+    conflict: () => ({ order: serializeForShopper(shop, order) }),
   }
   return new SoukError(reason, refusalMessages[reason], await explain[reason]())
 }

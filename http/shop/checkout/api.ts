@@ -7,7 +7,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { findTender } from '#http/shop/carts/gift-cards.ts'
 import { requireContact } from '#http/shop/orders/order-contact.ts'
 import { orderBody, orderResponse } from '#http/shop/orders/schemas.ts'
-import { getShopperSerializer, withHowToPay } from '#http/shop/orders/serializers.ts'
+import { serializeForShopper, withHowToPay } from '#http/shop/orders/serializers.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { UserId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
@@ -62,9 +62,8 @@ export const checkoutRoutes = [
       const giftCards = await hashCards({ shop, context }, user, body.giftCards)
       const order = await placeOrder({ shop, context, user, key }, { ...body, contact, giftCards })
       const status = order.status === 'pending' ? 202 : 201
-      const serialized = getShopperSerializer(shop)(order, shop.node.catalog.currency())
       const headers = { Location: `/api/orders/${order.id}` }
-      return new JsonResult(withHowToPay(shop, order, serialized), headers, status)
+      return new JsonResult(withHowToPay(shop, order, serializeForShopper(shop, order)), headers, status)
     },
   }),
 ]

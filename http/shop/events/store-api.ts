@@ -2,7 +2,7 @@ import { shopper } from '#http/core/routes/endpoint.ts'
 import { streamEndpoint, eventStreamResponse } from '#http/core/routes/streams.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { serializeCart } from '#http/shop/carts/serializers.ts'
-import { getShopperSerializer } from '#http/shop/orders/serializers.ts'
+import { serializeForShopper } from '#http/shop/orders/serializers.ts'
 import { cartEvent } from '#node/shop/carts/cart.ts'
 import { orderEvent } from '#node/shop/orders/order.ts'
 import { isGuest } from '#util/ids.ts'
@@ -16,7 +16,7 @@ export const eventRoutes = [
     isTranslated: true,
     problems: ['no-home', 'overloaded', 'too-many-requests'],
     handler: ({ shop, context, user, session }) => {
-      const { catalog, carts } = shop.node
+      const { carts } = shop.node
       return eventStreamResponse(shop, context, {
         kind: isGuest(user) ? 'guest' : 'account',
         subject: user,
@@ -25,7 +25,7 @@ export const eventRoutes = [
           shop.node.cartSubscriptions.listen(user, (event) => {
             const publish = (data: object): void => channel.publish(event.kind, JSON.stringify(data))
             if (cartEvent.is(event)) publish(serializeCart(shop, event.data))
-            if (orderEvent.is(event)) publish(getShopperSerializer(shop)(event.data, catalog.currency()))
+            if (orderEvent.is(event)) publish(serializeForShopper(shop, event.data))
           }),
         snapshot: async () => [
           { event: 'cart', data: JSON.stringify(serializeCart(shop, await carts.view(user))) },

@@ -13,7 +13,7 @@ import { formatSignedPrice } from '#http/core/ui/i18n/price.ts'
 import { getTaxIds, hasVatIdForm } from '#http/shop/addresses/seller.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
-import type { TaxLine } from '#node/shop/quotes/totals.ts'
+import { sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import { sum, sumBy } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import type { Address } from '#util/postal-address.ts'
@@ -357,10 +357,7 @@ function toSettlement(
         // The tax in the seller's accounting currency (BT-111), which `TaxCurrencyCode` names (BT-6).
         books && {
           '@_currencyID': books.currency,
-          '#text': formatSignedPrice(
-            sumBy(books.taxes, ({ tax }) => tax),
-            books.ownDigits,
-          ),
+          '#text': formatSignedPrice(sumTax(books.taxes), books.ownDigits),
         },
       ],
       'ram:GrandTotalAmount': format(total),

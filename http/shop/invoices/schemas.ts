@@ -21,6 +21,7 @@ import {
   type InvoiceQuery,
 } from '#node/shop/invoices/invoice.ts'
 import { getRetainedUntil } from '#node/shop/invoices/retention.ts'
+import { sumTax } from '#node/shop/quotes/totals.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
 import type { Currency } from '#util/currencies.ts'
 import { idSchema, omitUndefined } from '#util/id-schemas.ts'
@@ -190,7 +191,7 @@ export function findDueAt({ due, timeZone }: Invoice): string | undefined {
  */
 export function serializeInvoice(invoice: Invoice, own: Currency) {
   const { books } = invoice
-  const sumTax = ({ taxes }: Pick<Invoice, 'taxes'>): number => sumBy(taxes, ({ tax }) => tax)
+
   const dueAt = findDueAt(invoice)
   const due = dueAt === undefined ? {} : { dueDate: toDay(dueAt, invoice.timeZone) }
   const exemption = invoice.exemption && serializeExemption(invoice.exemption)
@@ -198,13 +199,13 @@ export function serializeInvoice(invoice: Invoice, own: Currency) {
     ...invoice,
     ...sumLines(invoice),
     ...due,
-    tax: sumTax(invoice),
+    tax: sumTax(invoice.taxes),
     exemption,
     books: undefined,
   }
   return {
     ...encode(invoiceResponse, fields, books ? { code: invoice.currency, digits: books.digits } : own),
-    books: books && encode(booksResponse, { ...books, tax: sumTax(books) }, own),
+    books: books && encode(booksResponse, { ...books, tax: sumTax(books.taxes) }, own),
   }
 }
 

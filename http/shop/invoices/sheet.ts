@@ -10,8 +10,7 @@ import { countryName } from '#http/shop/addresses/countries.ts'
 import { getTaxIds, listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { createEpcMatrix } from '#http/shop/orders/payment/epc-qr.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
-import { listNamedTaxes } from '#node/shop/quotes/totals.ts'
-import { sumBy } from '#util/lists.ts'
+import { listNamedTaxes, sumTax } from '#node/shop/quotes/totals.ts'
 import { listFrenchTerms } from './france.ts'
 import { findDueAt, getListAmount, sumLines } from './schemas.ts'
 
@@ -224,11 +223,7 @@ function formatBooks({ i18n, books, currency, isTaxed }: Source): string {
     i18n.labeled(`${label} (${books.currency})`, formatSignedMoney(i18n, amount, books.currency))
   return compact([
     i18n.labeled(i18n.t('sheet.bookRate'), `1 ${books.currency} = ${rate} ${currency}`),
-    isTaxed &&
-      line(
-        i18n.t('sheet.tax'),
-        sumBy(books.taxes, ({ tax }) => tax),
-      ),
+    isTaxed && line(i18n.t('sheet.tax'), sumTax(books.taxes)),
     line(i18n.t('sheet.gross'), books.total),
   ]).join('\n')
 }

@@ -1,8 +1,9 @@
-import type { AppContext } from '#http/core/context.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { SoukError } from '#util/errors.ts'
 import type { UserId } from '#util/ids.ts'
+import { pathOrder } from './schemas.ts'
 
 /**
  * Returns an order of `user`, or of any user if `user` is null.
@@ -16,4 +17,9 @@ export async function requireOrder(
   const found = await shop.node.orders.get(id, user ?? undefined)
   if (user !== null && found.order.user !== user) throw new SoukError('not-found', 'there is no such order')
   return found
+}
+
+/** Returns the order in the path, whoever its user is. @throws `not-found`, `no-primary` */
+export async function loadPathOrder({ shop, context }: AppRequest): Promise<OrderRecord> {
+  return (await shop.node.orders.get(pathOrder(context))).order
 }

@@ -22,10 +22,11 @@ import {
   listTrackingNumbers,
 } from '#node/shop/orders/shipments/shipments.ts'
 import { restate } from '#node/shop/quotes/credits.ts'
-import { allocateTaxes, getAdjustment, sumGross, type TaxLine } from '#node/shop/quotes/totals.ts'
+import { allocateTaxes, getAdjustment, sumGross, sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
 import { sumBy } from '#util/lists.ts'
+import type { Address } from '#util/postal-address.ts'
 import { toOrderQuery } from './filters.ts'
 import { type orderExportQuery } from './schemas.ts'
 import { serializeOrder } from './serializers.ts'
@@ -33,6 +34,8 @@ import { serializeOrder } from './serializers.ts'
 /** One CSV row of the order export. `line` is undefined for an order without lines. */
 type Row = {
   readonly order: OrderRecord
+  readonly contact: NonNullable<OrderRecord['contact']>
+  readonly billing: Address
   readonly total: number
   readonly line: CurrentItems['lines'][number] | undefined
   readonly index: number
@@ -62,10 +65,6 @@ function computeAccounts(order: OrderRecord, { lines, quote, total }: CurrentIte
     returned: lines.map(({ line, quantity }) => returned[line]! - order.lines[line]!.quantity + quantity),
     shipped: lines.map(({ line }) => shipped[line]),
   }
-}
-
-function sumTax(taxes: readonly TaxLine[]): number {
-  return sumBy(taxes, ({ tax }) => tax)
 }
 
 function amountColumn(read: (accounts: Accounts) => number) {
@@ -110,14 +109,14 @@ const orderedColumns: Columns<Row> = {
   'Line quantity': ({ line }) => line && { value: String(line.quantity) },
   'Line price': ({ line, price }) => line && price(line.unitPrice),
   'Line total': ({ line, price }) => line && price(line.unitPrice * line.quantity),
-  'Contact name': ({ order }) => order.contact?.name,
-  'Contact e-mail': ({ order }) => order.contact?.email,
-  'Contact address': ({ order }) => order.contact?.address,
-  'Contact postal code': ({ order }) => order.contact?.postalCode,
-  'Contact city': ({ order }) => order.contact?.city,
-  'Contact region': ({ order }) => order.contact?.region,
-  'Contact country': ({ order }) => order.contact?.country,
-  'Contact phone': ({ order }) => order.contact?.phone,
+  'Contact name': ({ contact }) => contact.name,
+  'Contact e-mail': ({ contact }) => contact.email,
+  'Contact address': ({ contact }) => contact.address,
+  'Contact postal code': ({ contact }) => contact.postalCode,
+  'Contact city': ({ contact }) => contact.city,
+  'Contact region': ({ contact }) => contact.region,
+  'Contact country': ({ contact }) => contact.country,
+  'Contact phone': ({ contact }) => contact.phone,
   Note: ({ order }) => order.note,
   Carrier: ({ order }) =>
     [...new Set(listShipments(order).flatMap(({ carrier }) => carrier ?? []))].join(', '),
@@ -148,14 +147,14 @@ const orderedColumns: Columns<Row> = {
   'Line returned': lineColumn(({ returned }, { index }) => ({ value: String(returned[index]) })),
   'Payment method': ({ order }) => order.paymentMethod,
   Holds: ({ order }) => order.holds?.join(', '),
-  Company: ({ order }) => order.contact?.company,
-  'VAT ID': ({ order }) => order.contact?.vatId,
-  'Billing name': ({ order }) => order.contact?.billingAddress?.name,
-  'Billing address': ({ order }) => order.contact?.billingAddress?.address,
-  'Billing postal code': ({ order }) => order.contact?.billingAddress?.postalCode,
-  'Billing city': ({ order }) => order.contact?.billingAddress?.city,
-  'Billing region': ({ order }) => order.contact?.billingAddress?.region,
-  'Billing country': ({ order }) => order.contact?.billingAddress?.country,
+  Company: ({ contact }) => contact.company,
+  'VAT ID': ({ contact }) => contact.vatId,
+  'Billing name': ({ billing }) => billing.name,
+  'Billing address': ({ billing }) => billing.address,
+  'Billing postal code': ({ billing }) => billing.postalCode,
+  'Billing city': ({ billing }) => billing.city,
+  'Billing region': ({ billing }) => billing.region,
+  'Billing country': ({ billing }) => billing.country,
   'Line requires shipping': ({ line }) => line && { code: String(line.requiresShipping ?? true) },
   'Line backordered': ({ line }) => line && { value: String(line.backordered ?? 0) },
   'Line metadata': ({ line }) => JSON.stringify(line?.metadata),
@@ -226,7 +225,19 @@ function toRows(order: OrderRecord, { digits }: Currency, timeZone: string, isCu
   const lines = items.lines.length === 0 ? [undefined] : items.lines
   const time = (iso: string | undefined): Cell => iso && { code: toLocalTimestamp(iso, timeZone) }
   const accounts = order.number === null ? null : computeAccounts(order, items)
-  return lines.map((line, index) => ({ order, total: items.total, line, index, accounts, price, time }))
+  const { contact = {} } = order
+  const billing = contact.billingAddress ?? {}
+  return lines.map((line, index) => ({
+    order,
+    contact,
+    billing,
+    total: items.total,
+    line,
+    index,
+    accounts,
+    price,
+    time,
+  }))
 }
 
 /**

@@ -90,7 +90,7 @@ export function toOrderQuery(
   return {
     ...omitUndefined(query),
     ...resolvePeriod(query, i18n.timeZone),
-    ...(sort === 'oldest' ? { oldest: true } : {}),
-    ...(review === undefined ? {} : { review: true }),
+    ...(sort === 'oldest' && { oldest: true }),
+    ...(review && { review: true }),
   }
 }

@@ -11,6 +11,7 @@ import {
 import { isPricedByAddress, quoteHooks } from '#http/shop/quotes/hooks.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { ignoreNotFound } from '#util/errors.ts'
+import type { FieldError } from '#util/field-errors.ts'
 import type { UserId } from '#util/ids.ts'
 
 /** One attempt by a user to place an order. Retries of the attempt have the same idempotency `key`. */
@@ -24,6 +25,11 @@ export async function findOrderByKey({ shop, user, key }: Attempt): Promise<Orde
   const { orders } = shop.node
   const found = await orders.get(orders.computeId(user, key), user).catch(ignoreNotFound)
   return found?.order ?? null
+}
+
+/** Throws the `errors` of an address, if there are any, unless the attempt has already created its order. */
+async function refuseUnlessRetry(attempt: Attempt, errors: readonly FieldError[]): Promise<void> {
+  if (errors.length > 0 && (await findOrderByKey(attempt)) === null) throw invalidAddress(errors)
 }
 
 /**
@@ -59,7 +65,7 @@ export function readShopperContact(shop: AppContext, contact: Contact & Confirma
  */
 export async function requireContact(attempt: Attempt, contact: Contact): Promise<Contact> {
   const { address, errors } = readShopperContact(attempt.shop, contact)
-  if (errors.length > 0 && (await findOrderByKey(attempt)) === null) throw invalidAddress(errors)
+  await refuseUnlessRetry(attempt, errors)
   return address
 }
 
@@ -82,7 +88,7 @@ export async function requireBillingAddress(
     { prefix: 'contact.billingAddress.' },
   )
   if (errors.length === 0 || shop.node.quotes.requiresShipping(await shop.node.carts.view(user))) return
-  if ((await findOrderByKey(attempt)) === null) throw invalidAddress(errors)
+  await refuseUnlessRetry(attempt, errors)
 }
 
 /**
@@ -94,5 +100,5 @@ export async function requireRecipient(attempt: Attempt, contact: Contact | unde
   const errors = (['name', 'address'] as const)
     .filter((name) => !/[\p{L}\p{N}]/u.test(contact?.[name] ?? ''))
     .map((name) => ({ path: `contact.${name}`, message: 'required for payment on delivery' }))
-  if (errors.length > 0 && (await findOrderByKey(attempt)) === null) throw invalidAddress(errors)
+  await refuseUnlessRetry(attempt, errors)
 }

@@ -1,6 +1,7 @@
 import type { Staff } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { serializeMoney, encode } from '#http/core/routes/money.ts'
 import { type Read, staleHeaders, pickFields } from '#http/core/routes/response-schemas.ts'
 import type { HeaderList } from '#http/core/routes/responses.ts'
@@ -26,6 +27,7 @@ import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { allocateTaxes, getAdjustment } from '#node/shop/quotes/totals.ts'
 import { getOrderCurrency, type Currency } from '#util/currencies.ts'
+import { loadPathOrder } from './actions.ts'
 import { trackingUrl } from './carriers.ts'
 import { translateOrder } from './language.ts'
 import { createEpcPayload } from './payment/epc-qr.ts'
@@ -98,12 +100,10 @@ function serializeHistory({ history }: OrderRecord, currency: Currency): object[
   return history.map(
     ({ amount, credit, wasPending: _wasPending, request: _request, previous, giftCards, ...entry }) => ({
       ...entry,
-      ...(giftCards && {
-        giftCards: giftCards.map((card) => ({ ...card, amount: serializeMoney(card.amount, currency) })),
-      }),
-      ...(previous && { previous: serializeItems(previous, currency) }),
-      ...(amount === undefined ? {} : { amount: serializeMoney(amount, currency) }),
-      ...(credit === undefined ? {} : { credit: encode(creditResponse, credit, currency) }),
+      giftCards: giftCards?.map((card) => ({ ...card, amount: serializeMoney(card.amount, currency) })),
+      previous: previous && serializeItems(previous, currency),
+      amount: amount === undefined ? undefined : serializeMoney(amount, currency),
+      credit: credit && encode(creditResponse, credit, currency),
     }),
   )
 }
@@ -140,13 +140,10 @@ export function serializeOrder(order: OrderRecord, own: Currency) {
     isGift: line.isGift,
     releaseDate: line.releaseDate,
   }))
-  const toCollect = (shipment?: number) => {
-    const amount = getAmountToCollect(order, shipment)
-    return amount === 0 ? undefined : serializeMoney(amount, currency)
-  }
+  const unlessZero = (amount: number) => (amount === 0 ? undefined : serializeMoney(amount, currency))
   const shipments = listAllShipments(order).map((one) => ({
     ...withUrl(one),
-    amountToCollect: toCollect(one.number),
+    amountToCollect: unlessZero(getAmountToCollect(order, one.number)),
   }))
   const shipment = listShipments(order)
     .flatMap(({ number }) => order.tracking?.[number] ?? [])
@@ -158,7 +155,7 @@ export function serializeOrder(order: OrderRecord, own: Currency) {
     lines,
     shipment: shipment && withUrl(shipment),
     shipments: shipments.length === 0 ? undefined : shipments,
-    amountToCollect: toCollect(),
+    amountToCollect: unlessZero(getAmountToCollect(order)),
     awaitsPickup: awaitsPickup(order) || undefined,
     awaitedReturns: order.awaitsReturn && listAwaitedReturns(order),
     // Use the order's own `total`. A pending or refused order has no stored quote, and its total is the one
@@ -168,9 +165,9 @@ export function serializeOrder(order: OrderRecord, own: Currency) {
     current: serializeCurrent(order, currency),
     paid: serializeMoney(paid, currency),
     refunded: serializeMoney(refunded, currency),
-    refunding: refunding === 0 ? undefined : serializeMoney(refunding, currency),
+    refunding: unlessZero(refunding),
     credited: serializeMoney(credited, currency),
-    writtenOff: writtenOff === 0 ? undefined : serializeMoney(writtenOff, currency),
+    writtenOff: unlessZero(writtenOff),
     confirmBy: getConfirmationDeadline(order) ?? undefined,
     isCancellationRequested: hasHold(order, 'cancellation-requested') || undefined,
     balance: serializeMoney(balance, currency),
@@ -179,13 +176,17 @@ export function serializeOrder(order: OrderRecord, own: Currency) {
 }
 
 /**
- * Serializes an order for its shopper. It omits what only staff may see: staff names, staff metadata, payment
- * references, holds, the proof of a tax exemption, and the erasure flag.
+ * Serializes an order for its shopper, with the lines' titles in the order's language. It omits what only
+ * staff may see: staff names, staff metadata, payment references, holds, the proof of a tax exemption, and the
+ * erasure flag.
  */
-function serializeOrderForShopper(
-  { erasure: _erasure, staffMetadata: _added, editedMetadata: _edited, ...order }: OrderRecord,
-  currency: Currency,
-): object {
+export function serializeForShopper(shop: AppContext, stored: OrderRecord): object {
+  const {
+    erasure: _erasure,
+    staffMetadata: _added,
+    editedMetadata: _edited,
+    ...order
+  } = translateOrder(shop, stored)
   const history = order.history.map(
     ({ name: _name, reference: _reference, restock: _restock, ...entry }) => entry,
   )
@@ -193,8 +194,17 @@ function serializeOrderForShopper(
     holds: _holds,
     exemptionProof: _proof,
     ...serialized
-  } = serializeOrder({ ...order, history, customerTexts: undefined }, currency)
+  } = serializeOrder({ ...order, history, customerTexts: undefined }, shop.node.catalog.currency())
   return serialized
+}
+
+/** Who reads an order through the API: a staff member, or else the order's shopper. */
+type Reader = { readonly shop: AppContext; readonly staff?: Staff }
+
+function serializeFor({ shop, staff }: Reader, order: OrderRecord): object {
+  return staff
+    ? serializeOrder(toVisibleOrder(staff, order), shop.node.catalog.currency())
+    : serializeForShopper(shop, order)
 }
 
 /** Adds `paymentUrl` or `paymentInstructions` to a serialized order for which money is due. */
@@ -218,13 +228,14 @@ export function orderHeaders(shop: AppContext, order: OrderRecord): HeaderList {
  * Returns the response to an order change: the changed order, as far as the staff member may see it, with its
  * ETag.
  */
-export function respondWithOrder(
-  { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
-  order: OrderRecord,
-  status = 200,
-): Response {
-  const serialized = getStaffSerializer(staff)(order, shop.node.catalog.currency())
-  return shop.responses.json(serialized, status, orderHeaders(shop, order))
+export function respondWithOrder(request: AdminVisit, order: OrderRecord, status = 200): Response {
+  const { shop } = request
+  return shop.responses.json(serializeFor(request, order), status, orderHeaders(shop, order))
+}
+
+/** Like `respondWithOrder`, for the order in the path as it is now. */
+export async function respondWithCurrent(request: AdminVisit): Promise<Response> {
+  return respondWithOrder(request, await loadPathOrder(request))
 }
 
 function markStale(shop: AppContext, body: object, found: Read, headers: HeaderList = {}): Response {
@@ -232,34 +243,18 @@ function markStale(shop: AppContext, body: object, found: Read, headers: HeaderL
   return shop.responses.json(marked, 200, { ...headers, ...staleHeaders(found) })
 }
 
-type OrderSerializer = typeof serializeOrderForShopper
-
-/** Returns the serializer of an order for its shopper, with the lines' titles in the order's language. */
-export function getShopperSerializer(shop: AppContext): OrderSerializer {
-  return (order, currency) => serializeOrderForShopper(translateOrder(shop, order), currency)
-}
-
-/** Returns the serializer of what a staff member may see of an order. */
-export function getStaffSerializer(staff: Staff): OrderSerializer {
-  return (order, currency) => serializeOrder(toVisibleOrder(staff, order), currency)
-}
-
 /** Returns the response for one order, with its ETag, payment URL and stale marker. */
-export function toOrderResponse(
-  shop: AppContext,
-  found: OrderReadResult,
-  serialize: OrderSerializer,
-): Response {
+export function toOrderResponse(reader: Reader, found: OrderReadResult): Response {
+  const { shop } = reader
   const { order } = found
-  const body = serialize(order, shop.node.catalog.currency())
+  const body = serializeFor(reader, order)
   return markStale(shop, withHowToPay(shop, order, body), found, orderHeaders(shop, order))
 }
 
 /** Returns the response for a page of orders, with its stale marker. */
-export function toOrderPageResponse(shop: AppContext, page: OrderPage, serialize: OrderSerializer): Response {
-  const currency = shop.node.catalog.currency()
-  const items = page.items.map((order) => serialize(order, currency))
-  return markStale(shop, { items, next: page.next }, page)
+export function toOrderPageResponse(reader: Reader, page: OrderPage): Response {
+  const items = page.items.map((order) => serializeFor(reader, order))
+  return markStale(reader.shop, { items, next: page.next }, page)
 }
 
 /** The `data` of the `order.*` events. */

@@ -6,7 +6,7 @@ import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { pathPayment } from '#http/shop/orders/payment/refunds.ts'
 import { orderChangeSpec, pathOrder } from '#http/shop/orders/schemas.ts'
-import { respondWithOrder } from '#http/shop/orders/serializers.ts'
+import { respondWithCurrent } from '#http/shop/orders/serializers.ts'
 import { instructionsLengthMax } from '#node/shop/orders/payment-methods.ts'
 import {
   connectionSchema,
@@ -147,8 +147,7 @@ async function readStatus({ node }: AppContext, only?: string) {
       encode(unmatchedField, item, resolve(item.currency)),
     ),
   }
-  const unmatchedPayments = backlog?.unmatchedPayments.map(({ payment }) => payment) ?? []
-  return { nodes, unmatchedPayments, backlog }
+  return { nodes, backlog }
 }
 
 /** Returns an order's payment sessions, refunds and disputes. `only` limits them to one gateway. */
@@ -168,10 +167,7 @@ export const gatewayRoutes = [
   administrator('finances:read').get('/api/admin/gateways', {
     summary: 'Get each node’s payment gateways, and the refunds, disputes and payments that need attention',
     response: statusResponse,
-    handler: async ({ shop }) => {
-      const { nodes, backlog } = await readStatus(shop)
-      return { nodes, backlog }
-    },
+    handler: ({ shop }) => readStatus(shop),
   }),
   administrator('finances:read').get('/api/admin/orders/{id}/gateways', {
     summary: 'Get an order’s sessions, refunds and disputes at all gateways, oldest first',
@@ -184,7 +180,8 @@ export const gatewayRoutes = [
       'Get each node’s connection to Stripe, and the refunds, disputes and payments that need attention',
     response: stripeStatusResponse,
     handler: async ({ shop }) => {
-      const { nodes, backlog, unmatchedPayments } = await readStatus(shop, 'stripe')
+      const { nodes, backlog } = await readStatus(shop, 'stripe')
+      const unmatchedPayments = backlog?.unmatchedPayments.map(({ payment }) => payment) ?? []
       const connections = nodes.map(({ gateways, ...node }) => {
         const own = gateways.find(({ gateway }) => gateway === 'stripe')
         const { mode = null, acceptsWebhooks = false, lastWebhookAt = null, problems = [] } = own ?? {}
@@ -209,9 +206,9 @@ export const gatewayRoutes = [
   administrator('payments:write').post('/api/admin/orders/{id}/refunds/withdraw', {
     summary: 'Withdraw the order’s refunds that were not sent to the provider yet. Their money is due again',
     response: orderChangeSpec.response,
-    handler: async ({ shop, context, staff }) => {
-      await shop.node.refunds.withdraw(pathOrder(context), staff.name)
-      return respondWithOrder({ shop, staff }, (await shop.node.orders.get(pathOrder(context))).order)
+    handler: async (request) => {
+      await request.shop.node.refunds.withdraw(pathOrder(request.context), request.staff.name)
+      return await respondWithCurrent(request)
     },
   }),
   ...['gateways', 'stripe'].map((name) =>

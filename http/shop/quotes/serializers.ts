@@ -3,7 +3,7 @@ import { serializeMoney } from '#http/core/routes/money.ts'
 import { getReason, type OrderExemption } from '#node/shop/quotes/exemption.ts'
 import { listCurrentPromotions, type Quote } from '#node/shop/quotes/quote.ts'
 import type { ShippingOption } from '#node/shop/quotes/shipping.ts'
-import type { TaxLine } from '#node/shop/quotes/totals.ts'
+import { sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
 import { sumBy } from '#util/lists.ts'
 import type { HookAnswer } from './hooks.ts'
@@ -50,10 +50,7 @@ export function serializeTotals(quote: Quote, currency: Currency) {
     }),
     shipping: shippingMethod && serializeShippingOption({ ...shippingMethod, price }, currency),
     taxes: serializeTaxes(taxes, currency),
-    tax: serializeMoney(
-      sumBy(taxes, ({ tax }) => tax),
-      currency,
-    ),
+    tax: serializeMoney(sumTax(taxes), currency),
     ...(exemption && { exemption: serializeExemption(exemption) }),
     ...(isHomeTaxDeducted && { isHomeTaxDeducted }),
     total: serializeMoney(quote.total, currency),

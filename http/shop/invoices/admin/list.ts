@@ -29,7 +29,7 @@ import {
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import type { Invoice, InvoicePage } from '#node/shop/invoices/invoice.ts'
 import { formatNumber } from '#node/shop/invoices/numbering.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumTax } from '#node/shop/quotes/totals.ts'
 import { invoiceLink } from './pages.ts'
 
 const path = '/admin/invoices'
@@ -64,7 +64,7 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
 
 function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
   const { timeZone, buyer, order, orderNumber, currency } = invoice
-  const tax = sumBy(invoice.taxes, (line) => line.tax)
+  const tax = sumTax(invoice.taxes)
   const taxNote = tax === 0 ? '' : smallText(t('{amount} tax', { amount: shop.i18n.money(tax, currency) }))
   const number = html`<span class="number">${orderNumber}</span>`
   return [

@@ -27,7 +27,8 @@ import { findEInvoiceProblem } from '#http/shop/invoices/e-invoice.ts'
 import { findBuyerRetainedUntil } from '#http/shop/invoices/schemas.ts'
 import { formatInvoiceTitle } from '#http/shop/invoices/sheet.ts'
 import { loadInvoiceHeads } from '#http/shop/invoices/storefront.ts'
-import { formatOrderNumber, orderHref } from '#http/shop/orders/admin/components.ts'
+import { loadPathOrder } from '#http/shop/orders/actions.ts'
+import { formatOrderNumber, nameOrder, orderHref } from '#http/shop/orders/admin/components.ts'
 import { isErased } from '#http/shop/orders/admin/erased.ts'
 import { trySheet } from '#http/shop/orders/admin/print.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
@@ -228,7 +229,7 @@ export const adminInvoicePages = [
     seeOther(shop, `/admin/invoices/${await reissueInvoice(shop, context.req.param('number'))}`),
   ),
   adminPage('finances:read').get('/admin/orders/:id/invoice', async ({ shop, context }) => {
-    const { order } = await shop.node.orders.get(pathOrder(context))
+    const order = await loadPathOrder({ shop, context })
     const number = formatOrderNumber(order)
     const invoices = await loadInvoices(shop, order.id)
     if (invoices.length > 0) return documentsView(shop, invoices, backToOrder(order.id, number))
@@ -236,7 +237,7 @@ export const adminInvoicePages = [
       t('Invoice for order {number}', { number }),
       await issueForm(shop, order),
     )
-    return { title, body: html`${breadcrumb(orderHref(order.id), t('Order {number}', { number }))} ${body}` }
+    return { title, body: html`${breadcrumb(orderHref(order.id), nameOrder(order))} ${body}` }
   }),
   adminPage('payments:write').post('/admin/orders/:id/invoice', async ({ shop, context }) => {
     const [number] = await shop.node.orders.issueInvoice(pathOrder(context), shop.branding.brand.name)

@@ -11,14 +11,14 @@ import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { type AddressFormOptions, addressInput } from '#http/shop/addresses/address.ts'
 import { billingInput } from '#http/shop/addresses/billing.ts'
+import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { loadPaymentRecord } from '#http/shop/orders/payment/refunds.ts'
-import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentRecord } from '#node/shop/payments/payment.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { formatOrderNumber, orderHref, readRevision } from './components.ts'
+import { nameOrder, orderHref, readRevision } from './components.ts'
 import { packingNotice } from './holds.ts'
 
 const addressHref = ({ id }: OrderRecord): string => `${orderHref(id)}/address`
@@ -59,8 +59,9 @@ const path = '/admin/orders/:id/address'
 const editor = new Editor({
   route: { path, listPath: '/admin/orders/:id', donePath: '/admin/orders/:id' },
   noun: msg('order'),
-  load: async ({ shop, context }) => {
-    const { order } = await shop.node.orders.get(pathOrder(context))
+  load: async (visit) => {
+    const { shop } = visit
+    const order = await loadPathOrder(visit)
     const { contact = {} } = order
     const value = { address: pickAddress(contact), email: contact.email, billing: contact }
     return {
@@ -80,7 +81,7 @@ const editor = new Editor({
   }),
   save: ({ address, email, billing, ignoreShippingRates }, { shop, staff, stored, typed }) => {
     const contact = { ...address, ...omitUndefined({ email }), ...billing }
-    const revision = readRevision(shop, typed)
+    const revision = readRevision(shop, typed['revision'])
     return shop.node.orders.correctContact(stored.order.id, {
       contact,
       ignoreShippingRates,
@@ -97,7 +98,7 @@ const editor = new Editor({
     )
     return {
       title: t('Edit address'),
-      listLabel: t('Order {number}', { number: formatOrderNumber(order) }),
+      listLabel: nameOrder(order),
       isWide: true,
       formClass: 'box correction',
       fields: html`${packingNotice(shop, order)} ${protectionNotice(record)}
@@ -118,7 +119,7 @@ const editor = new Editor({
  */
 export const orderAddressPages = [
   adminPage('orders:write').get(path, async (visit) => {
-    const { order } = await visit.shop.node.orders.get(pathOrder(visit.context))
+    const order = await loadPathOrder(visit)
     return isCorrectable(order) ? await editor.show(visit) : seeOther(visit.shop, orderHref(order.id))
   }),
   adminPage('orders:write').post(path, async (visit) => {

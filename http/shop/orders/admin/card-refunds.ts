@@ -4,14 +4,13 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { hidden, paragraph, secondaryButton, submitButton } from '#http/core/ui/components.ts'
 import { disclosure } from '#http/core/ui/forms/fields.ts'
-import { formatAmount } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listCardRows, offersStoreCredit, previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
 import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
-import { stepForm } from './components.ts'
+import { stepForm, toTypedMoney } from './components.ts'
 
 /** Returns what staff confirm by choosing store credit. */
 export function describeStoreCredit({ node }: AppContext): string {
@@ -42,7 +41,7 @@ export function cardSharesHtml(
 export async function withCardRefunds(shop: AppContext, order: OrderRecord, due: number, moneyForms: Html) {
   const giftCards = await previewCardRefund(shop, order, due)
   const money = due - sumCards({ giftCards })
-  const amount = formatAmount(due, shop.i18n.locale, shop.node.currency.resolve(order.currency).digits)
+  const amount = toTypedMoney(shop, order, due)
   const form = (isStoreCredit: string, ...content: Html[]): Html =>
     stepForm(shop, order, 'refunded', hidden({ amount, toCards: 'true', isStoreCredit }), ...content)
   const label = t('Refund {amount}', { amount: shop.i18n.money(due, order.currency) })

@@ -8,7 +8,7 @@ import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { parseJson, check, checkQuery } from '#http/core/routes/input.ts'
+import { check, checkForm, checkQuery, parseJson } from '#http/core/routes/input.ts'
 import { bestEffort, readForm } from '#http/core/routes/page.ts'
 import { flagSchema } from '#http/core/routes/request-schemas.ts'
 import { alert, hidden, itemList, paragraph, table, textLink, withDetail } from '#http/core/ui/components.ts'
@@ -81,7 +81,7 @@ function houseNumberNotice(shop: AppContext, orders: readonly OrderRecord[]): Ht
 }
 
 async function carrierView(shop: AppContext, message: Content = '', carrier = ''): Promise<View> {
-  const toShip = await bestEffort(readOrdersToShip(shop))
+  const toShip = (await bestEffort(readOrdersToShip(shop)))?.items ?? []
   const hasLeftLabel = t(
     'These parcels have left. Also record those of orders that are unpaid, on hold or canceled.',
   )
@@ -95,7 +95,7 @@ async function carrierView(shop: AppContext, message: Content = '', carrier = ''
     message,
     section(
       t('1. Send addresses to your carrier'),
-      [houseNumberNotice(shop, toShip?.items ?? []), downloadForm(shop, toShip?.items ?? [], 'get')],
+      [houseNumberNotice(shop, toShip), downloadForm(shop, toShip, 'get')],
       t(
         'The file has one row for each order to ship, with its address, its weight and the amount to collect. The order number is the reference.',
       ),
@@ -214,17 +214,8 @@ export const carrierPages = [
       .map(formatOrderNumber)
       .join(', ')
     if (others === '' && form['decimalMark'] !== undefined)
-      return exportAddresses(
-        selection,
-        check(markQuery, { decimalMark: form['decimalMark'], customs: form['customs'] }, 'form'),
-        orders,
-      )
-    const picked = hidden(
-      toChecked(
-        orders.map(({ id }) => id),
-        'pick.',
-      ),
-    )
+      return exportAddresses(selection, checkForm(markQuery, form), orders)
+    const ids = orders.map(({ id }) => id)
     const contents = t('{count, plural, one {The file has # address.} other {The file has # addresses.}}', {
       count: orders.length,
     })
@@ -237,7 +228,7 @@ export const carrierPages = [
       ),
       paragraph(contents),
       houseNumberNotice(shop, orders),
-      orders.length === 0 ? '' : downloadForm(shop, orders, 'post', picked),
+      orders.length === 0 ? '' : downloadForm(shop, orders, 'post', hidden(toChecked(ids, 'pick.'))),
       paragraph(textLink(carrierPath, t('Import tracking numbers'))),
     )
   }),

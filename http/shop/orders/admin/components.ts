@@ -5,7 +5,7 @@ import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { breadcrumb, describeError, relativeTime } from '#http/core/ui/admin-components.ts'
 import { selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
-import { badge, notice, table, hidden, withDetail } from '#http/core/ui/components.ts'
+import { badge, type Cells, hidden, notice, table, withDetail } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import {
   fieldError,
@@ -14,6 +14,7 @@ import {
   type FormState,
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
+import { formatAmount } from '#http/core/ui/forms/numbers.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatRelease } from '#http/shop/catalog/backorders.ts'
@@ -46,7 +47,7 @@ import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import { isSoukError } from '#util/errors.ts'
-import { type FieldError, invalidRequest } from '#util/field-errors.ts'
+import { getFieldErrors, invalidRequest } from '#util/field-errors.ts'
 import type { OrderId } from '#util/ids.ts'
 
 /** The label of each order status in the admin UI. */
@@ -199,9 +200,19 @@ export function formatOrderNumber({ id, number }: OrderRecord): string {
   return number ?? id.slice(0, 8)
 }
 
+/** Returns the title of an order's admin page, such as "Order S-000123". */
+export function nameOrder(order: OrderRecord): string {
+  return t('Order {number}', { number: formatOrderNumber(order) })
+}
+
 /** Renders the order number as a link to the order's admin page. */
 export function orderLink(order: OrderRecord): Html {
   return html`<a class="number" href="${orderHref(order.id)}">${formatOrderNumber(order)}</a>`
+}
+
+/** Renders an order's link for a table, with the time of the order below it. */
+export function numberCell(shop: AppContext, order: OrderRecord): Html {
+  return withDetail(orderLink(order), relativeTime(shop, order.createdAt))
 }
 
 /** Returns the customer's name, falling back to the email. */
@@ -211,8 +222,7 @@ export function formatCustomer({ contact }: OrderRecord): string {
 
 /** Renders the shipping address as lines separated by `<br>`. */
 export function addressHtml({ i18n }: Pick<AppContext, 'i18n'>, order: OrderRecord): Html {
-  const lines = destinationLines(i18n, order)
-  return html`${lines.map((line, index) => html`${index === 0 ? '' : html`<br />`}${line}`)}`
+  return html`${destinationLines(i18n, order).map((line, index) => [index > 0 && html`<br />`, line])}`
 }
 
 const itemsShownMax = 3
@@ -255,27 +265,29 @@ export function shipmentHtml(order: OrderRecord): Html | '' {
   return trackingHtml(listShipments(order).at(-1) ?? {})
 }
 
+/** Renders the attributes of an input in a table, which has no visible label. A `fieldError` must follow it. */
+export function cellAttributes({ typed, errors = {} }: FormState, name: string, label: string): Html {
+  const invalid = name in errors && html`aria-invalid="true" aria-describedby="${name}-error"`
+  return html`name="${name}" value="${typed[name]}" aria-label="${label}" ${invalid}`
+}
+
+/** Formats minor units of an order's currency for an input. */
+export function toTypedMoney({ i18n, node }: AppContext, order: OrderRecord, amount: number): string {
+  return formatAmount(amount, i18n.locale, node.currency.resolve(order.currency).digits)
+}
+
 /** Renders a number input for a quantity from 0 to `max`, followed by "of `max`". */
-export function unitsInput(
-  { typed, errors = {} }: FormState,
-  name: string,
-  title: string,
-  max: number,
-): Html {
-  const error = errors[name]
+export function unitsInput(state: FormState, name: string, title: string, max: number): Html {
   return html`<span class="units nowrap">
       <input
         type="number"
-        name="${name}"
-        value="${typed[name] ?? ''}"
         min="0"
         max="${max}"
-        aria-label="${t('Quantity of {title}', { title })}"
-        ${error === undefined ? '' : html`aria-invalid="true" aria-describedby="${name}-error"`}
+        ${cellAttributes(state, name, t('Quantity of {title}', { title }))}
       />
       ${t('of {max}', { max })}
     </span>
-    ${fieldError(`${name}-error`, error)}`
+    ${fieldError(`${name}-error`, state.errors?.[name])}`
 }
 
 /** Renders a button that opens a list of further actions, unless there are none. */
@@ -304,7 +316,7 @@ export function restockCheckbox({ restock }: FormValues): Html {
  * Returns the order's revision at the time when the submitted form was rendered.
  * @throws `invalid-request`
  */
-export function readRevision(shop: AppContext, { revision = '' }: FormValues): number {
+export function readRevision(shop: AppContext, revision = ''): number {
   if (!/^\d{1,15}$/.test(revision)) throw invalidRequest('form: revision: not a number')
   return parseRevision(shop, Number(revision))!
 }
@@ -316,8 +328,8 @@ export const staleMessage = msg('This order has changed since you opened the pag
 export function describeOrderError(error: unknown): string {
   if (!isSoukError(error)) throw error
   if (error.code === 'precondition-failed') return t(staleMessage)
-  const { status, errors } = error.data as { status?: OrderStatus; errors?: FieldError[] }
-  if (errors?.[0]?.path === 'ignoreHolds')
+  const { status } = error.data as { status?: OrderStatus }
+  if (getFieldErrors(error)[0]?.path === 'ignoreHolds')
     return t('The order is on hold. To ship it anyway, open it and confirm that.')
   const { message } = error.source
   const isTooLate = status !== undefined && typeof message !== 'string' && 'status' in message.values
@@ -335,8 +347,8 @@ export type Failure = { readonly status?: number; readonly message?: string; rea
  */
 export function describeFailure(shop: AppContext, error: unknown, order?: OrderRecord): Failure {
   if (!isSoukError(error)) throw error
-  const { errors, max } = error.data as { errors?: FieldError[]; max?: number }
-  const path = errors?.[0]?.path
+  const { max } = error.data as { max?: number }
+  const path = getFieldErrors(error)[0]?.path
   const status = 409
   if (path === 'amount' && max !== undefined && order !== undefined)
     return {
@@ -349,9 +361,9 @@ export function describeFailure(shop: AppContext, error: unknown, order?: OrderR
 }
 
 /** Returns the cells that summarize an order in a list: its number, customer, items, status and total. */
-export function orderCells(shop: AppContext, order: OrderRecord): (Html | string)[] {
+export function orderCells(shop: AppContext, order: OrderRecord): Cells {
   return [
-    withDetail(orderLink(order), relativeTime(shop, order.createdAt)),
+    numberCell(shop, order),
     formatCustomer(order),
     itemsHtml(order),
     statusBadge(shop, order),
@@ -360,7 +372,7 @@ export function orderCells(shop: AppContext, order: OrderRecord): (Html | string
 }
 
 /** Renders rows of a checkbox and the columns of `orderCells`. */
-export function ordersTable(rows: readonly (Html | string)[][], amountTitle: string = msg('Total')): Html {
+export function ordersTable(rows: readonly Cells[], amountTitle: string = msg('Total')): Html {
   const heads = [selectAllCheckbox(), t('Order'), t('Customer'), t('Items'), t('Status'), t(amountTitle)]
   return table('list orders amounts', heads, rows)
 }

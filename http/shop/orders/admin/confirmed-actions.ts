@@ -9,13 +9,11 @@ import { listLimitMax } from '#http/core/limits.ts'
 import { adminPage } from '#http/core/routes/admin-page.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
-import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { rowCheckbox } from '#http/core/ui/admin-lists.ts'
-import { alert, hidden, paragraph, withDetail } from '#http/core/ui/components.ts'
+import { alert, hidden, paragraph } from '#http/core/ui/components.ts'
 import { rowError } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { getAmountDue, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
@@ -28,13 +26,19 @@ import {
   customerHtml,
   formatOrderNumber,
   itemsHtml,
-  orderLink,
+  numberCell,
+  ordersTable,
   readRevision,
   restockCheckbox,
   statusBadge,
-  ordersTable,
 } from './components.ts'
-import { type OrderSelection, selectionActions, selectionPage, applyToEach } from './selection.ts'
+import {
+  applyToEach,
+  type OrderSelection,
+  revisionField,
+  selectionActions,
+  selectionPage,
+} from './selection.ts'
 
 type Action = {
   readonly permission: Permission
@@ -91,8 +95,8 @@ const payment: Action = {
     // Pass the order's revision (its version number) from the confirmation page, so that the payment is
     // refused if the order, and perhaps its amount due, has changed since. The revision is also part of the
     // payment's reference, so submitting the form twice records only one payment.
-    const shown = form[`revision.${order.id}`] ?? ''
-    const revision = readRevision(shop, { revision: shown })
+    const shown = form[`revision.${order.id}`]
+    const revision = readRevision(shop, shown)
     const obstacle = revision === getRevision(order) ? findPaymentObstacle(order) : null
     if (obstacle !== null) throw new SoukError('conflict', obstacle)
     await shop.node.orders.change(order.id, {
@@ -121,7 +125,7 @@ const cancellation: Action = {
   async apply({ shop, staff, form }, { id }) {
     // Cancel only if the order is still at the revision on the confirmation page. Otherwise staff could
     // cancel an order without seeing that it has just been paid.
-    const revision = readRevision(shop, { revision: form[`revision.${id}`] ?? '' })
+    const revision = readRevision(shop, form[`revision.${id}`])
     const restock = form['restock'] !== 'false'
     const change = { to: 'cancelled', by: staff.name, restock, revision } as const
     await shop.node.orders.change(id, change, computeCommandId('cancel', [form['key'] ?? '', id, change]))
@@ -146,12 +150,12 @@ const deletion: Action = {
   done: 'deleted',
   title: msg('Delete orders as spam'),
   failure: msg('{count} of {total, plural, one {# order} other {# orders}} deleted. See the errors below.'),
-  explain() {
-    const text = t(
-      'Open orders are canceled and restocked, and no email is sent. Names, addresses and notes are erased, and the orders leave all lists and exports. This can’t be undone.',
-    )
-    return paragraph(text)
-  },
+  explain: () =>
+    paragraph(
+      t(
+        'Open orders are canceled and restocked, and no email is sent. Names, addresses and notes are erased, and the orders leave all lists and exports. This can’t be undone.',
+      ),
+    ),
   findObstacle(order) {
     const reason = findReasonToKeep(order)
     if (reason === null) return null
@@ -168,15 +172,14 @@ function confirmationView(action: Action, selection: OrderSelection, message: st
     const { id, currency } = order
     const obstacle = action.findObstacle(order)
     const amount = action.amount?.read(order) ?? getCurrent(order).total
-    const reason = obstacle ?? errors?.get(id)
-    const revision = hidden({ [`revision.${id}`]: formatRevision(shop, order) })
-    const error = rowError(reason)
     return [
-      obstacle === null ? html`${rowCheckbox(id, formatOrderNumber(order), true)}${revision}` : '',
-      withDetail(orderLink(order), relativeTime(shop, order.createdAt)),
+      obstacle === null
+        ? html`${rowCheckbox(id, formatOrderNumber(order), true)}${revisionField(shop, order)}`
+        : '',
+      numberCell(shop, order),
       customerHtml(order),
       itemsHtml(order),
-      html`${statusBadge(shop, order)}${error}`,
+      html`${statusBadge(shop, order)}${rowError(obstacle ?? errors?.get(id))}`,
       html`<data value="${amount}" data-currency="${currency}">${shop.i18n.money(amount, currency)}</data>`,
     ]
   })

@@ -11,10 +11,10 @@ import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { describeField, listDeclaredKeys, listFields, toControlName } from '#http/shop/carts/fields.ts'
-import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { formatOrderNumber, orderHref } from './components.ts'
+import { nameOrder, orderHref } from './components.ts'
 import { packingNotice } from './holds.ts'
 
 const noun = msg('checkout fields')
@@ -69,8 +69,8 @@ export const orderFieldPages = editPages({
     write: 'orders:write',
   },
   noun,
-  load: async ({ shop, context }) => {
-    const { order } = await shop.node.orders.get(pathOrder(context))
+  load: async (visit) => {
+    const order = await loadPathOrder(visit)
     return { order, value: getStaffMetadata(order) ?? {} }
   },
   inputs: (_input, { shop }) => createFieldInputs(shop),
@@ -81,7 +81,7 @@ export const orderFieldPages = editPages({
       personalKeys: listDeclaredKeys(shop, metadata),
     }),
   layout: (fields, { shop, stored: { order } }) => ({
-    listLabel: t('Order {number}', { number: formatOrderNumber(order) }),
+    listLabel: nameOrder(order),
     formClass: 'box',
     // Turn off the browser's validation, which would demand the fields that shoppers must fill in.
     fields: html`${packingNotice(shop, order)} ${Object.values(fields)}

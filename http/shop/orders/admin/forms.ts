@@ -14,7 +14,7 @@ import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
 import { trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
-import { isSoukError } from '#util/errors.ts'
+import { ignoreExpected } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { CommandId, OrderId } from '#util/ids.ts'
 import { describeFailure, type Failure } from './components.ts'
@@ -104,8 +104,7 @@ function readTracking(carrier: string, numbers: string, url: string) {
   try {
     return parseTracking(carrier, numbers, url)
   } catch (error) {
-    if (!isSoukError(error)) throw error
-    return null
+    return ignoreExpected(error)
   }
 }
 
@@ -142,8 +141,8 @@ function readReturn({ order, typed }: Submission): Reading {
  * makes.
  */
 const forms = {
-  paid: { read: (submission) => readTransfer(submission) },
-  'charged-back': { read: (submission) => readTransfer(submission) },
+  paid: { read: readTransfer },
+  'charged-back': { read: readTransfer },
   refunded: refundForm,
   'payment-voided': buttonForm(z.object({ reference: referenceField })),
   'refund-voided': buttonForm(z.object({ reference: referenceField, keepsCredit: flag, ignoreLimits: flag })),

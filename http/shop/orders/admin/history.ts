@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { capitalize, relativeTime } from '#http/core/ui/admin-components.ts'
+import { formatSignedMoney } from '#http/core/ui/format.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -102,7 +103,6 @@ function describeGoods(
   lines: OrderRecord['lines'],
   { kind, index, credit, restock, isReturn, returned = [] }: HistoryEvent & Goods,
 ): string {
-  const { currency } = order
   const gifts = credit || kind === 'refunded' ? listUnsentGifts(order, index) : []
   const unsent = gifts.map(({ line }) =>
     t(
@@ -112,30 +112,24 @@ function describeGoods(
       { title: lines[line]!.title },
     ),
   )
-  const money = (amount: number): string => i18n.money(amount, currency)
+  const money = (amount: number): string => i18n.money(amount, order.currency)
   const units = omitGifts(credit?.lines ?? [], gifts).map(({ line, quantity, amount }) =>
     quantity === 0
       ? t('{amount} off {title}', { amount: money(amount), title: lines[line]?.title ?? '' })
       : `${quantity} × ${lines[line]?.title}`,
   )
-  const shipping =
-    typeof credit?.shipping === 'number' ? [t('shipping ({amount})', { amount: money(credit.shipping) })] : []
   const unassigned = sumGross(credit?.unassigned ?? [])
-  const earlier = unassigned < 0 ? [t('{amount} of it credited earlier', { amount: money(-unassigned) })] : []
-  const fee = credit?.fee === undefined ? [] : [t('less a fee of {amount}', { amount: money(credit.fee) })]
-  const stock = restock === undefined ? [] : [restock ? t('restocked') : t('not restocked')]
-  return capitalize(
-    [
-      ...units,
-      ...returned.map(({ line, quantity }) => `${quantity} × ${lines[line]?.title}`),
-      ...shipping,
-      ...fee,
-      ...earlier,
-      ...(isReturn ? [t('returned from a shipment')] : []),
-      ...stock,
-      ...unsent,
-    ].join(', '),
-  )
+  const parts = [
+    ...units,
+    ...returned.map(({ line, quantity }) => `${quantity} × ${lines[line]?.title}`),
+    typeof credit?.shipping === 'number' && t('shipping ({amount})', { amount: money(credit.shipping) }),
+    credit?.fee !== undefined && t('less a fee of {amount}', { amount: money(credit.fee) }),
+    unassigned < 0 && t('{amount} of it credited earlier', { amount: money(-unassigned) }),
+    isReturn && t('returned from a shipment'),
+    restock !== undefined && (restock ? t('restocked') : t('not restocked')),
+    ...unsent,
+  ]
+  return capitalize(parts.filter(Boolean).join(', '))
 }
 
 /** Renders an order's changes, newest first, with their amounts and items. */
@@ -160,8 +154,7 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
     )
     const [, sign] = labels[kind]
     const amount = sign && sign * getAmount(event)!
-    const money =
-      amount !== undefined && (amount < 0 ? '−' : '') + shop.i18n.money(Math.abs(amount), order.currency)
+    const money = amount !== undefined && formatSignedMoney(shop.i18n, amount, order.currency)
     return html`<li>
       <span>
         ${describeEvent(order, event)} <small>${relativeTime(shop, at)}</small>

@@ -8,7 +8,7 @@ import { nonEmptyQuery, adminPage, type AdminVisit } from '#http/core/routes/adm
 import { checkQuery } from '#http/core/routes/input.ts'
 import { bestEffort, seeOther } from '#http/core/routes/page.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
-import { relativeTime, tabs } from '#http/core/ui/admin-components.ts'
+import { tabs } from '#http/core/ui/admin-components.ts'
 import {
   indexingNotice,
   searchInput,
@@ -20,6 +20,7 @@ import {
 import {
   badge,
   buttonLink,
+  type Cells,
   hidden,
   nextPageLink,
   paragraph,
@@ -27,35 +28,36 @@ import {
   select,
   smallText,
   textLink,
-  withDetail,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatCount } from '#http/core/ui/layouts/menu-counts.ts'
+import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { exportOrders } from '#http/shop/orders/export.ts'
 import { toOrderQuery, adminOrdersQuery } from '#http/shop/orders/filters.ts'
-import { pathOrder, orderExportQuery } from '#http/shop/orders/schemas.ts'
+import { orderExportQuery } from '#http/shop/orders/schemas.ts'
 import { orderSheets } from '#http/shop/orders/slots.ts'
 import { normalizeCode } from '#node/shop/discounts/discount.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
-import type { OrderPage } from '#node/shop/orders/requests.ts'
+import type { OrderPage, OrderPageQuery } from '#node/shop/orders/requests.ts'
+import { filterKeys } from '#util/objects.ts'
 import { carrierPath } from './carrier-files.ts'
 import {
   actionMenu,
-  orderHref,
-  statusBadge,
   customerHtml,
   itemsHtml,
-  orderLink,
+  numberCell,
+  orderHref,
+  ordersTable,
   paymentLabels,
   shipmentHtml,
-  ordersTable,
   staleNotice,
+  statusBadge,
 } from './components.ts'
 import { countOrders } from './count.ts'
 import { packingPath } from './packing.ts'
@@ -202,15 +204,14 @@ function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
   return deadline === null ? '' : smallText(t('Expires {time}', { time: branding.admin.time(deadline) }))
 }
 
-function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
-  const { currency, createdAt } = order
+function orderRow(shop: AppContext, order: OrderRecord): Cells {
   return [
     shipmentCheckbox(shop, order),
-    withDetail(orderLink(order), relativeTime(shop, createdAt)),
+    numberCell(shop, order),
     customerHtml(order),
     itemsHtml(order),
     html`${statusBadge(shop, order)}${shipmentHtml(order)}${deadlineHtml(shop, order)}`,
-    order.lines.length === 0 ? '' : shop.i18n.money(getCurrent(order).total, currency),
+    order.lines.length === 0 ? '' : shop.i18n.money(getCurrent(order).total, order.currency),
   ]
 }
 
@@ -250,7 +251,7 @@ function listActions({ status = '', payment, open }: FormValues): (keyof typeof 
 /** How many bulk actions get a button. More would not fit in one row, so the rest go into a menu. */
 const shownActionsMax = 4
 
-function actionsHtml(shop: AppContext, staff: Staff, filter: FormValues): Html {
+function actionsHtml({ shop, staff }: AdminVisit, filter: FormValues): Html {
   const hasInvoices = orderSheets.list(shop).some(({ name }) => name === 'invoice')
   const buttons = listActions(filter)
     .filter((name) => name !== 'invoices' || hasInvoices)
@@ -273,7 +274,7 @@ function actionsHtml(shop: AppContext, staff: Staff, filter: FormValues): Html {
 }
 
 /** Renders the actions beside the heading, which need no selection. */
-function headActions(shop: AppContext, staff: Staff, filter: FormValues): Html {
+function headActions({ shop, staff }: AdminVisit, filter: FormValues): Html {
   const link = (href: string, label: string): Html => buttonLink(href, label, 'secondary outline')
   const file = (label: string, format: string, options: Record<string, string> = {}): Html =>
     textLink(`/admin/orders/export${toQueryString({ ...omitPickups(filter), format, ...options })}`, label)
@@ -305,12 +306,12 @@ function emptyText({ next }: OrderPage, filter: FormValues): Html | string {
   })
 }
 
-function listHtml({ shop, staff }: AdminVisit, found: OrderPage, filter: FormValues): Html {
+function listHtml(visit: AdminVisit, found: OrderPage, filter: FormValues): Html {
   if (found.items.length === 0) return emptyState(emptyText(found, filter))
-  const rows = found.items.map((order) => orderRow(shop, order))
+  const rows = found.items.map((order) => orderRow(visit.shop, order))
   return html`<form method="post" class="selectable" action="/admin/orders/ship">
-    ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })}
-    ${actionsHtml(shop, staff, filter)} ${ordersTable(rows)}
+    ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actionsHtml(visit, filter)}
+    ${ordersTable(rows)}
   </form>`
 }
 
@@ -338,9 +339,8 @@ function doneNotices(query: FormValues): Html[] {
 /** Parses the filter cookie. Defaults to the orders to ship; an invalid filter is dropped. */
 function restoreFilter(text: string | undefined): FormValues {
   const given = Object.fromEntries(new URLSearchParams(text ?? 'open=to-ship&sort=oldest'))
-  const known = Object.entries(given).filter(([name, value]) => filterNames.includes(name) && value !== '')
-  const isValid = adminOrdersQuery.safeParse(Object.fromEntries(known)).success
-  return isValid ? Object.fromEntries(known) : {}
+  const known = filterKeys(given, (name) => filterNames.includes(name) && given[name] !== '')
+  return adminOrdersQuery.safeParse(known).success ? known : {}
 }
 
 /** If the search text is the code of a discount, renders a link to the orders that have that discount. */
@@ -351,19 +351,22 @@ async function discountLink({ shop, staff }: AdminVisit, { q }: FormValues): Pro
   return quietNotice(textLink(listHref({ discount: code }), t('Orders with the discount {code}', { code })))
 }
 
-async function ordersView(visit: AdminVisit): Promise<View | Response> {
-  const { shop, context, staff } = visit
-  if (Object.keys(context.req.query()).length === 0)
-    return seeOther(shop, listHref(restoreFilter(shop.cookies.read(context, filterCookie))))
-  const given = Object.fromEntries(
-    Object.entries(nonEmptyQuery(context)).filter(([name]) => !Object.hasOwn(doneMessages, name)),
-  )
+/** Converts the parameters of the list to a query. @throws `invalid-request`, `forbidden` */
+function toListQuery(shop: AppContext, staff: Staff, given: FormValues): OrderPageQuery {
   const { local: _local, ...query } = checkQuery(
     { limit: String(pageLength), ...omitPickups(given) },
     adminOrdersQuery,
   )
+  return toOrderQuery(shop, query, staff)
+}
+
+async function ordersView(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context, staff } = visit
+  if (Object.keys(context.req.query()).length === 0)
+    return seeOther(shop, listHref(restoreFilter(shop.cookies.read(context, filterCookie))))
+  const given = filterKeys(nonEmptyQuery(context), (name) => !Object.hasOwn(doneMessages, name))
   const [found, counts] = await Promise.all([
-    shop.node.orders.list(toOrderQuery(shop, query, staff)),
+    shop.node.orders.list(toListQuery(shop, staff, given)),
     bestEffort(countOrders(shop.node)),
   ])
   const filter = Object.fromEntries(filterNames.flatMap((name) => (given[name] ? [[name, given[name]]] : [])))
@@ -380,8 +383,8 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
       : [],
   )
   const { shippingRates } = shop.node.quotes.settings().value
-  const body = html`${pageHead(t('Orders'), headActions(shop, staff, filter))}
-  ${doneNotices(context.req.query())} ${staleNotice(found)} ${indexingNotice(found)}
+  const body = html`${pageHead(t('Orders'), headActions(visit, filter))} ${doneNotices(context.req.query())}
+  ${staleNotice(found)} ${indexingNotice(found)}
   ${tabsHtml(
     filter,
     counts,
@@ -390,7 +393,7 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   ${filterForm(filter, shippingRates)}
   ${everywhere === null ? '' : paragraph(textLink(everywhere, t('Search all orders')))} ${activeFilters}
   ${await discountLink(visit, filter)} ${listHtml(visit, found, filter)}
-  ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`
+  ${nextPageLink('/admin/orders', filter, found.next)}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
   return { title: t('Orders'), body, headers: staleHeaders(found), cookies: [cookie] }
 }
@@ -401,13 +404,9 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
  * redirects to the list itself.
  */
 async function goToNeighbor({ shop, context, staff }: AdminVisit): Promise<Response> {
-  const { order } = await shop.node.orders.get(pathOrder(context))
+  const order = await loadPathOrder({ shop, context })
   const filter = restoreFilter(shop.cookies.read(context, filterCookie))
-  const { local: _local, ...given } = checkQuery(
-    { ...omitPickups(filter), limit: String(pageLength) },
-    adminOrdersQuery,
-  )
-  const { oldest = false, from = '', to = '~', ...query } = toOrderQuery(shop, given, staff)
+  const { oldest = false, from = '', to = '~', ...query } = toListQuery(shop, staff, filter)
   const isLater = oldest === (context.req.query('direction') !== 'previous')
   // Include the order's own millisecond in the period to search, because other orders may have been created
   // in the same millisecond. The end of a period is exclusive, so add 1 ms.

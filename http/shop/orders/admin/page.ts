@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import type { Permission, Staff } from '#http/core/auth/roles.ts'
+import type { Permission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
@@ -67,18 +67,18 @@ import { addressLink } from './address.ts'
 import {
   actionMenu,
   addressHtml,
-  statusBadge,
-  formatOrderNumber,
-  orderHref,
   describeFailure,
   explainNotPacked,
-  releaseWarning,
-  refusalMessages,
-  restockCheckbox,
   type Failure,
-  stepForm,
-  staleNotice,
+  nameOrder,
+  orderHref,
   readRevision,
+  refusalMessages,
+  releaseWarning,
+  restockCheckbox,
+  staleNotice,
+  statusBadge,
+  stepForm,
 } from './components.ts'
 import { isErased } from './erased.ts'
 import { orderMetadataCard } from './fields.ts'
@@ -108,43 +108,30 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   const { lines, quote } = getCurrent(order)
   const shipped = countReturnable(order)
   const unshipped = countUnshipped(order)
-  const remark = (isShown: boolean, text: string): Html | '' => (isShown ? smallText(text) : '')
-  const rows = lines.map(
-    ({
-      variant,
-      title,
-      sku,
-      quantity,
-      unitPrice,
-      requiresShipping,
-      backordered = 0,
-      isGift = false,
-      releaseDate,
-      line,
-    }) => {
-      const sold = findCustomerTitle(order, { variant, title }) ?? title
-      const backorderRemark = remark(
-        backordered > 0 && unshipped[line]! > 0,
-        t('{count} on backorder when ordered', { count: backordered }),
-      )
-      const shippedRemark = remark(
-        isPartiallyShipped(order) && requiresShipping !== false,
-        t('{shipped} shipped, {unshipped} to ship', { shipped: shipped[line]!, unshipped: unshipped[line]! }),
-      )
-      return [
-        html`<span class="thumb"
-          >${productImage(shop.node.catalog.variant(variant)?.image, '', 'thumbnail')}</span
-        >`,
-        html`${title}${remark(sold !== title, sold)}<small>${sku}</small>${lineMetadataHtml(shop, order, line)}
-        ${remark(requiresShipping === false, t('No shipping required'))} ${backorderRemark}
-        ${remark(isGift, t('Gift'))}
-        ${releaseDate && smallText(t('Pre-order, promised for {day}', { day: formatRelease(branding.admin, releaseDate) }))}
-        ${releaseWarning(shop, shop.node.orders.findRelease(variant))}`,
-        html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span> ${shippedRemark}`,
-        i18n.money(unitPrice * quantity, currency),
-      ]
-    },
-  )
+  const rows = lines.map((item) => {
+    const { variant, title, quantity, unitPrice, backordered = 0, releaseDate, line } = item
+    const sold = findCustomerTitle(order, item) ?? title
+    const isShipped = item.requiresShipping !== false
+    const isBackordered = backordered > 0 && unshipped[line]! > 0
+    const progress = t('{shipped} shipped, {unshipped} to ship', {
+      shipped: shipped[line]!,
+      unshipped: unshipped[line]!,
+    })
+    return [
+      html`<span class="thumb"
+        >${productImage(shop.node.catalog.variant(variant)?.image, '', 'thumbnail')}</span
+      >`,
+      html`${title}${sold !== title && smallText(sold)}${smallText(item.sku)}${lineMetadataHtml(shop, order, line)}
+      ${!isShipped && smallText(t('No shipping required'))}
+      ${isBackordered && smallText(t('{count} on backorder when ordered', { count: backordered }))}
+      ${item.isGift && smallText(t('Gift'))}
+      ${releaseDate && smallText(t('Pre-order, promised for {day}', { day: formatRelease(branding.admin, releaseDate) }))}
+      ${releaseWarning(shop, shop.node.orders.findRelease(variant))}`,
+      html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span>
+        ${isShipped && isPartiallyShipped(order) && smallText(progress)}`,
+      i18n.money(unitPrice * quantity, currency),
+    ]
+  })
   const none = paragraph(branding.admin.t('order.noItems'))
   // Format the totals with labels in the admin's language, but with numbers in the shop's locale.
   const mixed = {
@@ -274,8 +261,7 @@ function neighborLinks({ id }: OrderRecord): Html {
  * gets `shipment`.
  */
 function findNextStep(
-  shop: AppContext,
-  staff: Staff,
+  { shop, staff }: AdminVisit,
   { order, paymentRecord }: AdminOrder,
 ): 'payment' | 'shipment' | null {
   if (hasHold(order, 'cancellation-requested')) return null
@@ -303,7 +289,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
   const { message = null, errors = {}, status = 200 } = failure
   const found = await shop.node.orders.get(pathOrder(context))
   const { order } = found
-  const { createdAt } = order
+
   const shown = { ...found, paymentRecord: await loadPaymentRecord(shop, order) }
   const [actions, notices, cards, customerCards, sideCards] = await Promise.all([
     orderActions.render(visit, shown),
@@ -312,10 +298,10 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     orderCustomerCards.render(visit, shown),
     orderSideCards.render(visit, shown),
   ])
-  const title = t('Order {number}', { number: formatOrderNumber(order) })
+  const title = nameOrder(order)
   const typed = given ?? (context.req.query('ship') === 'in-stock' ? selectInStock(order) : {})
   const state = { typed, errors, optional: '' }
-  const next = findNextStep(shop, staff, shown)
+  const next = findNextStep(visit, shown)
   const steps = {
     shipment: await shipCard(visit, order, state, next === 'shipment'),
     payment: paymentCard(visit, order, state, shown.paymentRecord, next === 'payment'),
@@ -333,7 +319,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
       ${breadcrumb('/admin/orders', t('Orders'))} ${neighborLinks(order)}
     </div>
     <header class="page-head">
-      <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, createdAt)}</small></h1>
+      <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, order.createdAt)}</small></h1>
       ${headActions(visit, shown, actions, 'ignoreLimits' in errors)}
     </header>
     ${staleNotice(found)} ${alert(message)} ${notices} ${packingNotice(shop, order)} ${refusalNotice(order)}
@@ -389,7 +375,7 @@ export const adminOrderPages = [
   // change.
   adminPage('orders:read').post('/admin/orders/:id', submit),
   orderButtonPage('shipments:write', 'collect', async ({ shop, context, staff }, id) => {
-    const revision = readRevision(shop, await readForm(context))
+    const revision = readRevision(shop, (await readForm(context))['revision'])
     await shop.node.orders.collect(id, { by: staff.name, revision })
   }),
   orderButtonPage('orders:write', 'confirm', ({ shop }, id) => shop.node.orders.confirm(id)),

@@ -38,7 +38,7 @@ import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { isPaidAtGateway, type PaymentRecord } from '#node/shop/payments/payment.ts'
 import { roundRefund } from '#node/shop/payments/rounding.ts'
 import { withCardRefunds } from './card-refunds.ts'
-import { stepForm } from './components.ts'
+import { stepForm, toTypedMoney } from './components.ts'
 
 const paymentMessages = {
   paid: msg('Paid in full.'),
@@ -80,12 +80,11 @@ type Action = keyof typeof actions
 
 /** Renders the field for the reference of a payment or refund. */
 export function referenceField(state: FormState, to: Action): Html {
-  const { hint } = actions[to]
   return field(state, {
     name: 'reference',
     label: t('Reference'),
     lengthMax: referenceLengthMax,
-    hint: t(hint),
+    hint: t(actions[to].hint),
   })
 }
 
@@ -119,8 +118,7 @@ function moneyForm(
 ): Html {
   const { balance } = getExpectedLedger(order)
   const due = { paid: balance, refunded: -balance, 'charged-back': 0 }[to]
-  const amount =
-    due > 0 ? formatAmount(due, shop.i18n.locale, shop.node.currency.resolve(order.currency).digits) : ''
+  const amount = due > 0 ? toTypedMoney(shop, order, due) : ''
   const state =
     failed.typed['status'] === to
       ? { ...failed, typed: { amount, ...failed.typed } }
@@ -151,7 +149,7 @@ function gatewayRefundForms(
   { amount, provider }: Refundable,
   failed: FormState,
 ): Html {
-  const typed = formatAmount(amount, shop.i18n.locale, shop.node.currency.resolve(order.currency).digits)
+  const typed = toTypedMoney(shop, order, amount)
   const money = shop.i18n.money(amount, order.currency)
   const button = html`<p>
     <button>${t('Refund {amount} through {provider}', { provider, amount: money })}</button>

@@ -18,11 +18,11 @@ import {
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
+import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { orderBarcode } from '#http/shop/orders/barcode.ts'
 import { translateOrder, withSoldTexts } from '#http/shop/orders/language.ts'
 import { orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { canChange, requirePermission } from '#http/shop/orders/permissions.ts'
-import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { createPickList, getCurrentSku, loadOrders, type PickList } from '#http/shop/orders/shipping/ready.ts'
 import { orderSheets } from '#http/shop/orders/slots.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
@@ -217,7 +217,7 @@ export const printPages = [
     return await (sheet?.print(shop, orders) ?? slipsView(visit, orders))
   }),
   adminPage('orders:read').get('/admin/orders/:id/slip', async (visit) => {
-    const { order } = await visit.shop.node.orders.get(pathOrder(visit.context))
+    const order = await loadPathOrder(visit)
     return await slipsView(visit, [order], visit.context.req.query('shipment'))
   }),
 ]

@@ -32,6 +32,7 @@ import {
 } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { offersStoreCredit, previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
 import {
@@ -57,18 +58,19 @@ import { referenceLengthMax, type OrderRecord, type CardShare } from '#node/shop
 import { isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
-import type { Credit } from '#node/shop/quotes/credits.ts'
+import { sumTax } from '#node/shop/quotes/totals.ts'
 import { sum, sumBy } from '#util/lists.ts'
 import { cardSharesHtml, describeStoreCredit } from './card-refunds.ts'
 import {
+  cellAttributes,
   describeFailure,
-  formatOrderNumber,
+  type Failure,
+  nameOrder,
   orderHref,
   readRevision,
   restockCheckbox,
   staleMessage,
   unitsInput,
-  type Failure,
 } from './components.ts'
 import { packingNotice } from './holds.ts'
 import { amountField, disputedAdvice, referenceField } from './payment.ts'
@@ -132,18 +134,14 @@ function flagBox(typed: FormValues, name: string, label: string): Html {
 /**
  * Renders an input for the amount to take off one item or off the shipping, for a cell of the refund table.
  */
-function reductionInput({ typed, errors = {} }: FormState, name: string, label: string): Html {
-  const error = errors[name]
+function reductionInput(state: FormState, name: string, label: string): Html {
   return html`<input
       class="reduction"
-      name="${name}"
-      value="${typed[name] ?? ''}"
       inputmode="decimal"
       maxlength="20"
-      aria-label="${label}"
-      ${error === undefined ? '' : html`aria-invalid="true" aria-describedby="${name}-error"`}
+      ${cellAttributes(state, name, label)}
     />
-    ${fieldError(`${name}-error`, error)}`
+    ${fieldError(`${name}-error`, state.errors?.[name])}`
 }
 
 function amountFields(state: FormState, order: OrderRecord): Html {
@@ -224,8 +222,8 @@ function listRows(order: OrderRecord, { goods, extra, rounding, refund }: Refund
   const items = sumBy(goods.lines, ({ amount }) => amount)
   const shipping = goods.shipping ?? 0
   const fee = goods.fee ?? 0
-  const sumTax = (taxes: Credit['taxes'] = []): number => sumBy(taxes, (taxLine) => taxLine.tax)
-  const tax = getQuote(order).pricesIncludeTax ? 0 : sumTax(goods.taxes) - sumTax(goods.unassigned)
+
+  const tax = getQuote(order).pricesIncludeTax ? 0 : sumTax(goods.taxes) - sumTax(goods.unassigned ?? [])
   const balance = refund > 0 ? getExpectedLedger(order).balance : 0
   const rows: [string, number][] = [
     [t('Items'), items],
@@ -340,7 +338,7 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
   const route = { ...refundable, ...(await splitDraft(shop, order, draft)) }
   const storeCredit = offersStoreCredit(shop, order) && getExpectedLedger(order).paid > sumCardPayments(order)
   const title = nameAction(order)
-  const back = breadcrumb(orderHref(order.id), t('Order {number}', { number: formatOrderNumber(order) }))
+  const back = breadcrumb(orderHref(order.id), nameOrder(order))
   const body = html`${back}
     <h1>${title}</h1>
     ${alert(failure.message ?? null)} ${packingNotice(shop, order)}
@@ -372,7 +370,7 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
   const { orders, refunds } = shop.node
   const id = pathOrder(context)
   const typed = await readForm(context)
-  const revision = readRevision(shop, typed)
+  const revision = readRevision(shop, typed['revision'])
   const { order } = await orders.get(id)
   if (order.number === null) return seeOther(shop, orderHref(id))
   if (typed['confirm'] === undefined)
@@ -411,7 +409,7 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
 export const refundPages = [
   adminPage('payments:write').get('/admin/orders/:id/refund', async (visit) => {
     const { shop, context } = visit
-    const { order } = await shop.node.orders.get(pathOrder(context))
+    const order = await loadPathOrder(visit)
     if (!isCreditable(order)) return seeOther(shop, orderHref(order.id))
     return refundView(shop, order, {
       ...createRefundValues(order, context.req.query()),

@@ -58,7 +58,7 @@ function ordersHtml(shop: AppContext, { items, next }: OrderPage): Html {
     rowCheckbox(order.id, formatOrderNumber(order)),
     ...orderCells(shop, order),
   ])
-  return html`${ordersTable(rows)} ${nextPageLink(reviewPath, {}, next, t('Next page'))}`
+  return html`${ordersTable(rows)} ${nextPageLink(reviewPath, {}, next)}`
 }
 
 function releaseButtons(review: Review): Html {

@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
 import { largeForm } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { type PageResult, type Page, readForm, seeOther } from '#http/core/routes/page.ts'
@@ -14,6 +15,7 @@ import { hidden, textLink } from '#http/core/ui/components.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
+import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { loadOrders } from '#http/shop/orders/shipping/ready.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
@@ -39,6 +41,11 @@ export const selectionLimits = largeForm
  * sends Enter after each code.
  */
 export const noImplicitSubmit = html`<button disabled hidden></button>`
+
+/** Renders the hidden field with which an action on a selected order fails if that order has changed since. */
+export function revisionField(shop: AppContext, order: OrderRecord): Html[] {
+  return hidden({ [`revision.${order.id}`]: formatRevision(shop, order) })
+}
 
 /** Renders the response to a bulk action without any order. */
 export function emptySelectionView(back: string): View {

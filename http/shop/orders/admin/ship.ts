@@ -5,13 +5,12 @@ import type { AppContext } from '#http/core/context.ts'
 import { check, computeCommandId } from '#http/core/routes/input.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { rowCheckbox, selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
-import { alert, finePrint, hidden, table } from '#http/core/ui/components.ts'
+import { alert, finePrint, table } from '#http/core/ui/components.ts'
 import { datalist, rowError } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { carrierNames, findCarrier, splitTracking, toTracking } from '#http/shop/orders/carriers.ts'
 import { shipmentFields } from '#http/shop/orders/schemas.ts'
-import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { awaitsRelease, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -29,11 +28,12 @@ import {
   readRevision,
 } from './components.ts'
 import {
-  type OrderSelection,
+  applyToEach,
   noImplicitSubmit,
+  type OrderSelection,
+  revisionField,
   selectionActions,
   selectionPage,
-  applyToEach,
 } from './selection.ts'
 
 /**
@@ -41,9 +41,7 @@ import {
  * so that shipping fails if the order has changed since the list was rendered.
  */
 export function shipmentCheckbox(shop: AppContext, order: OrderRecord, isSelected = false): Html {
-  const revision = isOpenStatus(order.status)
-    ? hidden({ [`revision.${order.id}`]: formatRevision(shop, order) })
-    : ''
+  const revision = isOpenStatus(order.status) && revisionField(shop, order)
   return html`${rowCheckbox(order.id, formatOrderNumber(order), isSelected)}${revision}`
 }
 
@@ -97,7 +95,6 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
   const { shop, orders, form, errors } = selection
   const rows = orders.map((order) => {
     const { id } = order
-    const reason = errors?.get(id)
     return [
       shipmentCheckbox(shop, order, true),
       html`${orderLink(order)}${isReadyToShip(shop, order) ? '' : statusBadge(shop, order)}`,
@@ -109,7 +106,7 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
           autocomplete="off"
           aria-label="${t('Tracking number for {order}', { order: formatOrderNumber(order) })}"
           placeholder="${t('Tracking number')}"
-        />${rowError(reason)}`,
+        />${rowError(errors?.get(id))}`,
     ]
   })
   const heads = [selectAllCheckbox(), t('Order'), t('Ship to'), t('Items'), t('Tracking number')]
@@ -137,7 +134,7 @@ async function ship({ shop, staff, form }: OrderSelection, order: OrderRecord): 
   // Check the revision only if the order is placed, paid or shipped (`isSale`). For a canceled or refunded
   // order, the error about its status is more helpful than "the order has changed".
   const revision = isSale(order.status) ? form[`revision.${id}`] : undefined
-  const precondition = revision === undefined ? {} : { revision: readRevision(shop, { revision }) }
+  const precondition = revision !== undefined && { revision: readRevision(shop, revision) }
   await shop.node.orders.change(
     id,
     { to: 'shipped', by: staff.name, shipment, shipmentNumber: null, ...precondition },

@@ -23,11 +23,11 @@ import {
   hasLeftField,
 } from '#http/shop/orders/schemas.ts'
 import {
-  toOrderResponse,
-  toOrderPageResponse,
   parseRevision,
+  respondWithCurrent,
   respondWithOrder,
-  getStaffSerializer,
+  toOrderPageResponse,
+  toOrderResponse,
 } from '#http/shop/orders/serializers.ts'
 import { describeImpossibleChange, type OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
@@ -137,7 +137,7 @@ export const adminOrderRoutes = [
       // response is not marked as stale.
       const page =
         local === true ? { ...(await orders.listLocal(wanted)), stale: false } : await orders.list(wanted)
-      return toOrderPageResponse(shop, page, getStaffSerializer(staff))
+      return toOrderPageResponse({ shop, staff }, page)
     },
   }),
   // This route must precede `/api/admin/orders/{id}`, which would otherwise treat `export` as an order id.
@@ -155,7 +155,7 @@ export const adminOrderRoutes = [
     responseHeaders: staleHeader,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, staff }) =>
-      toOrderResponse(shop, await shop.node.orders.get(pathOrder(context)), getStaffSerializer(staff)),
+      toOrderResponse({ shop, staff }, await shop.node.orders.get(pathOrder(context))),
   }),
   administrator('orders:read').patch('/api/admin/orders/{id}', {
     ...orderChangeSpec,
@@ -163,7 +163,8 @@ export const adminOrderRoutes = [
       'Mark an order as paid, shipped, canceled or refunded, correct its last tracking number, ' +
       'or update its metadata. Your role must also be allowed to do that',
     body: orderStatusBody,
-    handler: async ({ shop, context, staff, body }) => {
+    handler: async (request) => {
+      const { shop, context, staff, body } = request
       const { orders } = shop.node
       const id = pathOrder(context)
       if (body.metadata !== undefined) {
@@ -172,7 +173,7 @@ export const adminOrderRoutes = [
         requireFields(checkFields(shop, 'checkout', body.metadata))
         const personalKeys = listDeclaredKeys(shop, body.metadata)
         await orders.updateMetadata({ order: id, metadata: body.metadata, personalKeys, revision })
-        return respondWithOrder({ shop, staff }, (await orders.get(id)).order)
+        return await respondWithCurrent(request)
       }
       const step = orderStepSchema.safeParse(body.status)
       requireChange(staff, step.data ?? 'cancelled')
@@ -187,7 +188,7 @@ export const adminOrderRoutes = [
       const order = await (change.to === 'refunded'
         ? shop.node.refunds.create(id, change, false)
         : orders.change(id, change))
-      return respondWithOrder({ shop, staff }, order)
+      return respondWithOrder(request, order)
     },
   }),
   administrator('orders:write').delete('/api/admin/orders/{id}', {
@@ -225,10 +226,9 @@ export const adminOrderRoutes = [
     ...releaseSpec,
     summary: 'Release an order from the review. Releasing it again can only issue its withheld documents',
     response: orderResponse,
-    handler: async ({ shop, context, staff, body }) => {
-      const id = pathOrder(context)
-      await shop.node.review.release([id], toRelease(body))
-      return respondWithOrder({ shop, staff }, (await shop.node.orders.get(id)).order)
+    handler: async (request) => {
+      await request.shop.node.review.release([pathOrder(request.context)], toRelease(request.body))
+      return await respondWithCurrent(request)
     },
   }),
 ]

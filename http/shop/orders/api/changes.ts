@@ -9,6 +9,7 @@ import { flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { readIfMatch } from '#http/core/routes/versions.ts'
 import { invalidAddress, readContactFields } from '#http/shop/addresses/api-input.ts'
+import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
 import {
   pathOrder,
@@ -18,7 +19,12 @@ import {
   orderChangeSpec,
   referenceBody,
 } from '#http/shop/orders/schemas.ts'
-import { orderHeaders, parseRevision, respondWithOrder } from '#http/shop/orders/serializers.ts'
+import {
+  orderHeaders,
+  parseRevision,
+  respondWithCurrent,
+  respondWithOrder,
+} from '#http/shop/orders/serializers.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getExpectedLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
@@ -198,15 +204,18 @@ export async function commit(request: AdminRequest, change: OrderChange): Promis
   return respondWithOrder(request, order)
 }
 
-async function respondWithCurrent({ shop, context, staff }: AdminRequest): Promise<Response> {
-  return respondWithOrder({ shop, staff }, (await shop.node.orders.get(pathOrder(context))).order)
+/** Returns the handler that commits a change of the kind `to`, with the fields of the request's body. */
+export function commitBody(to: OrderChange['to']) {
+  return (request: AdminRequest<z.ZodType<Omit<OrderChange, 'to'>>>) =>
+    commit(request, { to, ...request.body })
 }
 
 /** Returns the currency of the order in the path, which is that of all amounts in requests about it. */
-export async function findOrderCurrency({ shop: { node }, context }: AppRequest): Promise<Currency> {
-  return node.currency.resolve((await node.orders.get(pathOrder(context))).order.currency)
+export async function findOrderCurrency(request: AppRequest): Promise<Currency> {
+  return request.shop.node.currency.resolve((await loadPathOrder(request)).currency)
 }
 
+const bookkeeper = administrator('payments:write')
 const amountSpec = { ...orderChangeSpec, findCurrency: findOrderCurrency }
 const markSpec = {
   response: orderChangeSpec.response,
@@ -218,43 +227,43 @@ const markSpec = {
  * bookkeeping, except for a refund through a payment gateway, which really sends money.
  */
 export const orderChangeRoutes = [
-  administrator('payments:write').post('/api/admin/orders/{id}/payments', {
+  bookkeeper.post('/api/admin/orders/{id}/payments', {
     ...amountSpec,
     summary: 'Record a payment of any amount',
     body: paymentBody,
     handler: (request) => commit(request, toChange('paid', request.body)),
   }),
-  administrator('payments:write').post('/api/admin/orders/{id}/payments/void', {
+  bookkeeper.post('/api/admin/orders/{id}/payments/void', {
     ...orderChangeSpec,
     summary: 'Void a payment that staff recorded by mistake. An invoice that counts it is issued anew',
     body: voidBody,
-    handler: (request) => commit(request, { to: 'payment-voided', ...request.body }),
+    handler: commitBody('payment-voided'),
   }),
-  administrator('payments:write').post('/api/admin/orders/{id}/chargebacks', {
+  bookkeeper.post('/api/admin/orders/{id}/chargebacks', {
     ...amountSpec,
     summary: 'Record a chargeback or a returned debit. It credits nothing, so the money is owed again',
     body: chargebackBody,
-    handler: (request) => commit(request, { to: 'charged-back', ...request.body }),
+    handler: commitBody('charged-back'),
   }),
-  administrator('payments:write').post('/api/admin/orders/{id}/refunds/void', {
+  bookkeeper.post('/api/admin/orders/{id}/refunds/void', {
     ...orderChangeSpec,
     summary: 'Void a refund or a chargeback that staff recorded by mistake, with the refund’s credit',
     body: refundVoidBody,
-    handler: (request) => commit(request, { to: 'refund-voided', ...omitUndefined(request.body) }),
+    handler: commitBody('refund-voided'),
   }),
-  administrator('payments:write').post('/api/admin/orders/{id}/history/void', {
+  bookkeeper.post('/api/admin/orders/{id}/history/void', {
     ...orderChangeSpec,
     summary:
       'Void a credit, a write-off, or a received or waived return. An invoice is issued anew without the credit',
     body: entryVoidBody,
-    handler: (request) => commit(request, { to: 'voided', ...omitUndefined(request.body) }),
+    handler: commitBody('voided'),
   }),
-  administrator('payments:write').post('/api/admin/orders/{id}/write-off', {
+  bookkeeper.post('/api/admin/orders/{id}/write-off', {
     ...orderChangeSpec,
     summary: 'Give up what is owed for an order that is no longer open. Its documents stay',
     handler: (request) => commit(request, { to: 'written-off' }),
   }),
-  administrator('payments:write').post('/api/admin/orders/{id}/refunds', {
+  bookkeeper.post('/api/admin/orders/{id}/refunds', {
     ...amountSpec,
     summary:
       'Refund lines, shipping or an amount. A payment through a gateway is refunded there (202); ' +
@@ -278,7 +287,7 @@ export const orderChangeRoutes = [
     problems: ['not-found', 'conflict', 'no-primary'],
     handler: async ({ shop, context, body }) => {
       const change = toChange('refunded', { ...body, reference: '' })
-      const { order } = await shop.node.orders.get(pathOrder(context))
+      const order = await loadPathOrder({ shop, context })
       const currency = shop.node.currency.resolve(order.currency)
       const plan =
         body.manual || body.isStoreCredit
@@ -296,7 +305,7 @@ export const orderChangeRoutes = [
       return new JsonResult(preview, orderHeaders(shop, order))
     },
   }),
-  administrator('payments:write').post('/api/admin/orders/{id}/credits', {
+  bookkeeper.post('/api/admin/orders/{id}/credits', {
     ...amountSpec,
     summary: 'Lower what is owed without a refund, as for the return of an unpaid order',
     body: creditBody,
@@ -309,7 +318,7 @@ export const orderChangeRoutes = [
     isBodyOptional: true,
     handler: async (request) => {
       try {
-        return await commit(request, { to: 'cancelled', ...omitUndefined(request.body) })
+        return await commit(request, { to: 'cancelled', ...request.body })
       } catch (error) {
         if (!isSoukError(error) || error.data['status'] !== 'cancelled') throw error
         return await respondWithCurrent(request)
@@ -321,7 +330,7 @@ export const orderChangeRoutes = [
     summary: 'Undo a cancellation or an expiry. The payments count again, and a refund must be paid again',
     body: reopenBody,
     isBodyOptional: true,
-    handler: (request) => commit(request, { to: 'reopened', ...omitUndefined(request.body) }),
+    handler: commitBody('reopened'),
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/confirm', {
     ...markSpec,

@@ -1,12 +1,11 @@
 /** The admin endpoints for shipments, the pick list, and the files that go to and come from a carrier. */
 
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
 import { tableChoiceSchema, workbookType } from '#http/core/csv/choices.ts'
 import { createColumnsSchema } from '#http/core/csv/columns.ts'
 import { formatReading, readingFields } from '#http/core/csv/small-table.ts'
-import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
+import { administrator, type AdminRequest, textResponse } from '#http/core/routes/endpoint.ts'
 import { pathId, readUpload, requireType } from '#http/core/routes/input.ts'
 import { dryRunQuery, flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -34,7 +33,7 @@ import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { SoukError } from '#util/errors.ts'
 import { nonNegativeInt, omitUndefined, positiveInt } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
-import { commit, readAuthorship } from './changes.ts'
+import { commit, commitBody, readAuthorship } from './changes.ts'
 
 const unitsField = z
   .array(
@@ -102,19 +101,10 @@ const trackingResponse = responseObject('TrackingImport', {
   ...readingFields,
 })
 
-function pathShipment(context: Context): number {
-  return pathId(
-    context,
-    'number',
-    (raw) =>
-      Number(
-        z
-          .string()
-          .regex(/^[1-9]\d{0,2}$/)
-          .parse(raw),
-      ),
-    'shipment',
-  )
+const shipmentNumberSchema = z.string().regex(/^[1-9]\d{0,2}$/)
+
+function pathShipment({ context }: AdminRequest): number {
+  return Number(pathId(context, 'number', (raw) => shipmentNumberSchema.parse(raw), 'shipment'))
 }
 
 async function loadSelection(shop: AppContext, ids: string | undefined) {
@@ -134,11 +124,11 @@ export const shipmentRoutes = [
       // Pass `shipmentNumber: null` to ask explicitly for a new shipment. Without that field, a request for a
       // shipped order that has If-Match but no `lines` would be taken as a correction of the last shipment's
       // tracking.
-      const shipment = { shipment: omitUndefined(tracking), shipmentNumber: null }
       return commit(request, {
         to: 'shipped',
         reference,
-        ...shipment,
+        shipment: tracking,
+        shipmentNumber: null,
         ...omitUndefined({ lines, ignoreHolds, hasLeft }),
       })
     },
@@ -150,21 +140,21 @@ export const shipmentRoutes = [
     handler: (request) =>
       commit(request, {
         to: 'shipped',
-        shipmentNumber: pathShipment(request.context),
-        shipment: omitUndefined(request.body),
+        shipmentNumber: pathShipment(request),
+        shipment: request.body,
       }),
   }),
   packer.post('/api/admin/orders/{id}/shipments/{number}/cancel', {
     ...orderChangeSpec,
     summary: 'Cancel a shipment, so that its units are to ship again. Canceling it again changes nothing',
     handler: (request) =>
-      commit(request, { to: 'shipment-cancelled', shipmentNumber: pathShipment(request.context) }),
+      commit(request, { to: 'shipment-cancelled', shipmentNumber: pathShipment(request) }),
   }),
   packer.post('/api/admin/orders/{id}/shipments/{number}/restock-overshipped', {
     ...orderChangeSpec,
     summary: 'Put a shipment’s overshipped units back into stock. Its other units stay shipped',
     handler: (request) => {
-      const shipmentNumber = pathShipment(request.context)
+      const shipmentNumber = pathShipment(request)
       return commit(request, { to: 'shipment-cancelled', shipmentNumber, onlyOvershipped: true })
     },
   }),
@@ -184,13 +174,13 @@ export const shipmentRoutes = [
       ...returnFields,
       restock: z.boolean().describe('Whether they are fit for sale'),
     }),
-    handler: (request) => commit(request, { to: 'return-received', ...request.body }),
+    handler: commitBody('return-received'),
   }),
   packer.post('/api/admin/orders/{id}/returns/waive', {
     ...orderChangeSpec,
     summary: 'Stop waiting for units of a return. They stay credited, and out of stock',
     body: requestObject('ReturnWaiver', returnFields),
-    handler: (request) => commit(request, { to: 'return-waived', ...request.body }),
+    handler: commitBody('return-waived'),
   }),
   packer.get('/api/admin/shipments/pick-list', {
     summary: 'Sum the units that are left to ship, by variant, and mark their orders as being packed',

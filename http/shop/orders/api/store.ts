@@ -12,12 +12,7 @@ import {
   orderReadResponse,
   orderListResponse,
 } from '#http/shop/orders/schemas.ts'
-import {
-  getShopperSerializer,
-  toOrderResponse,
-  toOrderPageResponse,
-  getStaffSerializer,
-} from '#http/shop/orders/serializers.ts'
+import { serializeForShopper, toOrderPageResponse, toOrderResponse } from '#http/shop/orders/serializers.ts'
 import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import { otherMethodSchema } from '#node/shop/payments/choice.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
@@ -37,7 +32,7 @@ export const orderRoutes = [
         includesMatchedByEmail: true,
         ...omitUndefined(query),
       })
-      return toOrderPageResponse(shop, page, getShopperSerializer(shop))
+      return toOrderPageResponse({ shop }, page)
     },
   }),
   shopperOrAdministrator('orders:read').get('/api/orders/{id}', {
@@ -48,8 +43,8 @@ export const orderRoutes = [
     problems: ['not-found', 'no-primary', 'no-home'],
     handler: async ({ shop, context, user }) => {
       const found = await requireOrder(shop, user, pathOrder(context))
-      if (user !== null) return toOrderResponse(shop, found, getShopperSerializer(shop))
-      return toOrderResponse(shop, found, getStaffSerializer(shop.auth.requireStaff(context, roles)))
+      if (user !== null) return toOrderResponse({ shop }, found)
+      return toOrderResponse({ shop, staff: shop.auth.requireStaff(context, roles) }, found)
     },
   }),
   shopper.put('/api/orders/{id}/payment-method', {
@@ -60,7 +55,7 @@ export const orderRoutes = [
     handler: async ({ shop, context, user, body }) => {
       const read = () => requireOrder(shop, user, pathOrder(context))
       await chooseMethod(shop, (await read()).order, body.paymentMethod)
-      return toOrderResponse(shop, await read(), getShopperSerializer(shop))
+      return toOrderResponse({ shop }, await read())
     },
   }),
   shopper.post('/api/orders/{id}/cancel', {
@@ -70,8 +65,7 @@ export const orderRoutes = [
     otherResponses: { 202: orderResponse },
     handler: async ({ shop, context, user }) => {
       const order = await shop.node.orders.cancel(user, pathOrder(context))
-      const serialized = getShopperSerializer(shop)(order, shop.node.catalog.currency())
-      return new JsonResult(serialized, {}, isOpenStatus(order.status) ? 202 : 200)
+      return new JsonResult(serializeForShopper(shop, order), {}, isOpenStatus(order.status) ? 202 : 200)
     },
   }),
 ]

@@ -61,19 +61,29 @@ export function countOffered(
   nowMs: number,
 ): number[] {
   const isOffered = days > 0 && order.contact?.email && !order.erasure && !isCardPurchase(order)
-  const shipments = listShipments(order).map((one) => ({ ...one, endMs: findPeriodEndMs(order, one, days) }))
-  const recent = sumByLine(
-    order,
-    shipments.flatMap(({ endMs, lines }) => (nowMs <= endMs ? lines : [])),
-  )
-  // `recent` has the units of the shipments whose period is still running. A return that was requested after the
-  // other shipments' periods had ended must have been for such units, so subtract it.
-  const endedMs = shipments.findLast(({ endMs }) => endMs < nowMs)?.endMs
+  const shipments = listShipments(order).map((one) => ({
+    endMs: findPeriodEndMs(order, one, days),
+    left: sumByLine(order, one.lines),
+  }))
+  const listRunning = (atMs: number) => shipments.filter(({ endMs }) => atMs <= endMs)
+  // Take each return's units from the oldest shipments whose periods were running when it was requested. A closed
+  // return has only its settled units.
   for (const one of withdrawals)
-    // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
-    if (endedMs && Date.parse(one.receivedAt) > endedMs && one.return && !one.return.isDeclined)
-      for (const { line, quantity } of one.return.items) recent[line] = Math.max(0, recent[line]! - quantity)
+    for (const { line, quantity, credits } of one.return?.items ?? []) {
+      let units = one.resolvedAt ? sumBy(credits, (credit) => credit.quantity) : quantity
+      // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
+      for (const { left } of listRunning(Date.parse(one.receivedAt))) {
+        const taken = Math.min(units, left[line]!)
+        left[line]! -= taken
+        units -= taken
+      }
+    }
   return countUnrequested(order, withdrawals).map((units, line) =>
-    isOffered && order.lines[line]!.requiresShipping !== false ? Math.min(units, recent[line]!) : 0,
+    isOffered && order.lines[line]!.requiresShipping !== false
+      ? Math.min(
+          units,
+          sumBy(listRunning(nowMs), ({ left }) => left[line]!),
+        )
+      : 0,
   )
 }

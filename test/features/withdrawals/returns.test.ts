@@ -187,6 +187,35 @@ describe('a request', () => {
     })
   })
 
+  test.for([
+    { when: 'the first period has ended', requests: ['02-10', '02-11'], offered: 0 },
+    { when: 'all periods are running', requests: ['01-25', '01-26'], offered: 1 },
+    { when: 'the first and then the second has ended', requests: ['02-10', '02-18'], offered: 0 },
+    { when: 'none and then the first has ended', requests: ['01-25', '02-10'], offered: 1 },
+  ])(
+    'of two of three parcels leaves $offered to return if asked when $when',
+    async ({ requests, offered }) => {
+      const { app, id, ask } = await start({ shipped: 1 })
+      await ask([one])
+      const { order } = await app.node.orders.get(id)
+      const { items } = await app.node.withdrawals.list({ order: id, limit: 10 })
+      const toInstant = (day: string) => `2026-${day}T00:00:00.000Z`
+      const parcels = ['01-01', '01-11', '01-21'].map((day) => ({
+        ...order.history.at(-1)!,
+        at: toInstant(day),
+      }))
+      const shipped = {
+        ...order,
+        lines: [{ ...order.lines[0]!, quantity: 4 }],
+        history: [...order.history.slice(0, -1), ...parcels],
+      }
+      const returns = requests.map((day) => ({ ...items[0]!, receivedAt: toInstant(day) }))
+      // With the delivery time, the periods end on February 6, 16 and 26.
+      for (const listed of [returns, returns.toReversed()])
+        expect(countOffered(shipped, listed, 30, Date.parse('2026-02-20'))).toEqual([offered])
+    },
+  )
+
   test('is recorded once if two nodes race, and its refund is confirmed once across a failover', async () => {
     const { app, apps } = await stockedShop({ nodes: 3 })
     await offerReturns(app)

@@ -227,12 +227,9 @@ function changeVariant(shop: AppContext, variant: Variant, change: VariantChange
     const { priceEnding, startsAt, endsAt = findInheritedEnd(variant, change.startsAt) } = change
     const exact = computeAmount(regular.amount, { kind: 'price-percent', percent: -change.percent })
     const amount = priceEnding === undefined ? exact : roundSalePrice(shop, variant, exact, priceEnding)
-    if (startsAt !== undefined)
-      return {
-        scheduledSale: amount < regular.amount ? { price: { ...price, amount }, startsAt, endsAt } : null,
-      }
-    const saleEndsAt = amount < regular.amount ? endsAt : null
-    return { price: { ...price, amount }, compareAtPrice: regular, saleEndsAt }
+    const sale = amount < regular.amount ? { price: { ...price, amount }, endsAt } : null
+    if (startsAt !== undefined) return { scheduledSale: sale && { ...sale, startsAt } }
+    return { price: sale?.price ?? regular, compareAtPrice: sale && regular, saleEndsAt: sale && endsAt }
   }
   return changePrices(variant, change)
 }
@@ -254,7 +251,12 @@ function changePrices(variant: Variant, change: PriceChange): VariantPatch | nul
   const compareAtPrice = former === null ? undefined : adjust(former)
   const salePrice = sale && adjust(sale.price)
   if (compareAtPrice === null || salePrice === null) return null
-  return { price, compareAtPrice, scheduledSale: sale && salePrice && { ...sale, price: salePrice } }
+  // End a sale that rounding leaves without a reduction: half of 0.01 and half of 0.02 are both 0.01.
+  return {
+    price,
+    compareAtPrice: compareAtPrice?.amount === price.amount ? null : compareAtPrice,
+    scheduledSale: sale && salePrice && { ...sale, price: salePrice },
+  }
 }
 
 /**

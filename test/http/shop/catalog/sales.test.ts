@@ -394,3 +394,24 @@ test('a sale keeps its last day if its product is exported as CSV, deleted and i
   await load(text.replace(saleEndsAt, '2020-01-01'))
   expect(await stored()).toMatchObject({ price: usd(1_900), compareAtPrice: null })
 })
+
+test.for([
+  { name: 'a sale', price: 1, changes: [{ kind: 'sale-start', percent: 20 }] },
+  { name: 'a second sale', price: 2, changes: [50, 20].map((percent) => ({ kind: 'sale-start', percent })) },
+  ...[{ endsAt: '2099-01-01T00:00:00Z' }, { startsAt: '2099-01-01T00:00:00Z' }].map((time) => ({
+    name: `an adjusted sale with ${Object.keys(time)[0]}`,
+    price: 2,
+    changes: [
+      { kind: 'sale-start', percent: 50, ...time },
+      { kind: 'price-percent', percent: -50 },
+    ],
+  })),
+])('$name that rounding leaves without a reduction is no sale', async ({ price, changes }) => {
+  const { put, bulk, stored } = await setUp()
+  await put({ price: usd(price) })
+  for (const change of changes) await bulk(change)
+  const variant = (await stored())!
+  expect(variant).toMatchObject({ compareAtPrice: null, saleEndsAt: null })
+  expect(variant['scheduledSale'] ?? null).toBeNull()
+  expect(variant['price']).toMatchObject(usd(changes.at(-1)!.kind === 'sale-start' ? price : 1))
+})

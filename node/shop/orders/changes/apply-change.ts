@@ -18,12 +18,13 @@ import {
   rejectRefund,
   withEntry,
 } from '#node/shop/orders/ledger/state-machine.ts'
+import { countOutcomes } from '#node/shop/orders/ledger/units.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { findAccess } from '#node/shop/orders/owner.ts'
 import { insert } from '#node/shop/orders/placing/insert.ts'
 import { needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
-import { listSurplusGifts } from '#node/shop/orders/shipments/gifts.ts'
+import { listGiftCredits, listSurplusGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { isShipmentUnchanged, withTracking } from '#node/shop/orders/shipments/shipment-rules.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
@@ -266,6 +267,14 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   // exchange would briefly count as payment for another exchange.
   settle(tables, stored, position)
   const voided = listEvents(before)[plan.voids ?? -1]
+  // If the order was to ship a gift and has ended instead, a related order that gave up that gift gets it back.
+  if (
+    !follows &&
+    before.lines.some(({ isGift }) => isGift) &&
+    !countOutcomes(stored).some(({ sold }) => sold)
+  )
+    for (const credit of listGiftCredits(before, listRelated(tables.orders.read, stored)))
+      if (applyTransition(tables, { ...credit, to: 'voided', by: change.by }, position).result.ok) break
   if (voided?.kind === 'exchanged' || follows || to === 'reopened' || reopened)
     creditSurplusGifts(tables, change, position)
   if (voided?.kind === 'exchanged') billExchange(tables, voided.exchange.order, position)

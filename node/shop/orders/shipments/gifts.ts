@@ -1,14 +1,15 @@
 /**
  * Finds the gifts that an order has lost before they shipped, so that its pages and e-mails can say so, and
- * the gifts that an order and its exchanges would ship twice.
+ * the gifts that an order and its exchanges would ship twice, or not at all.
  */
 
+import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import { getOrderAtRevision, getOrdered } from '#node/shop/orders/ledger/state-machine.ts'
 import { countOutcomes } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { VariantId } from '#util/ids.ts'
-import { countUnshipped } from './fulfillment.ts'
+import { countUnshipped, listUnshippedLines } from './fulfillment.ts'
 import { toLineUnits, type LineUnits } from './shipments.ts'
 
 /**
@@ -54,6 +55,23 @@ export function listSurplusGifts(
     const lines = toLineUnits(quantities)
     return lines.length === 0 ? [] : { order, lines }
   })
+}
+
+/**
+ * Returns the credits that took a gift off a related order because the order `before` was to ship that gift.
+ * @param related The orders that share a balance with that order, after a change has left it without items.
+ */
+export function listGiftCredits(before: OrderRecord, related: readonly OrderRecord[]) {
+  const gifts = listUnshippedLines(before).flatMap(({ isGift, variant }) => (isGift ? variant : []))
+  return related
+    .filter(({ id }) => id !== before.id)
+    .flatMap((order) => {
+      const isGift = ({ line }: LineUnits) =>
+        order.lines[line]!.isGift && gifts.includes(order.lines[line]!.variant)
+      return listEventsOf(order, 'credited')
+        .filter(({ isVoided, credit: { lines } }) => !isVoided && lines.length > 0 && lines.every(isGift))
+        .map(({ index }) => ({ order: order.id, entry: index }))
+    })
 }
 
 /** Returns the units of a credit without the `gifts`, which the customer has never had. */

@@ -340,6 +340,35 @@ describe('a gift', () => {
         expect([...count(id, exchange, second), shop.stock('mug')]).toEqual([0, 0, 1, 9])
       })
 
+      test.for(['cancelled', 'refunded'] as const)(
+        'goes to the first exchange if a second one is %s',
+        (to) => {
+          const { shop, id, exchange, voidReturn, count } = exchangeJacket()
+          voidReturn()
+          const second = shop.exchange(id, { jacket: 1 })
+          if (to === 'cancelled') shop.change(second, to)
+          else shop.credit(second, 0)
+          expect([...count(id, exchange, second), shop.stock('mug')]).toEqual([0, 1, 0, 9])
+        },
+      )
+
+      test('goes back to its order if the exchange’s parcel has not left after all, and is canceled', () => {
+        const { shop, id, exchange, voidReturn, count } = exchangeJacket()
+        shop.change(exchange, 'shipped')
+        voidReturn()
+        shop.change(exchange, { to: 'shipment-cancelled', shipmentNumber: 1 }, 'cancelled')
+        expect([...count(id, exchange), shop.stock('mug')]).toEqual([1, 0, 9])
+        shop.change(exchange, 'reopened')
+        expect([...count(id, exchange), shop.stock('mug')]).toEqual([1, 0, 9])
+      })
+
+      test('goes to no other order if staff credit only the gift', () => {
+        const { shop, id, exchange, voidReturn, count } = exchangeJacket()
+        voidReturn()
+        shop.change(id, { to: 'credited', lines: [{ line: 1, quantity: 1 }] })
+        expect([...count(id, exchange), shop.stock('mug')]).toEqual([0, 0, 10])
+      })
+
       test('stays with its order if a canceled exchange is reopened', () => {
         const { shop, id, exchange, voidReturn, count } = exchangeJacket()
         shop.change(exchange, 'cancelled')

@@ -26,8 +26,6 @@ test(
     const browser = await launchBrowser()
     onTestFinished(() => browser.close())
     const page = await openShop(browser, `http://127.0.0.1:${port}/products`)
-    // Old Safari has no Server-Timing, and no browser has it over plain HTTP.
-    await page.addInitScript('delete PerformanceResourceTiming.prototype.serverTiming')
     await page.click('.product-card:has-text("Hat")')
     await page.click('.options label:has-text("XL")')
     await page.waitForURL(/variant=/)

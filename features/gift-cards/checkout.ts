@@ -10,8 +10,10 @@ import { bestEffort } from '#http/core/routes/page.ts'
 import { giftCardTenders, toRemovalStep, type PlannedCard } from '#http/shop/carts/gift-cards.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { cardPaymentsMax } from '#node/shop/orders/order.ts'
-import { rethrowUnexpected } from '#util/errors.ts'
+import { ignoreNotFound, rethrowUnexpected } from '#util/errors.ts'
 import { sum } from '#util/lists.ts'
+import { requireCard } from './actions.ts'
+import { cardHref } from './admin/card.ts'
 import { findByCode } from './guesses.ts'
 import { allocate, type GiftCard } from './node/gift-card.ts'
 import { giftCardsOf } from './service.ts'
@@ -120,6 +122,8 @@ export const giftCardTender = giftCardTenders.fill({
   isInUse: (shop) => giftCardsOf(shop).hasAny(),
   forget: (request) => saveCards(request, []),
   findHash: async (request, user, code) => (await findByCode(request, user, code)).hash,
+  findAdminHref: (shop, code) =>
+    requireCard(shop, code).then(({ card }) => cardHref(card.id), ignoreNotFound),
   async planEntered(request, cart, total, { code, step }) {
     const kept = readCookie(request).filter((card) => toRemovalStep(card) !== step)
     const cards = await refresh(request.shop, kept)

@@ -3,7 +3,7 @@
 import { html, raw } from 'hono/html'
 import type { ByName } from '#util/objects.ts'
 import { tabs } from './admin-components.ts'
-import { buttonLink, notice, paragraph, secondaryButton, table, textLink, type Cells } from './components.ts'
+import { buttonLink, notice, paragraph, table, textLink, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'
 import { type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
 import { t, tHtml } from './i18n/admin.ts'
@@ -97,10 +97,17 @@ export function filterTabs(label: string, path: string, filter: Filter, name: st
   return tabs(label, links)
 }
 
-/** Renders the form that filters a list. */
+/**
+ * Renders the form that filters a list. Its button posts to the admin's search, which redirects to `path`
+ * unless the text is a secret. The form's own method stays GET, because scripts and styles treat a form that
+ * posts as an edit.
+ */
 export function searchForm(path: string, label: string, controls: Content): Html {
   return html`<form class="filters" method="get" action="${path}" aria-label="${label}">
-    ${controls} ${secondaryButton(t('verb|Search'))}
+    ${controls}
+    <button class="secondary" formmethod="post" formaction="/admin/search" name="list" value="${path}">
+      ${t('verb|Search')}
+    </button>
   </form>`
 }
 

@@ -13,6 +13,8 @@ import { sumBy } from '#util/lists.ts'
 
 /** A gift card's code in a request, as it was typed. */
 export const cardCodeField = z.string().max(100)
+/** Matches a text that contains a code as Souk prints it, even a mistyped or shortened one, but no UUID. */
+export const printedCardCode = /(?<![\w-])([\dA-HJKMNP-TV-Z]{4}-){3}\w/i
 /** Why a gift card pays nothing for a cart. */
 export const cardRefusalSchema = z.enum(['unknown', 'empty', 'blocked', 'other-currency', 'buys-cards'])
 
@@ -55,6 +57,8 @@ type Tender = {
   ) => Promise<PlannedCard[]>
   /** Returns undefined for a text that can't be a code. */
   readonly findHash: (request: AppRequest, user: UserId, code: string) => Promise<string | undefined>
+  /** Returns the admin's page of the card with this code. It is for staff, so it does not limit guessing. */
+  readonly findAdminHref: (shop: AppContext, code: string) => Promise<string | null>
   /** Returns the Set-Cookie values that remove the entered cards. */
   readonly forget: (request: AppRequest) => string[]
 }

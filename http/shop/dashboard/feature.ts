@@ -1,6 +1,7 @@
 import { defineFeature } from '#http/core/feature.ts'
 import { appendTo } from '#http/core/ui/assets/sources.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { cartsFeature } from '#http/shop/carts/feature.ts'
 import { catalogFeature } from '#http/shop/catalog/feature.ts'
 import { ordersFeature } from '#http/shop/orders/feature.ts'
 import { stockFeature } from '#http/shop/stock/feature.ts'
@@ -10,7 +11,7 @@ import { searchPages, ownSearchResults } from './search.ts'
 
 /** The admin's first page, its search, and the routes of its menu. */
 export const dashboardFeature = defineFeature({
-  needs: [catalogFeature, ordersFeature, stockFeature],
+  needs: [cartsFeature, catalogFeature, ordersFeature, stockFeature],
   routes: [dashboardPages, searchPages, menuPages],
   menu: [{ section: 'home', position: 10, href: '/admin', label: msg('menu|Home') }],
   assets: [appendTo('admin.css', import.meta.resolve('./admin.css'))],

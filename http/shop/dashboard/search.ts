@@ -1,13 +1,15 @@
 import { html } from 'hono/html'
+import { z } from 'zod'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { checkQuery } from '#http/core/routes/input.ts'
-import { seeOther } from '#http/core/routes/page.ts'
+import { check, checkQuery } from '#http/core/routes/input.ts'
+import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { indexingNotice, listTable } from '#http/core/ui/admin-lists.ts'
 import { paragraph, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { findTender, printedCardCode } from '#http/shop/carts/gift-cards.ts'
 import { toProductQuery } from '#http/shop/catalog/actions.ts'
 import { productRow } from '#http/shop/catalog/admin/list.ts'
 import { adminProductsQuery } from '#http/shop/catalog/schemas.ts'
@@ -16,6 +18,7 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import { searchResults } from './slots.ts'
 
+const path = '/admin/search'
 /** The most results that a section shows. */
 export const resultsShownMax = 10
 
@@ -87,9 +90,10 @@ export const ownSearchResults = [
   searchResults.fill({ position: 30, permission: 'catalog:read', render: productsSection }),
 ]
 
-async function searchView(visit: AdminVisit): Promise<View | Response> {
-  const { shop, context, staff } = visit
-  const q = context.req.query('q')?.trim() ?? ''
+/** Renders the results of the admin's search. Its title lacks `q`, because a browser's history keeps titles. */
+async function searchView(visit: AdminVisit, typed = ''): Promise<View | Response> {
+  const { shop, staff } = visit
+  const q = typed.trim()
   checkQuery({ q }, adminProductsQuery)
   if (q === '') return seeOther(shop, '/admin')
   const mayReadOrders = hasPermission(staff, 'orders:read')
@@ -98,8 +102,30 @@ async function searchView(visit: AdminVisit): Promise<View | Response> {
   const sections = await searchResults.render(visit, q)
   const body = html`<h1>${t('“{text}”', { text: q })}</h1>
     ${sections}`
-  return { title: q, body, q }
+  return { title: t('verb|Search'), body, q }
+}
+
+/**
+ * Redirects a search form to its `list`, with its other fields as the query. A gift card's code is a secret, so it
+ * opens its card instead. A text that only looks like a code gets its results without a redirect.
+ */
+async function submitSearch(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context, staff } = visit
+  const { list = path, ...fields } = await readForm(context)
+  const { q = '' } = fields
+  const tender = findTender(shop)
+  const card = hasPermission(staff, 'finances:read') && (await tender?.findAdminHref(shop, q))
+  if (card) return seeOther(shop, card)
+  if (tender && printedCardCode.test(q)) return await searchView(visit, q)
+  const { pathname, hash = '' } = URL.parse(list, 'admin:/') ?? {}
+  const listPath = check(z.string().startsWith('/admin/'), pathname, 'form: list')
+  return seeOther(shop, `${listPath}?${new URLSearchParams(fields).toString()}${hash}`)
 }
 
 /** The admin search page, which finds products, customers, and orders by number, name, email or content. */
-export const searchPages = [adminPage('catalog:read').get('/admin/search', { isUnlisted: true }, searchView)]
+export const searchPages = [
+  adminPage('catalog:read').get(path, { isUnlisted: true }, (visit) =>
+    searchView(visit, visit.context.req.query('q')),
+  ),
+  adminPage('catalog:read').post(path, { isUnlisted: true }, submitSearch),
+]

@@ -7,16 +7,8 @@ import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { unmatchedRevision } from '#http/core/routes/versions.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
-import { searchInput, pageHead, listTable } from '#http/core/ui/admin-lists.ts'
-import {
-  badge,
-  buttonLink,
-  nextPageLink,
-  secondaryButton,
-  smallText,
-  textLink,
-  withDetail,
-} from '#http/core/ui/components.ts'
+import { searchForm, searchInput, pageHead, listTable } from '#http/core/ui/admin-lists.ts'
+import { badge, buttonLink, nextPageLink, smallText, textLink, withDetail } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { pair, section, selectOptions } from '#http/core/ui/forms/fields.ts'
@@ -95,9 +87,7 @@ async function listView(visit: AdminVisit): Promise<View> {
     label: t('Find a code'),
     lengthMax: discountCodeLengthMax,
   })
-  const search = html`<form class="filters" method="get" action="${path}">
-    ${searchField} ${secondaryButton(t('Find'))}
-  </form>`
+  const search = searchForm(path, t('Find a code'), searchField)
   const empty = isFiltered
     ? t('No codes found.')
     : t(

@@ -97,7 +97,7 @@ export function adminLayout(
         >${shop.branding.brand.name}</span
       ></a
     >
-    <form role="search" action="/admin/search" method="get">
+    <form role="search" action="/admin/search" method="post">
       <input
         type="search"
         name="q"

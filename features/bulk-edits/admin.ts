@@ -291,7 +291,7 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
           ${isPreview ? t('{action}: preview', { action: label }) : t('{action}: done', { action: label })}
         </h1>
         <p role="status">${describeCounts(report, isPreview)}.</p>
-        ${isPreview && updated > 0 ? confirmForm : ''} ${skippedHtml(report)} ${warningTable(report, false)}
+        ${isPreview && updated > 0 && confirmForm} ${skippedHtml(report)} ${warningTable(report, false)}
         ${differenceTable(shop, report)} ${back}`,
     }
   } catch (error) {

@@ -106,7 +106,7 @@ function contactHtml({ branding }: AppContext, { email, account, addresses, cont
         ${account === null ? t('Has no account.') : account.hasPassword ? status : imported}
       </p>`,
   )}
-  ${places.length === 0 ? '' : section(t('Addresses'), places)}`
+  ${places.length > 0 && section(t('Addresses'), places)}`
 }
 
 function figuresHtml(shop: AppContext, customer: Customer): Html {

@@ -76,7 +76,7 @@ export function notesCard(
   const items = notes.map(
     (note) =>
       html`<p>${note.text}</p>
-        <small>${note.by} · ${relativeTime(shop, note.at)}</small> ${mayDelete(note) ? remove(note) : ''}`,
+        <small>${note.by} · ${relativeTime(shop, note.at)}</small> ${mayDelete(note) && remove(note)}`,
   )
   const input = {
     name: 'text',

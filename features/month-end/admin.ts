@@ -90,11 +90,11 @@ function monthForm(month: string, currentMonth: string): Html {
 function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
   const { uninvoiced, awaitingTrustedDate, withheldAfterRestore } = balances
   const links = uninvoiced.first.map(
-    ({ id, number }, index) => html`${index === 0 ? '' : ', '}${textLink(orderHref(id), number)}`,
+    ({ id, number }, index) => html`${index !== 0 && ', '}${textLink(orderHref(id), number)}`,
   )
   const more = uninvoiced.orders - links.length
   const hasSeller = shop.node.quotes.settings().value.seller !== null
-  const orders = html`${links}${more > 0 ? ` ${t('and {count, number} more', { count: more })}` : ''}`
+  const orders = html`${links}${more > 0 && ` ${t('and {count, number} more', { count: more })}`}`
   const gaps = [
     uninvoiced.orders > 0 &&
       tHtml(
@@ -161,11 +161,11 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
     'Sales and refunds are without tax, and with shipping. Refunds are all credit notes, also those of canceled orders.',
   )
   const sales = html`${salesTable(shop, summary)}
-    <p class="muted"><small>${explanation} ${documents.reissues > 0 ? reissues : ''}</small></p>`
+    <p class="muted"><small>${explanation} ${documents.reissues > 0 && reissues}</small></p>`
   return html`${card(t('Sales by destination'), 'sales', sales)}
   ${card(t('Tax by country'), 'taxes', taxesTable(shop, summary))}
   ${summary.currencies && card(t('Sums by currency'), 'currencies', currenciesTable(shop, summary))}
-  ${summary.euSales.length > 0 ? card(t('Sales to companies in the EU'), 'eu-sales', euSalesTable(shop, summary)) : ''}`
+  ${summary.euSales.length > 0 && card(t('Sales to companies in the EU'), 'eu-sales', euSalesTable(shop, summary))}`
 }
 
 function giftCardsHtml(shop: AppContext, summary: MonthEnd): Html | '' {
@@ -206,7 +206,7 @@ function downloadHtml(summary: MonthEnd): Html | '' {
     <h2>${t('Documents')}</h2>
     <p>${contents} ${advice}</p>
     <form class="filters" method="get" action="${path}/documents" aria-label="${t('Download documents')}">
-      ${hidden({ month })} ${isLarge ? select('day', t('Days'), choices) : ''}
+      ${hidden({ month })} ${isLarge && select('day', t('Days'), choices)}
       ${select('decimalMark', t('Format of numbers'), marks)} <button>${t('Download ZIP')}</button>
     </form>
   </section>`
@@ -234,7 +234,7 @@ function balancesHtml(shop: AppContext, summary: MonthEnd): Html {
     <dl class="figures">
       ${figure(t('Customers owe, shipped'), shippedUnpaid, 'status=&open=shipped-unpaid')}
       ${figure(t('Customers owe, not shipped'), unpaid, 'status=placed')}
-      ${cancelledUnpaid.orders > 0 ? figure(t('Customers owe, canceled or refunded'), cancelledUnpaid) : ''}
+      ${cancelledUnpaid.orders > 0 && figure(t('Customers owe, canceled or refunded'), cancelledUnpaid)}
       ${figure(t('Refunds due'), refundsDue, 'status=&payment=refund-due')}
     </dl>
     ${summary.balances.currencies && html`<div class="box month-card">${owedTable(shop, summary.balances)}</div>`}
@@ -255,12 +255,12 @@ async function monthEndView({ shop, context }: AdminVisit): Promise<View> {
     ${year === undefined ? monthForm(month, getToday(shop).slice(0, 7)) : yearLinks(Number(year))}
     ${gapsNotice(shop, summary)} ${figuresHtml(shop, summary)}
     ${barChart(t('Net sales after refunds'), bars, money, { unit: 'month', format: formatMonth, end })}
-    <details class="box" ${year === undefined ? '' : 'open'}>
+    <details class="box" ${year !== undefined && 'open'}>
       <summary>${t('The twelve months as a table')}</summary>
       ${monthsTable(shop, summary)}
     </details>
-    ${sumsHtml(shop, summary)} ${giftCardsHtml(shop, summary)}
-    ${year === undefined ? downloadHtml(summary) : ''} ${balancesHtml(shop, summary)}`
+    ${sumsHtml(shop, summary)} ${giftCardsHtml(shop, summary)} ${year === undefined && downloadHtml(summary)}
+    ${balancesHtml(shop, summary)}`
   return { title, body }
 }
 

@@ -41,7 +41,7 @@ async function listView(visit: AdminVisit): Promise<View> {
   const { items, next } = await redirectsOf(shop).list(query)
   const shadowedNote = smallText(t('Not in use: the shop has a page at this URL.'))
   const rows = items.map(({ id, path, target }) => [
-    html`${textLink(`${listPath}/${id}`, path)} ${isShadowed(shop, path) ? shadowedNote : ''}`,
+    html`${textLink(`${listPath}/${id}`, path)} ${isShadowed(shop, path) && shadowedNote}`,
     target,
   ])
   const search = searchInput(q, { placeholder: t('Part of a URL'), lengthMax: queryTextLengthMax })

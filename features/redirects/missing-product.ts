@@ -39,7 +39,7 @@ export const similarProducts = missingPages.fill({
       return await html`<section>
         <h2>${shop.i18n.t('suggestions.title')}</h2>
         ${itemList(cards, 'product-grid plain-list')}
-        ${found.total > cards.length ? textLink(`/products${toQueryString({ q })}`, all) : ''}
+        ${found.total > cards.length && textLink(`/products${toQueryString({ q })}`, all)}
       </section>`
     } catch (error) {
       // If the client is rate-limited or the node is overloaded, show the 404 page without suggestions

@@ -71,14 +71,14 @@ function progressBar(status: CopyStatus): Html | '' {
 function progressLine(status: CopyStatus): Html {
   const text = describeProgress(status)
   if (text === '') return html`<div hidden></div>`
-  return html`<div ${isRunning(status) ? html`${loadsProgress} hx-trigger="every 2s"` : ''}>
+  return html`<div ${isRunning(status) && html`${loadsProgress} hx-trigger="every 2s"`}>
     <p>${pageLink()}: ${text}</p>
     ${progressBar(status)}
   </div>`
 }
 
 function failureRow({ url, products, reason, willRetry }: CopyFailure): Html[] {
-  const links = products.map((handle, index) => html`${index === 0 ? '' : ', '}${productLink(handle)}`)
+  const links = products.map((handle, index) => html`${index !== 0 && ', '}${productLink(handle)}`)
   const statusBadge = willRetry ? badge(t('retrying')) : badge(t('failed'), 'dead')
   return [html`${links} <small>${url}</small>`, html`${statusBadge} ${translateMessage(reason)}`]
 }
@@ -105,9 +105,9 @@ function imagesView(status: CopyStatus, cursor?: string, message: Content = ''):
   const body = html`${pageHead(t('Images'), buttonForm(`${path}/copy`, t('Copy all images')))}
     <p>${intro}</p>
     ${message}
-    <section class="box" id="copies" data-state="${status.state}" ${isRunning(status) ? polling : ''}>
+    <section class="box" id="copies" data-state="${status.state}" ${isRunning(status) && polling}>
       <p class="counts">${describeProgress(status) || t('No images are waiting to be copied.')}</p>
-      ${progressBar(status)} ${isRunning(status) ? refreshLink(href) : ''} ${failuresHtml(status)}
+      ${progressBar(status)} ${isRunning(status) && refreshLink(href)} ${failuresHtml(status)}
     </section>`
   return { title: t('Images'), body }
 }

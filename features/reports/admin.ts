@@ -106,7 +106,7 @@ function figuresHtml(shop: AppContext, { totals, previous }: SalesPage): Html {
       t(columnLabels[column]),
       formatValue(shop, column, now),
       html`${note} <br />
-        ${column === 'margin' ? marginNote : ''}`,
+        ${column === 'margin' && marginNote}`,
     )
   })
   return html`<dl class="figures">${figures}</dl>`

@@ -104,11 +104,11 @@ function checklistHtml(visit: AdminVisit, checklist: Checklist): Html {
     html`<li class="row step-${step.status}">
       <div>
         ${stepLink(visit, step)}
-        ${step.status === 'skipped' ? html`<span class="badge">${t('Skipped')}</span>` : ''}
-        ${step.status === 'done' ? html`<span class="visually-hidden">${t('step|Done')}</span>` : ''}
-        ${step.status === 'open' ? html`<small class="subline">${step.todo}</small>` : ''}
+        ${step.status === 'skipped' && html`<span class="badge">${t('Skipped')}</span>`}
+        ${step.status === 'done' && html`<span class="visually-hidden">${t('step|Done')}</span>`}
+        ${step.status === 'open' && html`<small class="subline">${step.todo}</small>`}
       </div>
-      ${hasPermission(staff, 'system') ? actionsHtml(step, checklist, from) : ''}
+      ${hasPermission(staff, 'system') && actionsHtml(step, checklist, from)}
     </li>`
   const more = tHtml(
     'You can also <catalog>import a catalog</catalog>, choose your <brand>theme</brand>, and write your <home>home page</home>.',

@@ -86,7 +86,7 @@ function listView(visit: AdminVisit): View {
   const httpsNotice = isSecure ? '' : notice(t('Snippets run only when shoppers open your shop over HTTPS.'))
   const empty = t('No snippets yet. A snippet adds HTML to your shop, such as an analytics tag or a chat.')
   const body = html`${pageHead(t('Snippets'), addLink(`${path}/new`, t('Add snippet')))}
-  ${doneNotice(visit, msg('Snippet'))} ${httpsNotice} ${lacksPolicy ? policyNotice : ''}
+  ${doneNotice(visit, msg('Snippet'))} ${httpsNotice} ${lacksPolicy && policyNotice}
   ${snippets.map((snippet) => warningsHtml(shop, snippet))}
   ${listTable('list', [t('Name'), t('Position'), t('Purpose'), t('Status')], rows, empty)}`
   return { title: t('Snippets'), body }

@@ -92,7 +92,7 @@ function banner({ i18n, node }: SharedContext, asked: ReturnType<typeof listCons
     <div>
       <h2 id="consent-title">${i18n.t('consent.title')}</h2>
       <p>${i18n.t(text)} ${page && textLink(contentPageHref(page), i18n.translate(page.title, 'page'))}</p>
-      ${asked.length > 1 ? choices : ''}
+      ${asked.length > 1 && choices}
     </div>
     <div class="consent-actions">
       <button type="button" value="decline">${i18n.t('consent.decline')}</button>

@@ -56,7 +56,7 @@ function requestMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
     canMail
       ? buttonForm(`${orderHref(order.id)}/request-payment`, t('Send email'), 'secondary', content)
       : '',
-    url ? field({ typed: { link: url }, optional: '' }, copy) : '',
+    url ? field({ typed: { link: url } }, copy) : '',
   ])
 }
 

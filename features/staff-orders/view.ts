@@ -168,7 +168,7 @@ function linesHtml(page: DraftPage): Html {
   // A catalog price depends on the tax of the destination, so follow the fields that decide that tax.
   const sources = ['#customer', '#euSale', '#summary'].map((id) => `change from:${id}`).join(', ')
   return html`<div id="lines" ${refreshes('lines', sources)}>
-    ${items.length === 0 ? '' : itemList(items, 'draft-lines')}${gifts}
+    ${items.length > 0 && itemList(items, 'draft-lines')}${gifts}
   </div>`
 }
 
@@ -347,7 +347,7 @@ function summaryHtml(page: DraftPage): Html {
     <button name="confirm" value="${preview.current.total}">${action}</button>`
   return html`<section id="summary" class="box" ${refreshes('summary', 'change')}>
     <h2>${t('Summary')}</h2>
-    ${preview.lines.length === 0 ? '' : totals}
+    ${preview.lines.length > 0 && totals}
     ${obstacle === null ? confirm : html`<p role="status">${obstacle}</p>`}
   </section>`
 }
@@ -371,8 +371,8 @@ export function draftView(page: DraftPage): View {
       <button class="visually-hidden" tabindex="-1" aria-hidden="true">${t('Update summary')}</button>
       <div id="draft" class="columns">
         <div>
-          ${kind === 'edit' ? packingHtml(page, order) : ''}
-          ${kind === 'exchange' ? priced(returnsHtml(page, order)) : ''}
+          ${kind === 'edit' && packingHtml(page, order)}
+          ${kind === 'exchange' && priced(returnsHtml(page, order))}
           ${section(itemsTitle, [currencyHtml(page), priced(linesHtml(page)), searchHtml(page)])}
           ${priced([order === null ? customerHtml(page) : '', termsHtml(page)])}
         </div>

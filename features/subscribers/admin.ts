@@ -37,7 +37,7 @@ function subscriberRow({ branding }: AppContext, subscriber: Subscriber): (Html 
   return [
     html`<span class="breakable">${formatEmail(email)}</span
       ><small>${t(statuses[status])} · ${time}</small>
-      ${status === 'subscribed' ? html`<div class="needs-write">${leave}</div>` : ''}`,
+      ${status === 'subscribed' && html`<div class="needs-write">${leave}</div>`}`,
     html`${t(sources[source])}<small translate="no">${wording}</small>`,
   ]
 }

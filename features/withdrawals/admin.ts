@@ -50,9 +50,8 @@ const exactTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
 function badges({ resolvedAt, order, isLate, return: request }: Withdrawal): Html {
   const status = resolvedAt === null ? badge(t('withdrawal|Open'), 'placed') : badge(t('Resolved'))
-  return html`${status} ${request ? badge(t('noun|Return')) : ''}
-  ${order === null ? badge(t('Unmatched'), 'pending') : ''}
-  ${isLate ? badge(t('Possibly late'), 'pending') : ''}`
+  return html`${status} ${request && badge(t('noun|Return'))}
+  ${order === null && badge(t('Unmatched'), 'pending')} ${isLate && badge(t('Possibly late'), 'pending')}`
 }
 
 /** Renders the dashboard's line about open withdrawals, if there are any. */
@@ -83,7 +82,7 @@ export async function withdrawalNotices(visit: AdminVisit, { order }: AdminOrder
   return html`${all.map((one) => returnCard(visit, order, one))}
   ${statements.map(
     (withdrawal) =>
-      html`<p class="notice ${withdrawal.resolvedAt === null ? 'warning' : ''}">
+      html`<p class="notice ${withdrawal.resolvedAt === null && 'warning'}">
         ${describeWithdrawal(shop, withdrawal)} ${textLink(`${path}/${withdrawal.id}`, t('View withdrawal'))}
         ${badges(withdrawal)}
       </p>`,
@@ -104,7 +103,7 @@ function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
   return [
     rowCheckbox(id, t('the withdrawal of {name}', { name })),
     withDetail(textLink(`${path}/${id}`, name), relativeTime(shop, receivedAt)),
-    html`${orderCell} ${statement?.items === undefined ? '' : smallText(t('Some items'))}`,
+    html`${orderCell} ${statement?.items !== undefined && smallText(t('Some items'))}`,
     badges(withdrawal),
   ]
 }
@@ -169,7 +168,7 @@ function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
     }),
     [t('withdrawal|Receipt')]: html`${t(receiptTexts[receipt])} ${receiptLink(shop, withdrawal)}`,
   }
-  const card = html`${statement === undefined ? paragraph(t('The customer’s data was erased.')) : ''}
+  const card = html`${statement === undefined && paragraph(t('The customer’s data was erased.'))}
     <dl class="statement">${definitions(Object.entries(facts))}</dl>`
   return section(t('withdrawal|Statement'), card)
 }
@@ -193,7 +192,7 @@ function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
       ? unmatched
       : paragraph(textLink(orderHref(order.id), t('Order {number}', { number: order.number })))
   const lateWarning = t('This may have arrived after the withdrawal period. Check the day of delivery.')
-  const card = html`${match} ${isLate ? warningNotice(lateWarning) : ''} ${form}`
+  const card = html`${match} ${isLate && warningNotice(lateWarning)} ${form}`
   return section(t('Order'), card)
 }
 

@@ -82,7 +82,7 @@ async function formView(shop: AppContext, access: OrderAccess, typed: FormValues
   const { i18n } = shop
   const { order } = access.found
   const { lines } = translateOrder(shop, order)
-  const state = { typed, optional: '' }
+  const state = { typed }
   const reasons = returnReasons.map((reason) => [reason, i18n.t(`withdraw.reason.${reason}`)] as const)
   const groups = listOffered(shop, order, await listOfOrder(shop, order)).map(
     ({ line, quantity, exchangeFor }) =>

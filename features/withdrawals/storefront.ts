@@ -122,8 +122,8 @@ function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean)
         >`
   return html`<p><strong>${i18n.t(isUnknown ? 'withdraw.unknown' : 'withdraw.failed')}</strong></p>
     <p>${i18n.t('withdraw.otherWays')}</p>
-    ${email === null ? '' : paragraph(mailLink(email))}
-    ${address === null ? '' : html`<address>${address}</address>`} ${imprintLink}`
+    ${email !== null && paragraph(mailLink(email))} ${address !== null && html`<address>${address}</address>`}
+    ${imprintLink}`
 }
 
 function receiptView(shop: AppContext, receipt: Receipt, key: string): View {
@@ -182,7 +182,7 @@ const form = shopperForm({
     const policy = node.content.findLegalPage('withdrawal')
     const body = html`<p>${i18n.t('withdraw.intro')}</p>
       ${shopperFormHtml(withdrawPath, i18n.t('withdraw.continue'), Object.values(fields))}
-      ${policy === null ? '' : paragraph(textLink(contentPageHref(policy), i18n.translate(policy.title, 'page')))}`
+      ${policy && paragraph(textLink(contentPageHref(policy), i18n.translate(policy.title, 'page')))}`
     return view(i18n.t('withdraw.title'), body)
   },
 })

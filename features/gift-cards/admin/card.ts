@@ -160,7 +160,7 @@ const editor = new Editor({
       body: (form, message) =>
         html`${breadcrumb(listPath, t('Gift cards'))}
         ${pageHead(html`${nameCard(card)} ${statusBadge(card)}`)} ${message} ${facts}
-        ${canWrite && card.status !== 'closed' ? actionsHtml(card) : ''} ${movements} ${canWrite ? form : ''}`,
+        ${canWrite && card.status !== 'closed' && actionsHtml(card)} ${movements} ${canWrite && form}`,
     }
   },
 })

@@ -26,7 +26,7 @@ export function consentFields({ consent, wording = '' }: Pick<ColumnChoice, 'con
     ['left', t('Only people who left')],
     ['by-column', t('It depends on a column')],
   ]
-  const form = { typed: { consent: consent ?? '', wording }, optional: '' }
+  const form = { typed: { consent: consent ?? '', wording } }
   return html`${field(form, { name: 'consent', label: t('Who is in this file?'), choices })}
   ${field(form, {
     name: 'wording',
@@ -43,7 +43,7 @@ function languageField({ language = '' }: Pick<ColumnChoice, 'language'>): Html 
     'If the file has several languages, but not your shop’s, enter the code of one, such as “en”.',
   )
   const spec = { name: 'language', label: t('Language to import'), hint, isOptional: true }
-  return html`${field({ typed: { language }, optional: '' }, spec)} ${secondaryButton(t('Update preview'))}`
+  return html`${field({ typed: { language } }, spec)} ${secondaryButton(t('Update preview'))}`
 }
 
 /**
@@ -55,7 +55,7 @@ function metafieldSection({ metafields }: Columns): Html | '' {
   const boxes = metafields.map(
     ({ id, name, isChosen }) =>
       html`<label class="check">
-        <input type="checkbox" form="columns" name="metafield.${id}" ${isChosen ? 'checked' : ''} />
+        <input type="checkbox" form="columns" name="metafield.${id}" ${isChosen && 'checked'} />
         <span>${name} <small class="subline">${id}</small></span></label
       >`,
   )
@@ -74,8 +74,8 @@ function sheetForm({ sheets, sheet = '', kind, consent, wording }: Columns, acti
   if (sheets === undefined) return ''
   const choices = sheets.map((name): Choice => [name, name])
   const form = html`<form method="post" action="${action}" class="kind-form needs-write">
-    ${kind === 'subscribers' ? hidden({ kind, consent, wording }) : ''}
-    ${field({ typed: { sheet }, optional: '' }, { name: 'sheet', label: t('Sheet'), choices })}
+    ${kind === 'subscribers' && hidden({ kind, consent, wording })}
+    ${field({ typed: { sheet } }, { name: 'sheet', label: t('Sheet'), choices })}
     ${secondaryButton(t('Preview this sheet'))}
   </form>`
   return html`<div class="box">${form}</div>`
@@ -95,14 +95,14 @@ export function choiceForms(job: ImportJob, action: string): Html | '' {
   const question = messages.find(asksForChoice)
   const forms = html`<form method="post" action="${action}" class="kind-form needs-write">
       ${hidden({ sheet, encoding, decimalMark, dateOrder })}
-      ${field({ typed: { kind }, optional: '' }, { name: 'kind', label: t('The file has'), choices })}
+      ${field({ typed: { kind } }, { name: 'kind', label: t('The file has'), choices })}
       ${secondaryButton(t('Change kind'))}
     </form>
     <form method="post" action="${action}" id="columns" class="columns-form needs-write">
-      ${hidden({ kind, sheet })} ${kind === 'subscribers' ? consentFields(columns) : ''}
-      ${kind === 'woocommerce' ? languageField(columns) : ''}
-      ${question === undefined ? '' : paragraph(toSentence(question))} ${tableChoiceSelects(columns)}
-      ${question === undefined ? '' : paragraph(secondaryButton(t('Update preview')))}
+      ${hidden({ kind, sheet })} ${kind === 'subscribers' && consentFields(columns)}
+      ${kind === 'woocommerce' && languageField(columns)}
+      ${question !== undefined && paragraph(toSentence(question))} ${tableChoiceSelects(columns)}
+      ${question !== undefined && paragraph(secondaryButton(t('Update preview')))}
       ${columnSelects(fileKinds[kind].fields, columns)} ${secondaryButton(t('Update preview'))}
     </form>`
   return html`${sheetForm(columns, action)} ${metafieldSection(columns)}

@@ -28,7 +28,7 @@ export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<Import
   })
   const limitNote = t('Showing the first {count}. Use the API to see more.', { count: previewRowsMax })
   return html`${titledTable(t('Changes'), 'list differences', [t('Product'), t('noun|Change')], rows)}
-  ${diff.length > previewRowsMax ? paragraph(limitNote) : ''}`
+  ${diff.length > previewRowsMax && paragraph(limitNote)}`
 }
 
 function redirectTable({ diff = [] }: ImportReport): Html[] {
@@ -49,12 +49,12 @@ function subjectsHtml({ count, products }: Subjects, isDryRun: boolean): Html | 
   if (count === 0) return ''
   const names = products.slice(0, productsShownMax).map(({ handle, line }, index) => {
     const name = handle && (isDryRun ? t('{handle} (line {line})', { handle, line }) : productLink(handle))
-    return html`${index === 0 ? '' : ', '}${name || line}`
+    return html`${index !== 0 && ', '}${name || line}`
   })
   const total = products[0]?.handle
     ? t('{count, plural, one {# product} other {# products}}', { count })
     : t('{count, plural, one {# line} other {# lines}}', { count })
-  return html`<small>${total}: ${names}${count > names.length ? ', …' : ''}</small>`
+  return html`<small>${total}: ${names}${count > names.length && ', …'}</small>`
 }
 
 /**
@@ -114,7 +114,7 @@ function ignoredHtml(
     { count },
   )
   return html`${titledTable(t('Values that are not kept'), 'list ignored', heads, varied)}
-  ${count === 0 ? '' : disclosure(summary, table('list ignored', heads, uniform))}`
+  ${count !== 0 && disclosure(summary, table('list ignored', heads, uniform))}`
 }
 
 /**

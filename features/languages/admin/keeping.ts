@@ -110,7 +110,7 @@ export async function keepNotice({ shop, staff, context }: AdminVisit, watched =
     const fields = { [name]: 'on' }
     const head =
       canKeep(edit) && outdated.length > 1
-        ? checkbox({ typed: fields, optional: '' }, name, label)
+        ? checkbox({ typed: fields }, name, label)
         : [paragraph(label), canKeep(edit) ? hidden(fields) : '']
     return html`${head}
       <ul>
@@ -127,10 +127,10 @@ export async function keepNotice({ shop, staff, context }: AdminVisit, watched =
   })
   const { pathname, search } = new URL(context.req.url)
   return html`<form class="keep notice warning breakable" role="status" method="post" action="${keepPath}">
-    ${outdated.length > 1 ? paragraph(intro) : ''}
-    <div class="edits" ${outdated.length > 1 ? html`tabindex="0"` : ''}>${items}</div>
-    ${outdated.length > listedMax ? more : ''} ${hidden({ back: pathname + search })}
-    ${outdated.some(canKeep) ? html`<button class="secondary">${label}</button>` : ''}
+    ${outdated.length > 1 && paragraph(intro)}
+    <div class="edits" ${outdated.length > 1 && html`tabindex="0"`}>${items}</div>
+    ${outdated.length > listedMax && more} ${hidden({ back: pathname + search })}
+    ${outdated.some(canKeep) && html`<button class="secondary">${label}</button>`}
   </form>`
 }
 

@@ -49,7 +49,7 @@ function legalWarning(shop: AppContext, locale: string): Html | '' {
 /** Renders what the merchant should know before shoppers read a language. */
 export function languageWarnings(shop: AppContext, locale: string): Html {
   const text = t('Souk has no built-in texts in this language. Until you translate them, they are English.')
-  return html`${legalWarning(shop, locale)} ${findLanguage(locale) === null ? warningNotice(text) : ''}`
+  return html`${legalWarning(shop, locale)} ${findLanguage(locale) === null && warningNotice(text)}`
 }
 
 /** Warns on the dashboard if shoppers of a published language read a legal page in another language. */

@@ -75,7 +75,7 @@ export const productTranslations = productSections.fill({
       const list = html`<ul class="plain-list">
         ${items}
       </ul>`
-      return await html`${items.length === 0 ? '' : section(t('Translations'), list)}`
+      return await html`${items.length > 0 && section(t('Translations'), list)}`
     },
   }),
 })

@@ -132,14 +132,14 @@ function textHtml(page: Page, submitted: FormState, text: Text): Html {
     <div>
       <p><small>${place}</small> ${badge(t(stateLabels[state]), state === 'translated' ? 'active' : '')}</p>
       ${originalHtml(source, isHtml)}
-      ${earlier && !text.translation ? finePrint(t('Shoppers read the original.')) : ''}
+      ${earlier && !text.translation && finePrint(t('Shoppers read the original.'))}
       ${earlier && disclosure(t('Earlier original'), originalHtml(earlier.source, isHtml), !isHtml)}
     </div>
     <div>
       ${input} ${hidden({ [`was.${id}`]: submitted.typed[`was.${id}`] ?? toFingerprint(shown) })}
-      ${earlier && isAllowed ? checkbox(form, `keep.${id}`, t('This translation is still right')) : ''}
-      ${state === 'missing' && isAllowed ? checkbox(form, `same.${id}`, t('Stays the same')) : ''}
-      ${isAllowed ? scopeHtml(page, form, text) : ''}
+      ${earlier && isAllowed && checkbox(form, `keep.${id}`, t('This translation is still right'))}
+      ${state === 'missing' && isAllowed && checkbox(form, `same.${id}`, t('Stays the same'))}
+      ${isAllowed && scopeHtml(page, form, text)}
     </div>
   </section>`
 }
@@ -304,7 +304,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
       )
     else changes.push(change!)
   }
-  const refuse = (message: Content) => textsView(page, message, { typed, errors, optional: '' })
+  const refuse = (message: Content) => textsView(page, message, { typed, errors })
   if (hasErrors(errors)) return { ...(await refuse(alert(t(correctFields)))), status: 400 }
   return await attempt(async () => {
     await saveChanges(visit, page.locale, changes)

@@ -50,7 +50,7 @@ export function tabs(
   return html`<nav class="tabs" aria-label="${label}">
     ${links.map(
       ({ href, text, isCurrent }) =>
-        html`<a href="${href}" ${isCurrent ? raw('aria-current="page"') : ''}>${text}</a> `,
+        html`<a href="${href}" ${isCurrent && raw('aria-current="page"')}>${text}</a> `,
     )}
   </nav>`
 }

@@ -27,8 +27,8 @@ export function searchInput(
   return html`<input
     type="search"
     name="q"
-    value="${value ?? ''}"
-    ${lengthMax === undefined ? '' : html`maxlength="${lengthMax}"`}
+    value="${value}"
+    ${lengthMax !== undefined && html`maxlength="${lengthMax}"`}
     placeholder="${placeholder}"
     aria-label="${label}"
   />`
@@ -41,7 +41,7 @@ export function rowCheckbox(id: string, label: string, isSelected = false): Html
     name="pick.${id}"
     value="on"
     aria-label="${t('Select {label}', { label })}"
-    ${isSelected ? raw('checked') : ''}
+    ${isSelected && raw('checked')}
   />`
 }
 
@@ -138,7 +138,7 @@ export function moveButtons(name: string, position: number, count: number, style
       name="position"
       value="${to}"
       aria-label="${label}"
-      ${to < 1 || to > count ? 'disabled' : ''}
+      ${(to < 1 || to > count) && 'disabled'}
     >
       ${arrow}
     </button>`

@@ -122,7 +122,7 @@ export function table(name: string, heads: Cells, rows: readonly Cells[], foot: 
   </thead>`
   return html`<div class="overflow-auto">
     <table class="${name}">
-      ${heads.length === 0 ? '' : head}
+      ${heads.length > 0 && head}
       <tbody>
         ${rows.map(tableRow)}
       </tbody>

@@ -108,7 +108,7 @@ export function productImage(
   const loading = isMain ? html`fetchpriority="high"` : html`loading="lazy"`
   return html`<img
     src="${url}"
-    ${set ?? ''}
+    ${set}
     alt="${alt}"
     width="${width}"
     height="${height}"

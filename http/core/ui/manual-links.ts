@@ -19,6 +19,6 @@ export function troubleLink(page: string): Html {
 /** Renders a trouble's remedy, with a link in place of the file name of its page. */
 export function remedyHtml(remedy: string | null): Html {
   const found = referencePattern.exec(remedy ?? '')
-  if (remedy === null || found === null) return html`${remedy ?? ''}`
+  if (remedy === null || found === null) return html`${remedy}`
   return html`${remedy.slice(0, found.index)}${troubleLink(found[1]!)}`
 }

@@ -100,7 +100,7 @@ function confirmation(
   const warning = warn?.(others) ?? null
   const content = html`${message}
     <p>${t(effect)}</p>
-    ${warning === null ? '' : html`<p><strong>${warning}</strong></p>`}
+    ${warning !== null && html`<p><strong>${warning}</strong></p>`}
     ${buttonForm(path, label, '', hidden({ confirm }))}
     <p>${textLink('/cluster', t('Back to cluster'))}</p>`
   return { ...narrowView(`${name}?`, content), title: name }

@@ -54,7 +54,7 @@ function productsCell({ node }: AppContext, listPath: string, handles: readonly 
           ${textLink(`${listPath}${toQueryString({ q })}`, node.catalog.product(q)?.title ?? q)}
         </div>`,
     )
-  return html`${links}${handles.length > cellProductsMax ? '…' : ''}`
+  return html`${links}${handles.length > cellProductsMax && '…'}`
 }
 
 function invalidHtml({ node }: AppContext, { typed }: ExtensionRecords, listPath: string) {

@@ -282,8 +282,8 @@ export function addressFields(i18n: I18n, filled: FormState, options: AddressFor
   const places = orderFields(i18n, rules).map((name) => [placeInput(name), following[name] || ''])
   return html`<div class="fields address">
     ${hidden({ [prefix + renderedFor]: country })}
-    ${input('country', { options: countryOptions(i18n, country, options.countries) })}
-    ${options.afterCountry ?? ''} ${input('name')} ${places} ${isBilling ? '' : input('phone')}
+    ${input('country', { options: countryOptions(i18n, country, options.countries) })} ${options.afterCountry}
+    ${input('name')} ${places} ${isBilling ? '' : input('phone')}
   </div>`
 }
 

@@ -41,8 +41,8 @@ function changeHtml({ branding, i18n, node }: AppContext, { field, before, after
       (amountField.test(field) && /^(\d{1,15})(?: ([A-Z]{3}))?$/.exec(value ?? '')) || []
     return amount === undefined ? nameValue(field, value ?? '') : i18n.money(Number(amount), code)
   }
-  const values = html`${before === null ? '' : html`<del>${format(before)}</del>`}
-  ${after === null ? '' : html`<ins>${format(after)}</ins>`}`
+  const values = html`${before !== null && html`<del>${format(before)}</del>`}
+  ${after !== null && html`<ins>${format(after)}</ins>`}`
   return html`<small>${fieldHtml(field)}</small>
     ${before === null && after === null ? t('(value not recorded)') : values}`
 }

@@ -189,7 +189,7 @@ export function fieldHtml(field: string): Html {
   const names = field.replace(/^tracking\.(?=\d)/, 'shipment.').split('.')
   const nameHtml = (name: string): Html =>
     Object.hasOwn(fields, name) ? html`<span>${label(fields, name)}</span>` : html`<code>${name}</code>`
-  return html`${names.map((name, index) => html`${index === 0 ? '' : ' › '}${nameHtml(name)}`)}`
+  return html`${names.map((name, index) => html`${index !== 0 && ' › '}${nameHtml(name)}`)}`
 }
 
 /**

@@ -32,7 +32,7 @@ import type { Checkout, PricedCheckout } from './state.ts'
 
 /** Renders a radio button as a card. With an `id`, it keeps the focus when the script updates the form. */
 export function choiceCard(name: string, value: string, isChecked: boolean, label: Html, id = ''): Html {
-  const attributes = html`name="${name}" value="${value}" ${isChecked ? 'checked' : ''}`
+  const attributes = html`name="${name}" value="${value}" ${isChecked && 'checked'}`
   const input = html`<input type="radio" ${id && html`id="${id}"`} ${attributes} />`
   return html`<label class="choice inline">${input} ${label}</label>`
 }
@@ -86,7 +86,7 @@ export function shippingFields(checkout: PricedCheckout): Html {
     ${freeShippingHint(i18n, quoted, cart.currency)}
     ${hasChosenMethod(checkout.typed) ? '' : hidden({ preselected: chosen })}
   </fieldset>`
-  return html`<div id="substitute">${isSubstitute ? substituteNotice(checkout, refusal) : ''}</div>
+  return html`<div id="substitute">${isSubstitute && substituteNotice(checkout, refusal)}</div>
     <div id="shipping">${refusal === '' && quoted.shippingOptions.length === 0 ? '' : fields}</div>`
 }
 
@@ -188,7 +188,7 @@ export function summaryLines({ shop, cart, quoted, shortages }: PricedCheckout):
         <small>${item.quantity} × ${i18n.money(item.unitPrice, currency)}</small>
         ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, cart, item, shortages)}
       </span>
-      <span class="sum">${amount === undefined ? '' : i18n.money(amount, currency)}</span>
+      <span class="sum">${amount !== undefined && i18n.money(amount, currency)}</span>
     </li>`
   }
   return html`<ul id="lines">
@@ -235,13 +235,13 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   const isOpen = isTaxOpen(checkout)
   return html`<div id="totals">
     ${hidden({ hash, shown: JSON.stringify(shown) })}
-    ${lostGifts.length === 0 ? '' : html`<p class="notice">${i18n.t('checkout.giftGone')}</p>`}
+    ${lostGifts.length > 0 && html`<p class="notice">${i18n.t('checkout.giftGone')}</p>`}
     ${totalsHtml(i18n, quote, cart.currency, isOpen ? i18n.t('cart.estimate') : undefined, 'total')}
-    ${noTaxNote(checkout.shop)} ${isOpen ? remark(i18n.t('checkout.taxLater')) : ''}
-    ${taxRemark ? remark(taxRemark) : ''}
-    ${shippingProblem === 'no-rate' ? remark(shippingRefusalText(checkout)) : ''}
+    ${noTaxNote(checkout.shop)} ${isOpen && remark(i18n.t('checkout.taxLater'))}
+    ${taxRemark && remark(taxRemark)}
+    ${shippingProblem === 'no-rate' && remark(shippingRefusalText(checkout))}
     ${cardsHtml(i18n, { ...cart, total: quote.total }, checkout.entered.cards, '/checkout#totals')}
-    ${checkout.hasRest ? remark(i18n.t('giftCard.first')) : ''}
+    ${checkout.hasRest && remark(i18n.t('giftCard.first'))}
   </div>`
 }
 

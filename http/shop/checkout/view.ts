@@ -104,12 +104,12 @@ function billingFields(
   const warning = quoted.vatIdNotice
     ? warningNotice(quoted.vatIdNotice)
     : vatIdWarning(i18n, destination.vatId)
-  return html`<details id="billing" ${isOpen ? 'open' : ''}>
+  return html`<details id="billing" ${isOpen && 'open'}>
     <summary>${i18n.t(isShipped ? 'billing.add' : 'billing.addCompany')}</summary>
     ${companyFields(i18n, form)}
     <div id="vat-id-warning" role="status">${warning}</div>
-    ${isShipped || hasBilling ? choice : ''}
-    <div id="other-address">${hasBilling ? addressFields(i18n, form, { isBilling: true }) : ''}</div>
+    ${(isShipped || hasBilling) && choice}
+    <div id="other-address">${hasBilling && addressFields(i18n, form, { isBilling: true })}</div>
   </details>`
 }
 
@@ -140,7 +140,7 @@ function contactFields(checkout: PricedCheckout, filled: FormState): Html {
   })
   return html`<fieldset>
       <legend>${i18n.t('checkout.contact')}</legend>
-      ${isForGuest ? finePrint(i18n.write('checkout.logOn', { link: loginLink })) : ''} ${emailField}
+      ${isForGuest && finePrint(i18n.write('checkout.logOn', { link: loginLink }))} ${emailField}
       ${checkoutContactFields.render(shop, filled)}
     </fieldset>
     <fieldset id="destination">
@@ -195,7 +195,7 @@ function legalLinks({ i18n, node }: AppContext): Html | '' {
   if (pages.size === 0) return ''
   const links = [...pages].map(
     (page, index) =>
-      html`${index === 0 ? '' : ', '}<a href="${contentPageHref(page)}" target="_blank"
+      html`${index !== 0 && ', '}<a href="${contentPageHref(page)}" target="_blank"
           >${i18n.translate(page.title, 'page')}</a
         >`,
   )
@@ -261,9 +261,9 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
     <div class="checkout-fields">
       ${contactFields(checkout, filled)}${declared.map(({ render }) => render(i18n, filled))}
       ${isRepeat ? '' : shippingFields(checkout)}
-      ${isPriced ? updateButton(i18n.t('checkout.update'), 'shipping') : ''}
+      ${isPriced && updateButton(i18n.t('checkout.update'), 'shipping')}
       ${isRepeat ? '' : paymentFields(checkout)}
-      <details id="note-panel" ${typed['note'] ? 'open' : ''}>
+      <details id="note-panel" ${typed['note'] && 'open'}>
         <summary>${i18n.t('checkout.addNote')}</summary>
         ${field(filled, { ...note, label: i18n.t('checkout.note') })}
       </details>
@@ -313,7 +313,7 @@ export function checkoutView(checkout: PricedCheckout, feedback: Feedback = {}):
   const form = (): Html => checkoutForm(asksAboutGift ? { ...checkout, lostGifts: [] } : checkout, feedback)
   const nothing = paragraph(buttonLink('/', i18n.t('cart.look')))
   const body = html`<h1>${title}</h1>
-    ${alert(notice === null ? null : paragraph(html`${asksAboutGift ? `${i18n.t('checkout.giftGone')} ` : ''}${notice}`))}
+    ${alert(notice === null ? null : paragraph(html`${asksAboutGift && `${i18n.t('checkout.giftGone')} `}${notice}`))}
     ${mergedNotice(shop, cart)} ${cart.items.length === 0 && attemptedHash === undefined ? nothing : form()}`
   // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account
   // holders keep the default `no-store`, because their address book must not reappear after logout.

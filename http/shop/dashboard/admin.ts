@@ -85,7 +85,7 @@ function changeText(now: number, before: number): string {
 function tasksHtml({ toShip, toPrepare = 0, awaitingPayment, onHold }: OrderSummary, others: Content): Html {
   const task = (open: OpenOrders, count: number, text: string) => taskLink(listHref(open), count, text)
   return html`<div class="tasks">
-    ${toShip === 0 ? emptyState(t('Nothing to ship')) : ''}
+    ${toShip === 0 && emptyState(t('Nothing to ship'))}
     ${task('to-ship', toShip, t('{count, plural, one {order} other {orders}} to ship', { count: toShip }))}
     ${taskLink(`${listHref('to-ship')}&pickup=to-collect`, toPrepare, t('{count, plural, one {pickup} other {pickups}} to prepare', { count: toPrepare }))}
     ${task('on-hold', onHold, t('on hold'))}
@@ -201,7 +201,7 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
     ${reviewNotice(dashboard.review)} ${notices}
     <section class="box to-do">
       <h2>${t('To do')}</h2>
-      ${sales === null ? '' : tasksHtml(sales.summary, tasks)} ${problemsHtml(shop, dashboard, problems)}
+      ${sales && tasksHtml(sales.summary, tasks)} ${problemsHtml(shop, dashboard, problems)}
     </section>
     ${sections} ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">

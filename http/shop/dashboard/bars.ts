@@ -56,7 +56,7 @@ export function barChart(
   const max = Math.max(1, ...bars.map(({ value }) => value))
   const top = roundUp(max)
   const highest = bars.find(({ value }) => value === max)
-  const ticks = [top, top / 2, 0].map((value) => html`<span>${highest ? formatValue(value) : ''}</span>`)
+  const ticks = [top, top / 2, 0].map((value) => html`<span>${highest && formatValue(value)}</span>`)
   const peak =
     highest === undefined
       ? t('no data yet')

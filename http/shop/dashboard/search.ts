@@ -51,8 +51,7 @@ export function resultsSection(
   const link = isUnfinished ? t('Next page') : more
   return html`<section class="box">
     <h2>${title}</h2>
-    ${listTable('list brief amounts', [], rows, empty)}
-    ${link === null ? '' : paragraph(textLink(href, link))}
+    ${listTable('list brief amounts', [], rows, empty)} ${link !== null && paragraph(textLink(href, link))}
   </section>`
 }
 

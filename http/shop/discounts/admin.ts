@@ -98,7 +98,7 @@ async function listView(visit: AdminVisit): Promise<View> {
     ${buttonLink(`${path}/new?automatic=on`, t('Add promotion'))}
   </div>`
   const body = html`${pageHead(t('Discounts'), actions)} ${doneNotice(visit, msg('Discount'))}
-  ${rows.length > 20 || isFiltered ? search : ''}
+  ${(rows.length > 20 || isFiltered) && search}
   ${listTable('list amounts discounts', [t('Code'), t('Discount'), t('Status'), t('Uses')], rows, empty)}
   ${nextPageLink(path, { q }, next)}`
   return { title: t('Discounts'), body }

@@ -87,8 +87,8 @@ function reportHtml(report: ErasureReport): Html {
     'The customer has not paid these shipped orders in full. Without their contact details, you can’t ask for the money.',
   )
   return html`${facts} ${formerAccountsHtml(report)} ${retentionHtml(report)}
-  ${unpaid.length === 0 ? '' : [warningNotice(debt), ordersHtml(unpaid, unpaid.length)]}
-  ${openOrders === 0 ? '' : [paragraph(intro), ordersHtml(pending, openOrders)]}`
+  ${unpaid.length > 0 && [warningNotice(debt), ordersHtml(unpaid, unpaid.length)]}
+  ${openOrders !== 0 && [paragraph(intro), ordersHtml(pending, openOrders)]}`
 }
 
 /** Reads the person from a form. Its field `email` may also hold an order's number. */

@@ -56,7 +56,7 @@ function list(shop: SharedContext, q: string, found: ReturnType<typeof suggest>)
   const note = describeCorrection(i18n, q, nearest)
   return html`<p class="note">${total === 0 && nearest === null ? i18n.t('suggestions.none') : note}</p>
     <div role="listbox" id="suggestions-list" aria-label="${i18n.t('suggestions.title')}">
-      ${products} ${categories} ${total === 0 ? '' : option(`/products${toQueryString({ q })}`, all)}
+      ${products} ${categories} ${total !== 0 && option(`/products${toQueryString({ q })}`, all)}
     </div>`
 }
 

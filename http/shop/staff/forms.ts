@@ -63,7 +63,7 @@ export function actionForm<Of extends Inputs, Request extends AppRequest = AppRe
     message: Content = '',
     errors: Errors = {},
   ): View => {
-    const fields = renderInputs(form.inputs(createInputs(request.shop)), { typed, errors, optional: '' })
+    const fields = renderInputs(form.inputs(createInputs(request.shop)), { typed, errors })
     return form.view(fields, { ...request, typed, message })
   }
   const submit = async (request: Request, alreadyRead?: FormValues): Promise<View | Response> => {

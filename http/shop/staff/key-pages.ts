@@ -57,7 +57,7 @@ function creatorHtml(shop: AppContext, key: ApiKey): Html {
   const warning = html`<small class="error"
     >${t('{name} is no longer an owner, but may still know this key. Replace it.', { name: key.by })}</small
   >`
-  return html`<small>${text}</small> ${isOrphaned(shop, key) ? warning : ''}`
+  return html`<small>${text}</small> ${isOrphaned(shop, key) && warning}`
 }
 
 /** Shows a new API key's secret. The secret is not stored, so it cannot be shown again later. */

@@ -164,7 +164,7 @@ function tokenView({ shop }: AppRequest, typed: FormValues, message: Content): V
     </label>`
   const other = paragraph(textLink(otherFormHref('password', typed), t('Log in with your email address')))
   const body = html`${message} ${buttonForm(path, t('Log in'), '', fields)}
-  ${shop.people.list().length > 0 ? other : ''}`
+  ${shop.people.list().length > 0 && other}`
   return narrowView(t('Log in to admin'), body)
 }
 

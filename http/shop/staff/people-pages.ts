@@ -93,7 +93,7 @@ function listView(visit: AdminVisit, message: Content): View {
   const body = html`${pageHead(t('Staff'), addLink(`${path}/new`, t('Invite staff')))} ${message}
     ${staffNotices(visit)} ${listTable('list', [t('Name'), t('Role'), t('Login')], rows, t('No staff yet.'))}
     <div class="settings-form">
-      ${people.needsReview() ? reviewSection(visit.shop) : ''} ${passkeys} ${sessions}
+      ${people.needsReview() && reviewSection(visit.shop)} ${passkeys} ${sessions}
     </div>`
   return settingsView(t('Staff'), body)
 }
@@ -118,7 +118,7 @@ async function seeLink(visit: AdminVisit, person: Person, sendEmail: boolean): P
 }
 
 function sendEmailField({ node }: AppContext): Html | '' {
-  const state = { typed: { sendEmail: 'true' }, optional: '' }
+  const state = { typed: { sendEmail: 'true' } }
   return node.mail.isConfigured() ? checkbox(state, 'sendEmail', t('Send the link by email')) : ''
 }
 

@@ -74,7 +74,7 @@ function passkeysHtml(visit: OwnVisit, nameField: Content): Html {
   ])
   const content = html`${nameField}${secondaryButton(t('Add a passkey'))}`
   const addForm = passkeyForm(visit, `${path}/add-passkey`, toCreationOptions(shop, person), content)
-  return html`${rows.length === 0 ? '' : listTable('list', [], rows, '')} ${addForm}`
+  return html`${rows.length > 0 && listTable('list', [], rows, '')} ${addForm}`
 }
 
 function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, errors: Errors = {}): View {
@@ -82,7 +82,6 @@ function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, 
   const fields = renderInputs(getInputs(visit), {
     typed: { name: person.name, ...typed },
     errors,
-    optional: '',
   })
   const password = buttonForm(`${path}/password`, t('Change password'), 'secondary', [
     usernameField(person.email),
@@ -113,7 +112,7 @@ function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, 
     : html`<p>${person.name} <small>${t('An owner can change it.')}</small></p>`
   const identity = html`<small>${formatEmail(person.email)} · ${nameRole(person.role)}</small>`
   const heading = html`${t('Profile')} ${identity}`
-  const body = html`${pageHead(heading)} ${message} ${shop.people.mustEnroll(person) ? enroll : ''}
+  const body = html`${pageHead(heading)} ${message} ${shop.people.mustEnroll(person) && enroll}
     <div class="settings-form">
       ${passkeys} ${passwordSection} ${section(t('Your name'), nameForm)} ${sessionsSection}
     </div>`

@@ -29,7 +29,7 @@ export function sessionsTable(visit: AdminVisit, sessions: readonly ListedSessio
   const offsetMs = shop.node.clusterTime.calendarMs() - shop.node.clusterTime.nowMs()
   const time = (atMs: number) => relativeTime(shop, toIsoTime(atMs + offsetMs))
   const rows = sessions.map(({ id, staff, address, browser, loggedInAtMs, usedAtMs }) => [
-    html`${staff.name}<small>${staff.kind === 'person' ? '' : label(actorKinds, staff.kind)}</small>
+    html`${staff.name}<small>${staff.kind !== 'person' && label(actorKinds, staff.kind)}</small>
       <code class="breakable">${address}</code><small class="breakable" translate="no">${browser}</small>`,
     html`${time(usedAtMs)}<small>${t('Login')}: ${time(loggedInAtMs)}</small>`,
     id === current ? t('This session') : buttonForm(action, t('End session'), 'secondary', hidden({ id })),

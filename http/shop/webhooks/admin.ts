@@ -87,8 +87,8 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
   )
   return html`<h1>${t('Webhooks')}</h1>
     <p>${intro} ${textLink('/docs', t('API reference'))}</p>
-    ${rows.length === 0 ? '' : table('list', [t('Name'), 'URL', t('Status')], rows)}
-    <details class="box" ${rows.length === 0 || message !== '' ? 'open' : ''}>
+    ${rows.length > 0 && table('list', [t('Name'), 'URL', t('Status')], rows)}
+    <details class="box" ${(rows.length === 0 || message !== '') && 'open'}>
       <summary>${t('New webhook')}</summary>
       ${message} ${form}
     </details>`
@@ -135,7 +135,7 @@ function seeSigningSecret(visit: AdminVisit, name: string, secret: string): Resp
 function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: boolean): Html {
   const href = webhookHref(name)
   const button = (action: string, label: string): Html => buttonForm(`${href}/${action}`, label, 'secondary')
-  const state = { typed: { after: 'oldest' }, optional: '' }
+  const state = { typed: { after: 'oldest' } }
   const after = field(state, {
     name: 'after',
     label: t('Start after event'),
@@ -169,7 +169,7 @@ function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, mess
   return html`${breadcrumb(path, t('Webhooks'))}
     ${pageHead(html`${name} <small class="receiver breakable">${url}</small>`)} ${message}
     <p>${stateHtml(shop, found)}</p>
-    ${disabledNote} ${actions} ${state === null ? '' : failedEventsHtml(shop, name, state)}
+    ${disabledNote} ${actions} ${state && failedEventsHtml(shop, name, state)}
     <h2>${t('Recent deliveries')}</h2>
     ${deliveriesHtml(shop, deliveries, (event) => replayForm(name, event - 1))}`
 }

@@ -14,7 +14,7 @@ function columnSelect(name: string, label: string, titles: readonly string[], ch
   const column = String(chosen ?? '')
   const beyond: Choice[] = Number(column) > titles.length ? [[column, column]] : []
   return field(
-    { typed: { [name]: column }, optional: '' },
+    { typed: { [name]: column } },
     { name, label, isOptional: true, choices: [['', t('No column')], ...choices, ...beyond] },
   )
 }

@@ -25,11 +25,11 @@ export type FormState = {
   readonly typed: FormValues
   readonly errors?: Errors
   /** The text after the label of an optional field. */
-  readonly optional: string
+  readonly optional?: string
 }
 
 /** The state of a form that has no values yet, and doesn't mark its optional fields. */
-export const blankForm: FormState = { typed: {}, optional: '' }
+export const blankForm: FormState = { typed: {} }
 
 /** The definition of a form field. */
 export type Field = {
@@ -104,7 +104,7 @@ function attribute(name: string, value: string | number | undefined): Html | '' 
 /** Renders the options of a select. */
 export function selectOptions(choices: readonly Choice<string, Content>[], chosen: string): Html[] {
   return choices.map(
-    ([value, text]) => html`<option value="${value}" ${value === chosen ? 'selected' : ''}>${text}</option>`,
+    ([value, text]) => html`<option value="${value}" ${value === chosen && 'selected'}>${text}</option>`,
   )
 }
 
@@ -194,7 +194,7 @@ export function checkable(
 ): Html {
   const [value, label, hint] = choice
   return html`<label class="check">
-    <input type="${type}" name="${name}" ${isChecked ? 'checked' : ''} value="${value}" />
+    <input type="${type}" name="${name}" ${isChecked && 'checked'} value="${value}" />
     <span>${label}${hint && html` <small class="subline">${hint}</small>`}</span>
   </label>`
 }
@@ -250,7 +250,7 @@ export function untitledSection(content: Content): Html {
 
 /** Renders content that a click on `summary` reveals. */
 export function disclosure(summary: string, content: Content, isOpen = false): Html {
-  return html`<details ${isOpen ? 'open' : ''}>
+  return html`<details ${isOpen && 'open'}>
     <summary>${summary}</summary>
     ${content}
   </details>`

@@ -139,7 +139,7 @@ function listView<Summary>(
   const headings = columns.map(([heading]) => heading)
   const body = html`${pageHead(t(title), addLink(`${path}/new`, t('Add {noun}', { noun: t(noun) })))}
   ${doneNotice(visit, capitalize(t(noun)))} ${options.notice?.(shop)}
-  ${tabs.length === 0 ? '' : filterTabs(t(title), path, { filter, q }, 'filter', [all, ...tabs])}
+  ${tabs.length > 0 && filterTabs(t(title), path, { filter, q }, 'filter', [all, ...tabs])}
   ${searchForm(path, t(title), [hidden({ filter }), search])}
   ${listTable('list records', headings, rows, (filter ?? q) ? t('No results.') : t('Nothing here yet.'))}
   ${links}`

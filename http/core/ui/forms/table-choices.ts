@@ -20,7 +20,7 @@ export function tableChoiceSelects(
 ): Html {
   const select = (name: keyof TableChoice, label: string, choices: readonly Choice[]): Html | false =>
     !omitted.includes(name) &&
-    field({ typed: { [name]: chosen[name] ?? '' }, optional: '' }, { name, label, isOptional: true, choices })
+    field({ typed: { [name]: chosen[name] ?? '' } }, { name, label, isOptional: true, choices })
   const automatic: Choice = ['', t('As the file shows')]
   const toChoice = (name: string): Choice => [name, name]
   const selects = [

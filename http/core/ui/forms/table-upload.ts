@@ -128,6 +128,6 @@ export async function handleTableUpload<Opened extends Table>(
   return await attempt(read, (message, error) => {
     const sheets = table?.sheets ?? listOfferedSheets(error)
     const hasChoices = table !== undefined || sheets.length > 0
-    return fail(html`${message} ${hasChoices ? choicesForm(true, sheets) : ''}`, typed)
+    return fail(html`${message} ${hasChoices && choicesForm(true, sheets)}`, typed)
   })
 }

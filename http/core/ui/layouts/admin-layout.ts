@@ -87,7 +87,7 @@ export function adminLayout(
   const isReader = staff !== null && isReadOnly(staff, permission)
   const next = href ?? shop.menu.find((item) => belongsTo(path, item))?.href ?? '/admin'
   const header = html`<header
-    class="admin-bar row ${isReader ? 'read-only' : ''}"
+    class="admin-bar row ${isReader && 'read-only'}"
     data-selection="${t('{count} selected')}"
     data-unsaved-prompt="${t('This page has unsaved changes. Continue without them?')}"
     data-refused="${refused}"
@@ -111,7 +111,7 @@ export function adminLayout(
     <button class="secondary menu-button" popovertarget="admin-menu" aria-label="${t('Menu')}">
       <svg viewBox="0 0 24 24" aria-hidden="true"><path d="M4 6h16M4 12h16M4 18h16" /></svg>
     </button>
-    ${isReader ? smallText(t('You have read-only access to this page.')) : ''} ${unsavedParts()}
+    ${isReader && smallText(t('You have read-only access to this page.'))} ${unsavedParts()}
     <nav id="admin-menu" aria-label="${t('Admin')}" popover>
       ${menuHtml(shop, staff, path)} ${menuFoot(shop, staff, next)}
     </nav>

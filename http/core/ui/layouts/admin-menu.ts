@@ -73,7 +73,7 @@ export function menuHtml(shop: AppContext, staff: Staff | null, path: string): H
             >${formatCount(getMenuCounts(shop).peek(item))}</span
           >`
         : ''
-    return html`<a href="${item.href}" ${isCurrent ? raw('aria-current="page"') : ''}>${content}${count}</a>`
+    return html`<a href="${item.href}" ${isCurrent && raw('aria-current="page"')}>${content}${count}</a>`
   }
   const group = (heading: string, items: Menu): Html | '' => {
     if (items.length === 0) return ''
@@ -97,7 +97,7 @@ export function menuHtml(shop: AppContext, staff: Staff | null, path: string): H
       ),
     )
     return html`<div class="menu-entry">
-      ${link(first, content, first.label === label && belongsTo(path, first))}${isOpen ? groups : ''}
+      ${link(first, content, first.label === label && belongsTo(path, first))}${isOpen && groups}
     </div>`
   })}`
 }

@@ -130,7 +130,7 @@ export function pageHtml(shop: SharedContext, view: View, layout: Layout, reload
       ${head(shop, view, layout)}
       <body data-lost="${lost}" data-again="${again}" ${reload}>
         <a class="skip" href="#content">${layout.skip}</a>
-        ${shop.node.isCopy() ? html`<aside class="copy-banner">${i18n.t('frame.copy')}</aside>` : ''}
+        ${shop.node.isCopy() && html`<aside class="copy-banner">${i18n.t('frame.copy')}</aside>`}
         ${layout.header}
         <main class="container" id="content" tabindex="-1">${view.body}</main>
         ${layout.footer}${view.end}

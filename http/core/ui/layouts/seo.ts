@@ -18,15 +18,14 @@ export function seoHead(shop: SharedContext, view: View): Html {
   const url = `${publicUrl}${shop.i18n.toPath(canonical)}`
   const property = (key: string, value: string): Html =>
     html`<meta property="og:${key}" content="${value}" />`
-  return html`${description === '' ? '' : html`<meta name="description" content="${description}" />`}
+  return html`${description !== '' && html`<meta name="description" content="${description}" />`}
   ${property('site_name', name)} ${property('title', seoTitle || title)}
   ${property('type', isProduct ? 'product' : 'website')}
-  ${description === '' ? '' : property('description', description)}
+  ${description !== '' && property('description', description)}
   ${
-    publicUrl === null
-      ? ''
-      : html`<link rel="canonical" href="${url}" /> ${property('url', url)}
-          ${property('image', URL.parse(image, publicUrl)?.href ?? image)}`
+    publicUrl !== null &&
+    html`<link rel="canonical" href="${url}" /> ${property('url', url)}
+      ${property('image', URL.parse(image, publicUrl)?.href ?? image)}`
   }
   ${structuredData?.map(jsonLd)}`
 }

@@ -147,7 +147,7 @@ function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts
         <div class="footer-brand">
           <strong>${name}</strong>
           ${paragraphs.map((paragraph) => html`<p>${paragraph}</p>`)} ${socialLinks(view, parts)}
-          ${view.isCheckout === true ? '' : parts.map((part) => part.footerBlock)}
+          ${view.isCheckout !== true && parts.map((part) => part.footerBlock)}
         </div>
         ${columns.map(column)}
       </div>

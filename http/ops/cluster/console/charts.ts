@@ -78,7 +78,7 @@ function chartHtml({ title, unit, lines, topMin, alertFrom }: Chart): Html {
   const width = Math.max(1, (worst?.points.length ?? 1) - 1)
   const isBad = now !== null && now >= alertFrom
   const at = now && worst?.node ? ` on ${worst.node}` : ''
-  return html`<figure class="chart ${isBad ? 'bad' : ''}">
+  return html`<figure class="chart ${isBad && 'bad'}">
     <figcaption>
       ${title} <strong>${now === null ? '–' : formatNumber(now)}<small>${unit}</small></strong>
     </figcaption>
@@ -90,7 +90,7 @@ function chartHtml({ title, unit, lines, topMin, alertFrom }: Chart): Html {
     >
       ${ranked.map(
         (line) =>
-          html`<path class="${line === worst ? 'worst' : ''}" d="${toSvgPath(line.points, top)}">
+          html`<path class="${line === worst && 'worst'}" d="${toSvgPath(line.points, top)}">
             <title>${line.node ?? title}</title>
           </path>`,
       )}

@@ -43,9 +43,9 @@ function healthHtml({ condition, faultTolerance }: ClusterView, state: string = 
   )
   return html`<div class="condition ${state}" role="status">
     <h1>${condition.sentence}</h1>
-    ${condition.remedy === null ? '' : html`<p>${remedyHtml(condition.remedy)}</p>`}
+    ${condition.remedy !== null && html`<p>${remedyHtml(condition.remedy)}</p>`}
     ${others.map(({ sentence, remedy }) => html`<p><strong>${sentence}</strong> ${remedyHtml(remedy)}</p>`)}
-    ${faultTolerance === null ? '' : paragraph(faultTolerance.sentence)}
+    ${faultTolerance && paragraph(faultTolerance.sentence)}
   </div>`
 }
 
@@ -176,7 +176,7 @@ function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): 
     : ''
   return html`<article
     id="member-${node}"
-    class="member panel ${alive ? '' : 'down'} ${isTroubled(member) ? 'troubled' : ''}"
+    class="member panel ${alive ? '' : 'down'} ${isTroubled(member) && 'troubled'}"
     data-member="${node}"
     data-url="${url}"
   >

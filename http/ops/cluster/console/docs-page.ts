@@ -70,12 +70,12 @@ function operationHtml(path: string, method: string, operation: Operation): Html
       <span class="method ${method}">${method.toUpperCase()}</span>
       <code>${path}</code> ${codeHtml(operation.summary ?? '')}
     </summary>
-    ${needs === '' ? '' : html`<p>Requires: ${needs}</p>`}
+    ${needs !== '' && html`<p>Requires: ${needs}</p>`}
     ${(operation.parameters ?? []).map(
       (parameter) =>
         html`<p>
           <code>${parameter.name}</code>
-          <small>${parameter.in}${parameter.required === true ? ', required' : ''}</small>
+          <small>${parameter.in}${parameter.required && ', required'}</small>
           ${schemaLink(parameter.schema)} ${codeHtml(parameter.description ?? '')}
         </p>`,
     )}
@@ -118,7 +118,7 @@ export function docsView(shop: AppContext): View {
     ${firstCallHtml(shop, document)}
     <p>
       <a href="/openapi.json">OpenAPI 3.1 document</a> · <a href="/problems">problems</a> · version
-      ${document.info?.version ?? ''}
+      ${document.info?.version}
     </p>
     <nav class="contents" aria-label="Contents">
       ${chapters.map(

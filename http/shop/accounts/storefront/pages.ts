@@ -98,7 +98,7 @@ function authPages(kind: 'login' | 'register'): Page[] {
       const hiddenFields = hidden({ next, key: randomUUID() })
       const body = html`${message}
         ${shopperFormHtml(`/${kind}`, titles[kind], hiddenFields, Object.values(fields))}
-        ${message && typed['email'] && typed['password'] ? offer : ''}
+        ${message && typed['email'] && typed['password'] && offer}
         ${isNew ? '' : paragraph(textLink('/forgot', i18n.t('forgot.title')))}
         <p>${i18n.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link })}</p>
         ${finePrint(i18n.t('entry.cartComes'))}`

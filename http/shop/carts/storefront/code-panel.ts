@@ -46,7 +46,7 @@ export function codePanel(shop: AppContext, cart: CartView, panel: CodePanel): H
         ${i18n.t('cart.remove')}
       </button>
     </p>`
-  return html`<details id="discount-panel" ${isOpen ? 'open' : ''}>
+  return html`<details id="discount-panel" ${isOpen && 'open'}>
     <summary>${title}</summary>
     <div id="discount">
       ${hiddenFields}
@@ -55,7 +55,7 @@ export function codePanel(shop: AppContext, cart: CartView, panel: CodePanel): H
         <input
           id="code"
           name="code"
-          value="${error?.code ?? ''}"
+          value="${error?.code}"
           maxlength="${2 * discountCodeLengthMax}"
           autocomplete="off"
           autocapitalize="characters"
@@ -67,7 +67,7 @@ export function codePanel(shop: AppContext, cart: CartView, panel: CodePanel): H
         </button>
       </div>
       ${error && html`<small id="code-error" class="error">${error.text}</small>`}
-      ${applied === undefined ? '' : appliedHtml(applied)}
+      ${applied !== undefined && appliedHtml(applied)}
     </div>
   </details>`
 }

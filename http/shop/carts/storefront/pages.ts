@@ -189,7 +189,7 @@ function itemRow(
       ${itemUnitPrice(shop, shown, currency)} ${itemRemark(shop, cart, shown, shortages)}
     </div>
     ${quantityField(shop, item, available)}
-    <strong class="sum">${available ? i18n.money(item.lineTotal, currency) : ''}</strong>
+    <strong class="sum">${available && i18n.money(item.lineTotal, currency)}</strong>
   </li>`
 }
 
@@ -222,11 +222,11 @@ function cartList(shop: AppContext, cart: CartView, estimate: Estimate, { codeEr
       ${rows} ${giftRows(shop, quoted)}
     </ul>
     <div class="cart-end">
-      ${note && code === undefined ? html`<p class="notice breakable">${note}</p>` : ''}
+      ${note && code === undefined && html`<p class="notice breakable">${note}</p>`}
       <form method="post" action="/cart/code">
         ${codePanel(shop, cart, { action, applied: code, note, error: codeError ?? null })}
       </form>
-      ${isMixed ? quietNotice(i18n.t('giftCard.first')) : ''}
+      ${isMixed && quietNotice(i18n.t('giftCard.first'))}
       ${estimateHtml(shop, cart, quoted, estimate.country)} ${noTaxNote(shop)}
       ${cards && html`<form method="post" action="/cart/code">${cards}</form>`}
       ${

@@ -58,7 +58,7 @@ export function describeAttributeError(attributes: readonly Attribute[]): string
  */
 export function attributeInputs(shop: AppContext, attributes: readonly Attribute[], error?: string): Html {
   const used = shop.node.search.listUsed('attributes')
-  const form = { typed: formatAttributes(attributes), optional: '' }
+  const form = { typed: formatAttributes(attributes) }
   const placeholder = t('e.g. {example}', { example: t('Material') })
   const length = attributes.length + (attributes.length < attributesMax ? spareRowsCount : 0)
   const rows = Array.from({ length }, (_, row) => {
@@ -67,10 +67,10 @@ export function attributeInputs(shop: AppContext, attributes: readonly Attribute
       field(form, { name: `attribute.${row}.${part}`, label, isOptional: true, ...more })
     const known = used.findIndex((one) => toNameKey(one.name) === toNameKey(name))
     return html`<fieldset
-      class="attribute-edit ${row >= attributes.length ? 'spare' : ''}"
+      class="attribute-edit ${row >= attributes.length && 'spare'}"
       aria-label="${t('Attribute {number}', { number: row + 1 })}"
     >
-      ${values.length === 0 ? '' : hidden({ [`attribute.${row}.shown`]: name })}
+      ${values.length > 0 && hidden({ [`attribute.${row}.shown`]: name })}
       ${input('name', t('Name'), { placeholder, attributes: html`list="attribute-names"` })}
       ${input('values', t('Values, one per line'), { rows: Math.max(1, values.length) })}
       ${input('added', t('Add a value'), { attributes: html`list="attribute-values-${known + 1}"` })}

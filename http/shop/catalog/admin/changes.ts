@@ -186,7 +186,7 @@ export function changeHtml(i18n: I18n, { change, fields }: Pick<CatalogHistoryEn
   const items = describeChanges(i18n, fields).map(([label, before, after]) =>
     before === ''
       ? label
-      : html`<strong>${label}</strong>: ${change === 'created' ? '' : `${before} → `}${after}`,
+      : html`<strong>${label}</strong>: ${change !== 'created' && `${before} → `}${after}`,
   )
   return itemList(change === 'created' ? [kind, ...items] : items, 'field-changes plain-list breakable')
 }

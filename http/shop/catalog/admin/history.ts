@@ -97,7 +97,7 @@ export const historyPages = [
     const all = html`<p class="active-filters breakable">
       <a href="/admin/history">${t('Product: {handle}', { handle: handle ?? '' })} ×</a>
     </p>`
-    const body = html`${pageHead(t('Product history'))} ${handle === undefined ? '' : all}
+    const body = html`${pageHead(t('Product history'))} ${handle !== undefined && all}
     ${await historyTable(shop, items)}
     ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
     return { title: t('History'), body }

@@ -178,7 +178,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
       ${isUntaxed ? '' : paragraph(textLink(toggled, t('Products with untaxed variants')))}
     </details>
     ${activeFilters(panel, isUntaxed ? [removalLink(panel.i18n, toggled, t('Untaxed'))] : [])}
-    ${isPriceInvalid ? alert(panel.i18n.t('catalog.priceInvalid')) : ''} ${saveFilterLink(filter)}
+    ${isPriceInvalid && alert(panel.i18n.t('catalog.priceInvalid'))} ${saveFilterLink(filter)}
     ${products.length === 0 ? emptyState(t('No products found.')) : list}
     ${nextPageLink(path, filter, found.next)}`
   return { title: t('Products'), body }

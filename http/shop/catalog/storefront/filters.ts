@@ -94,9 +94,9 @@ function filterLink({ path, filter }: FacetPanel, change: FormValues, label: str
   return html`<a
     href="${href}"
     ${isIndexed ? '' : raw('rel="nofollow"')}
-    ${isCurrent ? raw('aria-current="true"') : ''}
+    ${isCurrent && raw('aria-current="true"')}
   >
-    <span>${label}</span>${count === undefined ? '' : smallText(count)}
+    <span>${label}</span>${count !== undefined && smallText(count)}
   </a>`
 }
 
@@ -106,7 +106,7 @@ function filterLink({ path, filter }: FacetPanel, change: FormValues, label: str
  */
 export function facetMenu(id: string, title: string, content: Html, chosenCount = 0): Html {
   return html`<details class="facet" name="facet" id="facet-${id}">
-    <summary><span>${title}</span>${chosenCount === 0 ? '' : smallText(chosenCount)}</summary>
+    <summary><span>${title}</span>${chosenCount !== 0 && smallText(chosenCount)}</summary>
     <div class="choices popup">${content}</div>
   </details>`
 }

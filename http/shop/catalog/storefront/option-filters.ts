@@ -41,7 +41,7 @@ type Chosen = {
 
 function checkbox(name: string, value: string, isChecked: boolean, label: Html, count: number): Html {
   return html`<label
-    ><input type="checkbox" name="${name}" value="${value}" ${isChecked ? 'checked' : ''} />${label}
+    ><input type="checkbox" name="${name}" value="${value}" ${isChecked && 'checked'} />${label}
     <small>${count}</small></label
   >`
 }
@@ -66,7 +66,7 @@ function optionMenu(
     // Don't add the counts of such values up, because a product can have several of them.
     const count =
       equal.length === 1 ? equal[0]!.count : countAny(equal.map((one) => ({ name, value: one.name })))
-    const label = html`${isColor ? swatch(value) : ''}<span>${text}</span>`
+    const label = html`${isColor && swatch(value)}<span>${text}</span>`
     const isChecked = chosen.has(toValueKey(value))
     const parameter = isChecked || all.length < optionValuesMax ? 'option' : excessParameter
     return checkbox(parameter, formatOptionFilter({ name, value }), isChecked, label, count)

@@ -65,10 +65,8 @@ function buttons(i18n: I18n, { name, field, values }: OptionChoice): Html {
     const state = raw(`${isChosen ? 'checked' : ''} ${isAvailable ? '' : 'disabled'}`)
     return html`<label>
       <input type="radio" name="${field}" value="${value}" ${state} required />
-      ${isColorOption(name) ? swatch(value) : ''}
-      <span
-        >${label}${obstacle === null ? '' : html` <small class="visually-hidden">${obstacle}</small>`}</span
-      >
+      ${isColorOption(name) && swatch(value)}
+      <span>${label}${obstacle !== null && html` <small class="visually-hidden">${obstacle}</small>`}</span>
     </label>`
   }
   return html`<fieldset class="option chips breakable">
@@ -153,7 +151,7 @@ function buyForm(
       ${saleBadge}
     </div>
     ${saleNotes(shop, chosen.variant)} ${productNotes(shop, chosen.variant, chosen.shipsFree)}
-    ${promotions.length === 0 ? '' : itemList(promotions, 'promotions plain-list')}
+    ${promotions.length > 0 && itemList(promotions, 'promotions plain-list')}
     <form class="add" method="post" action="/cart/items" autocomplete="off">
       <div
         class="options"
@@ -179,11 +177,11 @@ function buyForm(
           required
           aria-label="${i18n.t('product.quantity')}"
         />
-        <button id="add" ${isSoldOut ? 'disabled' : ''}>
+        <button id="add" ${isSoldOut && 'disabled'}>
           ${i18n.t(isSoldOut ? 'product.soldOut' : 'product.add')}
         </button>
       </div>
-      ${product.variants.length === 1 ? '' : showChoice}
+      ${product.variants.length !== 1 && showChoice}
     </form>`
 }
 
@@ -209,7 +207,7 @@ function breadcrumbs(shop: SharedContext, product: Product): Html {
   return html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
     <ul>
       <li>${textLink('/', i18n.t('catalog.home'))}</li>
-      ${product.category === '' ? '' : html`<li>${filterLink('category', product.category, i18n.translate(product.category, 'category'))}</li>`}
+      ${product.category !== '' && html`<li>${filterLink('category', product.category, i18n.translate(product.category, 'category'))}</li>`}
       ${productBreadcrumbs.render(shop, product)}
     </ul>
   </nav>`
@@ -266,14 +264,14 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
     <article class="product" id="product">
       ${gallery(i18n, product, photos)}
       <div class="product-info">
-        ${vendor === '' ? '' : html`<p class="vendor breakable">${filterLink('vendor', vendor)}</p>`}
+        ${vendor !== '' && html`<p class="vendor breakable">${filterLink('vendor', vendor)}</p>`}
         <h1>${title}</h1>
         ${chosen.isExact ? '' : alert(describeSubstitute(i18n, product, variant, query))}
         ${buyForm(shop, product, { ...chosen, ...promises }, inputs, query['quantity'])}
         ${productActions.render(shop, { product, variant })} ${deliveryNotes(promises)}
         <div class="description">${safeDescription(description)}</div>
         ${attributeTable(i18n, product)} ${productBlocks.render(shop, { product, variant })}
-        ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
+        ${variant.sku !== null && html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
         ${topics}
       </div>
     </article>

@@ -153,9 +153,9 @@ function collectionPage(visit: SharedVisit): View {
     <header class="collection-head spread">
       <div>
         ${heading}
-        ${description === '' ? '' : html`<div class="description">${safeDescription(description)}</div>`}
+        ${description !== '' && html`<div class="description">${safeDescription(description)}</div>`}
       </div>
-      ${image === null ? '' : productImage(image.src, shop.i18n.translate(image.alt, 'collection'), 'page', true, image)}
+      ${image && productImage(image.src, shop.i18n.translate(image.alt, 'collection'), 'page', true, image)}
     </header>
     ${results}
   </section>`
@@ -175,14 +175,13 @@ function collectionsPage(visit: SharedVisit): View {
   const next = buttonLink(`/collections?page=${page + 1}`, i18n.t('catalog.next'), 'next')
   const body = html`<h1>${title}</h1>
     ${
-      shown.length === 0
-        ? ''
-        : collectionTiles(
-            visit.shop,
-            shown.map((collection) => getTile(node, collection)),
-          )
+      shown.length > 0 &&
+      collectionTiles(
+        visit.shop,
+        shown.map((collection) => getTile(node, collection)),
+      )
     }
-    <div class="pages">${textLink('/products', i18n.t('catalog.title'))} ${hasMore ? next : ''}</div>`
+    <div class="pages">${textLink('/products', i18n.t('catalog.title'))} ${hasMore && next}</div>`
   const canonical = page === 1 && shown.length > 0 ? { canonical: '/collections' } : {}
   return { title, body, ...canonical, menuPath: '/collections' }
 }

@@ -135,7 +135,7 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
       const pendingFile = hidden(fromKeys(names, (one) => form.typed[one]))
       return html`<div>
         ${pendingFile}
-        ${pendingFile.length > 0 ? notice(t('The file that you chose is kept until you save.')) : ''}
+        ${pendingFile.length > 0 && notice(t('The file that you chose is kept until you save.'))}
         ${field(form, { name, label, hint, type: 'file', isOptional: true, marker: '', attributes })}
         ${preview} ${stored && checkbox(form, removal, t(texts.remove))}
       </div>`

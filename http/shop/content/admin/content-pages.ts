@@ -66,7 +66,7 @@ function listLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
   const body = (form: Html, message: Content) =>
     html`${settingsHead(shop, listPath)}
       <p>${intro}</p>
-      ${message} ${rows.length === 0 ? '' : table('list', [t('Page'), 'URL'], rows)} ${links}
+      ${message} ${rows.length > 0 && table('list', [t('Page'), 'URL'], rows)} ${links}
       <h2>${t('New page')}</h2>
       ${form}`
   return { title: t('Pages'), buttons: submitButton(t('Save')), body }

@@ -103,7 +103,7 @@ function groupsHtml(visit: AdminVisit): Html {
     const count = groups.get(group)?.filter(({ own }) => own !== undefined).length
     if (count === undefined) return ''
     return html`<a class="panel spread" href="${path}?group=${group}"
-      >${t(title)} ${count === 0 ? '' : badge(t('{count} changed', { count }), 'active')}</a
+      >${t(title)} ${count !== 0 && badge(t('{count} changed', { count }), 'active')}</a
     >`
   })
   return html`<div class="text-groups">${links}</div>`
@@ -163,8 +163,8 @@ export const textPages = editPages({
       body: (form, message) =>
         html`<div class="settings">
           ${pageHead(title)} ${message} ${searchForm(path, title, search)}
-          ${q !== undefined && count === 0 ? emptyState(t('No results.')) : ''}
-          ${q !== undefined && count === foundMax ? paragraph(limitNote) : ''}
+          ${q !== undefined && count === 0 && emptyState(t('No results.'))}
+          ${q !== undefined && count === foundMax && paragraph(limitNote)}
           ${count === 0 ? groupsHtml(visit) : form}
         </div>`,
     }

@@ -86,7 +86,7 @@ function statusHtml({ shop, staff }: AdminVisit, status: MailStatus): Html {
     ({ title, remedy }) => html`<p class="notice warning"><strong>${title}.</strong> ${remedy}</p>`,
   )}
   ${descriptionList(Object.fromEntries(states))}
-  ${isStuck && hasPermission(staff, 'system') ? discardHtml(status) : ''}`
+  ${isStuck && hasPermission(staff, 'system') && discardHtml(status)}`
 }
 
 function failedHtml({ shop }: AdminVisit, { queues }: MailStatus): Html | '' {
@@ -133,8 +133,8 @@ function mailHtml(visit: AdminVisit, { status, page }: Overview, form: Html, mes
   return html`<div class="settings mail">
     <h1>${t('Email')}</h1>
     ${message} ${section(t('Status'), statusHtml(visit, status))} ${failedHtml(visit, status)}
-    ${hasPermission(staff, 'system') ? section(t('Addresses and limits'), form) : ''} ${listSection}
-    ${status.isOn ? section(t('Recent deliveries'), deliveries) : ''}
+    ${hasPermission(staff, 'system') && section(t('Addresses and limits'), form)} ${listSection}
+    ${status.isOn && section(t('Recent deliveries'), deliveries)}
   </div>`
 }
 
@@ -207,7 +207,7 @@ const editor = new Editor({
       title: t('Email'),
       fields: asPair(fields),
       buttons: html`<button>${t('Save')}</button>
-        ${overview.status.nodes.some(({ hasSmtp }) => hasSmtp) ? test : ''}`,
+        ${overview.status.nodes.some(({ hasSmtp }) => hasSmtp) && test}`,
       body: (...parts) => mailHtml(visit, overview, ...parts),
     }
   },

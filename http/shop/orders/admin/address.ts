@@ -106,7 +106,7 @@ const editor = new Editor({
           ${intro}
           ${toOptions(order).countries && t('For another country, cancel the order and place a new one.')}
         </p>
-        ${address} ${email} ${billing} ${isRejected && order.quote?.shippingMethod ? ignoreShippingRates : ''}
+        ${address} ${email} ${billing} ${isRejected && order.quote?.shippingMethod && ignoreShippingRates}
         <button formnovalidate>${t('Save')}</button>`,
       buttons: '',
     }

@@ -123,7 +123,7 @@ function resultsTable(shop: AppContext, results: readonly TrackingResult[], isDo
       order === null ? reference : withDetail(orderLink(order), formatCustomer(order)),
       html`<span class="breakable">${tracking}</span><small>${carrier}</small>`,
       html`<span class="${isChange(result) || outcome === 'unchanged' ? '' : 'error'}">${text}</span>
-        ${order !== null && showsStatus ? statusBadge(shop, order) : ''}`,
+        ${order !== null && showsStatus && statusBadge(shop, order)}`,
     ]
   })
   return table('list tracking-results', [t('file|Line'), t('Order'), t('Tracking number'), t('Result')], rows)

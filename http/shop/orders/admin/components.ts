@@ -163,15 +163,13 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   const pickupLabel = isCollected(order) ? t('Partially collected') : t('Partially ready for pickup')
   const partialLabel = isPickup(order) ? pickupLabel : t('Partially shipped')
   const isBeingPacked = isOpenStatus(status) && order.packedAt !== undefined
-  return html`${badge(nameStatus(shop, order), status)}
-  ${isPartiallyShipped(order) ? badge(partialLabel) : ''}
+  return html`${badge(nameStatus(shop, order), status)} ${isPartiallyShipped(order) && badge(partialLabel)}
   ${order.holds?.map((hold) => html`${badge(t(holdLabels[hold]), 'hold')} `)}
-  ${isPlain ? '' : badge(paymentLabel ?? '', payment)} ${isBeingPacked ? badge(t('Being packed')) : ''}
-  ${getConfirmationDeadline(order) === null ? '' : badge(t('Unconfirmed'))}
+  ${isPlain ? '' : badge(paymentLabel ?? '', payment)} ${isBeingPacked && badge(t('Being packed'))}
+  ${getConfirmationDeadline(order) !== null && badge(t('Unconfirmed'))}
   ${awaitsRelease(shop, order) ? badge(t('Pre-order')) : isBackordered(order) ? badge(t('Backorder')) : ''}
-  ${isDueOnDelivery ? badge(t('Due on delivery')) : ''}
-  ${order.awaitsReturn ? badge(t('Awaiting return')) : ''}
-  ${order.erasure === undefined ? '' : badge(t('Erasure pending'))}`
+  ${isDueOnDelivery && badge(t('Due on delivery'))} ${order.awaitsReturn && badge(t('Awaiting return'))}
+  ${order.erasure !== undefined && badge(t('Erasure pending'))}`
 }
 
 /** Renders the warning for packers about a variant that has yet to be released. */
@@ -244,7 +242,7 @@ export function itemsHtml(order: OrderRecord): Html {
     .map(({ quantity, title }) => html`<li class="truncated">${quantity} × ${title}</li>`)
   return html`<ul class="items plain-list">
     ${heading && html`<li class="muted">${heading}:</li>`} ${items}
-    ${rest > 0 ? html`<li class="truncated">${t('and {count} more', { count: rest })}</li>` : ''}
+    ${rest > 0 && html`<li class="truncated">${t('and {count} more', { count: rest })}</li>`}
   </ul>`
 }
 

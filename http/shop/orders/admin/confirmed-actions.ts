@@ -79,7 +79,7 @@ const payment: Action = {
       const { digits } = shop.node.currency.resolve(currency)
       // The `data-sum` attribute makes admin.js update this amount to the sum of the selected rows.
       const format = JSON.stringify({ locales: shop.i18n.locales, currency, digits })
-      return html`${index > 0 ? ' + ' : ''}<output data-sum="${format}"
+      return html`${index > 0 && ' + '}<output data-sum="${format}"
           >${shop.i18n.money(due, currency)}</output
         >`
     })

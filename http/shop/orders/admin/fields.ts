@@ -56,7 +56,7 @@ export function orderMetadataCard({ shop, staff }: AdminVisit, order: OrderRecor
         html`<p class="breakable metadata"><small class="subline">${label}</small>${value || '–'}</p>`,
     )
   const link = textLink(`${orderHref(order.id)}/fields`, t('Edit {noun}', { noun: t(noun) }))
-  return rows.length === 0 ? '' : section(t('Metadata'), html`${rows}${editable.length === 0 ? '' : link}`)
+  return rows.length === 0 ? '' : section(t('Metadata'), html`${rows}${editable.length > 0 && link}`)
 }
 
 /** The page on which staff edit the custom checkout fields of an order. */

@@ -158,7 +158,7 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
     return html`<li>
       <span>
         ${describeEvent(order, event)} <small>${relativeTime(shop, at)}</small>
-        ${showsReference ? html`<small>· ${reference}</small>` : ''}
+        ${showsReference && html`<small>· ${reference}</small>`}
         ${[goods || [], cards].flat().map((text) => html`<br /><small>${text}</small>`)}
       </span>
       ${money && html`<span class="number">${money}</span>`}

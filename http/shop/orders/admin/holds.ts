@@ -71,8 +71,7 @@ function reopenCard(shop: AppContext, order: OrderRecord, isLimited: boolean): H
         : t('If a payment has arrived late, reopen it first, and then record the payment.')
   const anyway = ['true', t('Reopen it although its stock is sold or its code is used up')] as const
   const fields = html`<p>${t('You can reopen this order. It takes its items from stock again.')} ${money}</p>
-    ${isLimited ? checkable('checkbox', 'ignoreLimits', anyway, false) : ''}
-    ${secondaryButton(t('Reopen order'))}`
+    ${isLimited && checkable('checkbox', 'ignoreLimits', anyway, false)} ${secondaryButton(t('Reopen order'))}`
   return section(isExpired(order) ? t('Expired') : t('Canceled'), stepForm(shop, order, 'reopened', fields))
 }
 
@@ -154,7 +153,7 @@ function confirmationCard({ branding }: AppContext, order: OrderRecord, isWriter
   const form = buttonForm(`${orderHref(order.id)}/confirm`, t('Confirm order'), 'secondary')
   return html`<div class="notice">
     <p>${text}</p>
-    ${isWriter ? form : ''}
+    ${isWriter && form}
   </div>`
 }
 
@@ -202,9 +201,8 @@ export function holdCards({ shop, staff }: AdminVisit, order: OrderRecord, isLim
     order.contact !== undefined &&
     order.erasure === undefined &&
     !('problem' in planTransition({ to: 'reopened' }, order))
-  return html`${hasHold(order, 'credited') ? warningNotice(credited) : ''}
-  ${uncollectable > 0 ? warningNotice(uncollected) : ''}
-  ${isInReview(order) ? reviewCard(order, isWriter) : ''}
+  return html`${hasHold(order, 'credited') && warningNotice(credited)}
+  ${uncollectable > 0 && warningNotice(uncollected)} ${isInReview(order) && reviewCard(order, isWriter)}
   ${holds.map((hold) => holdCard(shop, order, hold, isWriter))} ${confirmationCard(shop, order, isWriter)}
-  ${isReopenable && isWriter ? reopenCard(shop, order, isLimited) : ''}`
+  ${isReopenable && isWriter && reopenCard(shop, order, isLimited)}`
 }

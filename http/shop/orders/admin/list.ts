@@ -183,7 +183,7 @@ function filterForm(filter: FormValues, rates: readonly { readonly name: string 
   const methods = [...names].map((name) => [name, name || t('All')] as const)
   const isNarrowed =
     Boolean(from ?? to ?? shippingMethod) || (payment !== undefined && payment !== 'refund-due')
-  const more = html`<details class="more-filters" ${isNarrowed ? 'open' : ''}>
+  const more = html`<details class="more-filters" ${isNarrowed && 'open'}>
     <summary>${t('Filter and sort')}</summary>
     <div class="row">
       ${dateRange(filter)} ${select('payment', t('Payment'), payments, payment)}
@@ -291,9 +291,9 @@ function headActions({ shop, staff }: AdminVisit, filter: FormValues): Html {
     link(carrierPath, t('Carrier files')),
   ]
   return html`<div class="toolbar order-actions">
-    ${hasPermission(staff, 'shipments:write') ? shippingLinks : ''}
-    ${hasPermission(staff, 'finances:read') ? actionMenu(t('Export'), files) : ''}
-    ${canCreate ? link('/admin/orders/new', t('Create order')) : ''}
+    ${hasPermission(staff, 'shipments:write') && shippingLinks}
+    ${hasPermission(staff, 'finances:read') && actionMenu(t('Export'), files)}
+    ${canCreate && link('/admin/orders/new', t('Create order'))}
   </div>`
 }
 
@@ -391,7 +391,7 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
     shippingRates.some(({ pickup }) => pickup),
   )}
   ${filterForm(filter, shippingRates)}
-  ${everywhere === null ? '' : paragraph(textLink(everywhere, t('Search all orders')))} ${activeFilters}
+  ${everywhere !== null && paragraph(textLink(everywhere, t('Search all orders')))} ${activeFilters}
   ${await discountLink(visit, filter)} ${listHtml(visit, found, filter)}
   ${nextPageLink('/admin/orders', filter, found.next)}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())

@@ -84,7 +84,7 @@ function toView(message: string, isRefused: boolean, content: Content = '', orde
       />
       <p
         id="scan-status"
-        class="notice ${isRefused ? 'refused' : ''}"
+        class="notice ${isRefused && 'refused'}"
         role="alert"
         data-accepted="✓"
         data-complete="${t('All items are packed. Scan the slip again.')}"
@@ -182,7 +182,7 @@ async function submit(visit: AdminVisit): Promise<View | Response> {
     const found = await shop.node.orders.get(id)
     const isCurrent = typed['revision'] === formatRevision(shop, found.order)
     return {
-      ...(await orderView(visit, found, { typed: isCurrent ? packed : {}, optional: '' }, error)),
+      ...(await orderView(visit, found, { typed: isCurrent ? packed : {} }, error)),
       status: 400,
     }
   }
@@ -191,7 +191,7 @@ async function submit(visit: AdminVisit): Promise<View | Response> {
   if (failure === null) return seeOther(shop, `${packingPath}?done=${found.order.number}`)
   const { errors = {}, message = Object.values(errors)[0], status = 409 } = failure
   // If the order has changed, its lines may be others, so the packer starts again.
-  const state = { typed: status === 400 ? typed : {}, errors, optional: '' }
+  const state = { typed: status === 400 ? typed : {}, errors }
   return { ...(await orderView(visit, found, state, message)), status }
 }
 

@@ -179,14 +179,13 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
   const unknownPlace = t('Souk does not know this region or postal code. Check the address and the tax.')
   const none = finePrint(t('This order has no contact details, or they were erased.'))
   const card = html`${contact === undefined ? none : html`<address>${addressHtml(shop, order)}</address>`}
-  ${order.quote?.lacksTaxRate ? warningNotice(untaxed) : ''}
-  ${hasUnknownPlace ? warningNotice(unknownPlace) : ''}
-  ${hasZipOfOtherState(contact ?? {}) ? quietNotice(unusualZip) : ''}
-  ${email === undefined ? '' : paragraph(textLink(toMailtoUrl(email), formatEmail(email)))}
-  ${contact?.phone === undefined ? '' : paragraph(contact.phone)}
+  ${order.quote?.lacksTaxRate && warningNotice(untaxed)} ${hasUnknownPlace && warningNotice(unknownPlace)}
+  ${hasZipOfOtherState(contact ?? {}) && quietNotice(unusualZip)}
+  ${email !== undefined && paragraph(textLink(toMailtoUrl(email), formatEmail(email)))}
+  ${contact?.phone !== undefined && paragraph(contact.phone)}
   ${locale && html`<p>${t('Language')}: ${nameLanguage(locale)}</p>`} ${buyerHtml(shop, order)}
-  ${exemptionHtml(order)} ${note === undefined ? '' : quietNotice(note)} ${addressLink(staff, order)}
-  ${findErasure(order) === 'done' ? '' : paragraph(textLink(all, t('View this customer’s orders')))}`
+  ${exemptionHtml(order)} ${note !== undefined && quietNotice(note)} ${addressLink(staff, order)}
+  ${findErasure(order) !== 'done' && paragraph(textLink(all, t('View this customer’s orders')))}`
   return section(t('Customer'), card)
 }
 
@@ -204,7 +203,7 @@ function returnQuestion(first: { readonly number: string }, isLimited: boolean):
     <legend>${t('Does the customer keep the items of order {number}?', first)}</legend>
     ${answer('true', t('Yes. The exchange is undone.'))}
     ${answer('false', t('No. They stay credited, and you refund them there.'))}
-    ${isLimited ? checkable('checkbox', 'ignoreLimits', anyway, false) : ''}
+    ${isLimited && checkable('checkbox', 'ignoreLimits', anyway, false)}
   </fieldset>`
 }
 
@@ -300,7 +299,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
   ])
   const title = nameOrder(order)
   const typed = given ?? (context.req.query('ship') === 'in-stock' ? selectInStock(order) : {})
-  const state = { typed, errors, optional: '' }
+  const state = { typed, errors }
   const next = findNextStep(visit, shown)
   const steps = {
     shipment: await shipCard(visit, order, state, next === 'shipment'),
@@ -328,7 +327,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
       <div>
         <div class="first">
           ${holdCards(visit, order, 'ignoreLimits' in errors)} ${collectionCard(visit, order)}
-          ${next === null ? '' : steps[next]}
+          ${next !== null && steps[next]}
         </div>
         ${mainCards}
       </div>

@@ -54,7 +54,7 @@ function packingTable(shop: AppContext, { order, shipment }: Slip): Html {
     '☐',
   ])
   const heads = (['sheet.item', 'sheet.quantity', 'sheet.packed'] as const).map((name) => i18n.t(name))
-  return html`${method === undefined ? '' : html`<p>${i18n.t('sheet.shipping', { method })} ${original(method, name!)}</p>`}
+  return html`${method !== undefined && html`<p>${i18n.t('sheet.shipping', { method })} ${original(method, name!)}</p>`}
   ${table('list lines', heads, rows)}`
 }
 
@@ -75,9 +75,9 @@ function slipHtml(shop: AppContext, slip: Slip): Html {
       <p>${i18n.day(createdAt)}</p>
     </header>
     <address>${addressHtml(shop, order)}</address>
-    ${packingTable(shop, slip)} ${note === undefined ? '' : paragraph(i18n.t('sheet.note', { note }))}
-    ${orderFieldsHtml(shop, order)} ${collect === 0 ? '' : html`<p><strong>${due}</strong></p>`}
-    ${from === undefined ? '' : html`<footer>${from}</footer>`}
+    ${packingTable(shop, slip)} ${note !== undefined && paragraph(i18n.t('sheet.note', { note }))}
+    ${orderFieldsHtml(shop, order)} ${collect !== 0 && html`<p><strong>${due}</strong></p>`}
+    ${from !== undefined && html`<footer>${from}</footer>`}
   </article>`
 }
 
@@ -186,7 +186,7 @@ function pickListView(shop: AppContext, { items, orders, leftOut, isComplete }: 
       </h1>
       <p>${branding.admin.time(new Date(now()).toISOString())}</p>
     </header>
-    ${isComplete ? '' : quietNotice(incompleteText)} ${others === '' ? '' : quietNotice(leftOutText)}
+    ${isComplete ? '' : quietNotice(incompleteText)} ${others !== '' && quietNotice(leftOutText)}
     ${items.length === 0 ? t('Nothing to ship.') : tables}
   </article>`
   return printView(t('Pick list'), [], sheet)

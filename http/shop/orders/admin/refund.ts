@@ -110,7 +110,7 @@ export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
   const link = (query: string, label: string): Html =>
     buttonLink(`${refundHref(order)}${query}`, label, 'secondary outline')
   return html`${link('', nameAction(order))}
-  ${isPartiallyShipped(order) ? link('?unshipped=true', t('Cancel remaining items')) : ''}`
+  ${isPartiallyShipped(order) && link('?unshipped=true', t('Cancel remaining items'))}`
 }
 
 /**
@@ -123,7 +123,7 @@ export function unassignedNotice({ shop: { i18n }, staff }: AdminVisit, { order 
   const assignLink = textLink(`${refundHref(order)}?assign=true`, t('Say what it was for'))
   return html`<p class="muted">
     ${t('{amount} of the credits names no item.', { amount: i18n.money(amount, order.currency) })}
-    ${canChange(staff, 'credited') ? assignLink : ''}
+    ${canChange(staff, 'credited') && assignLink}
   </p>`
 }
 
@@ -197,8 +197,8 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
       <h2>${t('Items')} <small>${textLink(`${refundHref(order)}?all=true`, t('Select all'))}</small></h2>
       ${table('list amounts returns', heads, rows)}
       ${(hasShipment(order) ? restockChoice : restockCheckbox)(state.typed)}
-      ${isPartiallyShipped(order) ? flagBox(state.typed, 'isReturn', returnLabel) : ''}
-      ${unassigned > 0 ? flagBox(state.typed, 'alreadyCredited', assignment) : ''}
+      ${isPartiallyShipped(order) && flagBox(state.typed, 'isReturn', returnLabel)}
+      ${unassigned > 0 && flagBox(state.typed, 'alreadyCredited', assignment)}
     </section>
     ${untitledSection(amountFields(state, order))}`
 }
@@ -267,7 +267,7 @@ function methodHtml(shop: AppContext, order: OrderRecord, state: FormState, rout
   const format = (amount: number): string => shop.i18n.money(amount, order.currency)
   const isManual = money > 0 && (refundable === 0 || !isGatewayRefund(order, state.typed))
   const cards = cardSharesHtml(shop, order, giftCards, isManual ? money : 0)
-  if (isManual || money === 0) return html`${cards} ${isManual ? referenceField(state, 'refunded') : ''}`
+  if (isManual || money === 0) return html`${cards} ${isManual && referenceField(state, 'refunded')}`
   const rest = t('Send the other {amount} yourself, and then record it on the order.', {
     amount: format(money - refundable),
   })
@@ -275,7 +275,7 @@ function methodHtml(shop: AppContext, order: OrderRecord, state: FormState, rout
     '{provider} returns {amount} to the original payment method. This can’t be undone.',
     { provider, amount: format(Math.min(money, refundable)) },
   )
-  return html`<p>${gatewayRefund} ${money > refundable ? rest : ''}</p>
+  return html`<p>${gatewayRefund} ${money > refundable && rest}</p>
     ${cards}`
 }
 
@@ -316,7 +316,7 @@ function summaryHtml(
       : isAtGateway || route.money === 0
         ? msg('Refund {amount}')
         : msg('Record refund of {amount}')
-  const noRefund = html`<p>${t('No money is sent back.')} ${total === 0 ? '' : outcome} ${transfer}</p>`
+  const noRefund = html`<p>${t('No money is sent back.')} ${total !== 0 && outcome} ${transfer}</p>`
   const gifts = listDroppedGifts(order, change).map((title) =>
     warningNotice(t('The gift {title} will not ship.', { title })),
   )
@@ -342,7 +342,7 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
   const body = html`${back}
     <h1>${title}</h1>
     ${alert(failure.message ?? null)} ${packingNotice(shop, order)}
-    ${mustAwaitDispute(order, record) ? warningNotice(t(disputedAdvice)) : ''}
+    ${mustAwaitDispute(order, record) && warningNotice(t(disputedAdvice))}
     <form class="refund" method="post" action="${refundHref(order)}" autocomplete="off">
       ${hidden({ key: randomUUID(), revision: formatRevision(shop, order) })}
       <div class="columns">
@@ -355,7 +355,7 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
           hx-swap="outerMorph"
         >
           ${choicesHtml(shop, order, state)} ${manualField(order, typed, refundable)}
-          ${storeCredit ? untitledSection(flagBox(typed, 'isStoreCredit', describeStoreCredit(shop))) : ''}
+          ${storeCredit && untitledSection(flagBox(typed, 'isStoreCredit', describeStoreCredit(shop)))}
         </div>
         <section id="summary" class="box">
           <h2>${t('Summary')}</h2>

@@ -22,10 +22,7 @@ export function restockChoice(typed: FormValues): Html {
     ['true', t('They are here. Restock them now')],
     ['false', t('Don’t wait, and don’t restock')],
   ] as const
-  return field(
-    { typed, optional: '' },
-    { name: 'restock', label: t('Shipped items'), choices, isOptional: true },
-  )
+  return field({ typed }, { name: 'restock', label: t('Shipped items'), choices, isOptional: true })
 }
 
 /** Reads the answer to `restockChoice`. Returns undefined if the items are still to come back. */
@@ -50,7 +47,7 @@ export function returnCards({ shop, staff }: AdminVisit, order: OrderRecord): Ht
     const rows = lines.map(({ line, quantity }) => {
       const { title, sku } = order.lines[line]!
       const name = `returned-${line}`
-      const state = { typed: { [name]: String(quantity) }, optional: '' }
+      const state = { typed: { [name]: String(quantity) } }
       return [withDetail(title, sku), unitsInput(state, name, title, quantity)]
     })
     const items = table('list lines returns', [], rows)

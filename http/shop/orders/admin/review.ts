@@ -47,7 +47,7 @@ export function reviewNotice(review: Review | null): Html | '' {
     count: review.orders,
   })
   return html`<p class="notice warning">
-    ${t('This shop was restored or recovered.')} ${review.orders === 0 ? '' : waiting}
+    ${t('This shop was restored or recovered.')} ${review.orders !== 0 && waiting}
     ${textLink(reviewPath, review.orders === 0 ? t('Finish the review') : t('Review orders'))}
   </p>`
 }
@@ -103,12 +103,12 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
       <li>${recordMissing}</li>
       <li>${checkMailbox}</li>
       <li>${repeatChanges}</li>
-      ${findTender(shop) ? html`<li>${correctCards}</li>` : ''}
+      ${findTender(shop) && html`<li>${correctCards}</li>`}
       <li>${t('Release the orders. Finish the review when nothing is left to record.')}</li>
     </ol>
     <form method="post" class="selectable" action="${reviewPath}">
       ${noImplicitSubmit} ${ordersHtml(shop, page)}
-      ${hasPermission(staff, 'orders:write') ? releaseButtons(review) : ''}
+      ${hasPermission(staff, 'orders:write') && releaseButtons(review)}
     </form>`
 }
 

@@ -102,7 +102,7 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
       itemsHtml(order),
       html`<input
           name="tracking.${id}"
-          value="${form[`tracking.${id}`] ?? ''}"
+          value="${form[`tracking.${id}`]}"
           autocomplete="off"
           aria-label="${t('Tracking number for {order}', { order: formatOrderNumber(order) })}"
           placeholder="${t('Tracking number')}"

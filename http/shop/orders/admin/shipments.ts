@@ -292,7 +292,7 @@ function shipmentForms(
   const isTyped = failed.typed['status'] === 'shipped' && failed.typed['shipment'] === String(shipment.number)
   const { carrier = '', url = '' } = shipment
   const stored = { carrier, url, tracking: listTrackingNumbers(shipment).join(', ') }
-  const fields = trackingFields(isTyped ? failed : { typed: stored, optional: '' })
+  const fields = trackingFields(isTyped ? failed : { typed: stored })
   const correction = stepForm(shop, order, 'shipped', number, fields, secondaryButton(t('Save')))
   const cancellationEffect = t(
     'Its items are then to ship again. The customer gets no email, and the invoice stays. This can’t be undone.',
@@ -318,7 +318,7 @@ function shipmentForms(
   const hasTracking = !isPickup(order) && isSale(order.status) && !isErased
   const plan = planShipment({ to: 'shipment-cancelled', shipmentNumber: shipment.number }, order)
   return html`${shipment.overshipped && restocking}
-  ${hasTracking ? disclosure(t('Edit tracking'), correction, isTyped) : ''}
+  ${hasTracking && disclosure(t('Edit tracking'), correction, isTyped)}
   ${'problem' in plan || shipment.lines.length === 0 ? '' : disclosure(t('Cancel shipment'), cancellation)}`
 }
 
@@ -348,7 +348,7 @@ export function shipmentCards(
         <small>${slip}</small>
       </h2>
       ${trackingHtml(shipment)} ${itemList(items, 'plain-list')}
-      ${isEditable ? shipmentForms(visit, order, shipment, failed, isErased) : ''}
+      ${isEditable && shipmentForms(visit, order, shipment, failed, isErased)}
     </section>`
   })
   return html`${cards} ${carrierList()}`

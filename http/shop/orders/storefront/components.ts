@@ -415,7 +415,7 @@ export function orderContact(i18n: I18n, order: OrderRecord): Html {
   const recipient = html`${addresses} ${vatId && vatIdWarning(i18n, vatId)}
     <p>${contacts.join(' · ')}</p>`
   return html`${contact && recipient}
-  ${note === undefined ? '' : html`<p class="note">${i18n.t('order.note', { note })}</p>`}`
+  ${note !== undefined && html`<p class="note">${i18n.t('order.note', { note })}</p>`}`
 }
 
 /** Renders the heading of an order's page, with its status. */

@@ -164,7 +164,7 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
     isOpen(order) && !isInReview(order) && !hasShipment(order) && !hasHold(order, 'cancellation-requested')
   return html`${toolbar(order.number !== null && !isNew ? again : '', canCancel ? cancelForm(i18n, order) : '')}
     <p class="toolbar no-print">
-      ${isNew ? textLink('/', i18n.t('cart.look')) : ''} ${textLink('/orders', i18n.t('order.all'))}
+      ${isNew && textLink('/', i18n.t('cart.look'))} ${textLink('/orders', i18n.t('order.all'))}
     </p>`
 }
 
@@ -262,7 +262,7 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
       <div class="order-contents">${orderContents(shop, order)}</div>
       <div>
         ${orderContact(i18n, order)}${orderFieldsHtml(shop, order)}
-        ${owner && !order.isMatchedByEmail ? await saveAddressLink(shop, owner, order) : ''} ${documents}
+        ${owner && !order.isMatchedByEmail && (await saveAddressLink(shop, owner, order))} ${documents}
         ${isNew ? '' : orderHistory(i18n, order)} ${blocks} ${actions}
       </div>
     </section>`

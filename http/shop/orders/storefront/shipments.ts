@@ -17,12 +17,12 @@ function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
   const { carrier } = shipment
   const numbers = listTrackingLinks(shipment).map(({ number, url }, index) => {
     const linked = url === null ? number : html`<a href="${url}" rel="noopener">${number}</a>`
-    return html`${index > 0 ? ', ' : ''}${linked}`
+    return html`${index > 0 && ', '}${linked}`
   })
   if (carrier === undefined && numbers.length === 0) return ''
   return html`<p class="shipment">
-    ${carrier === undefined ? '' : i18n.t('shipment.carrier', { carrier })}
-    ${numbers.length === 0 ? '' : i18n.write('shipment.tracking', { number: html`${numbers}` })}
+    ${carrier !== undefined && i18n.t('shipment.carrier', { carrier })}
+    ${numbers.length > 0 && i18n.write('shipment.tracking', { number: html`${numbers}` })}
   </p>`
 }
 
@@ -52,6 +52,6 @@ export function shipmentsHtml(shop: AppContext, order: OrderRecord): Html | '' {
       trackingHtml(i18n, shipment),
     ),
   )
-  return html`${sent} ${rest.length === 0 ? '' : part(i18n.t('shipment.rest'), rest)}
+  return html`${sent} ${rest.length > 0 && part(i18n.t('shipment.rest'), rest)}
     <h2>${i18n.t('checkout.summary')}</h2>`
 }

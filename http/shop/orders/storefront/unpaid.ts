@@ -49,7 +49,7 @@ function noticeHtml(shop: AppContext, order: OrderRecord, { page }: Situation, i
   }
   const isOnline = node.payments.getMethod(order) === 'online'
   return html`<div class="notice unpaid-order">
-    <p>${i18n.write('order.unpaid', values)} ${isHolding ? i18n.t('order.unpaidHolds') : ''}</p>
+    <p>${i18n.write('order.unpaid', values)} ${isHolding && i18n.t('order.unpaidHolds')}</p>
     <div class="toolbar">
       ${buttonLink(`${path}${isOnline ? '/pay' : ''}`, i18n.t(isOnline ? 'pay.now' : 'checkout.orderedLink'))}
       <details class="confirm">
@@ -60,7 +60,7 @@ function noticeHtml(shop: AppContext, order: OrderRecord, { page }: Situation, i
         </button>
       </details>
     </div>
-    ${isOnline && listOtherMethods(shop, order).length > 0 ? paragraph(textLink(path, i18n.t('pay.otherMethod'))) : ''}
+    ${isOnline && listOtherMethods(shop, order).length > 0 && paragraph(textLink(path, i18n.t('pay.otherMethod')))}
   </div>`
 }
 

@@ -72,7 +72,7 @@ const listNames = (nodes: readonly { node: string }[]): string =>
 function problemHtml(title: string, remedy: string, detail = ''): Html {
   return html`<li>
     ${textLink('/admin/payments#gateways', title)}. ${remedy}
-    ${detail === '' ? '' : html`<br /><small>${detail}</small>`}
+    ${detail !== '' && html`<br /><small>${detail}</small>`}
   </li>`
 }
 
@@ -217,7 +217,7 @@ function gatewayHtml(shop: AppContext, connections: readonly NodeConnection[]): 
     <p>${events?.map((name) => html`<small>${name}</small><br />`)}</p>
   </details>`
   return html`<h3>${provider}</h3>
-    ${nodesTable(shop, connections)} ${events === undefined ? '' : webhook}`
+    ${nodesTable(shop, connections)} ${events && webhook}`
 }
 
 /**
@@ -240,7 +240,7 @@ export async function gatewaySections(shop: AppContext): Promise<Html> {
     ${problems}
   </ul>`
   return html`<div id="gateways">
-    ${problems.length === 0 ? '' : list} ${connected.map((group) => gatewayHtml(shop, group))}
+    ${problems.length > 0 && list} ${connected.map((group) => gatewayHtml(shop, group))}
     ${lacking.map(([, text]) => paragraph(tHtml(text)))}
   </div>`
 }

@@ -168,7 +168,7 @@ export const paymentPages = editPages({
     shop.node.payments.configure(preparePaymentSettings(methods), revision),
   layout: async ({ bankTransfer, onDelivery }, visit) => ({
     title: t('Payments'),
-    intro: html`${visit.shop.node.payments.listMethods().length === 0 ? noMethodWarning() : ''}
+    intro: html`${visit.shop.node.payments.listMethods().length === 0 && noMethodWarning()}
       ${accountWarning(visit.shop)}
       <div class="settings-form">${await providerSection(visit)}</div>`,
     fields: [

@@ -172,7 +172,7 @@ export function gatewayCard({ shop }: AdminVisit, { order, paymentRecord: record
     !node.gateways.get(findSession(record, payment)!.gateway)
   const item = (label: string, amount: number, detail: Html | string): Html =>
     html`<li>
-      <span>${label} ${detail === '' ? '' : html`<br /><small>${detail}</small>`}</span>
+      <span>${label} ${detail !== '' && html`<br /><small>${detail}</small>`}</span>
       <span class="number">${i18n.money(amount, order.currency)}</span>
     </li>`
   const sessions = record.sessions.flatMap((session) => {
@@ -204,7 +204,7 @@ export function gatewayCard({ shop }: AdminVisit, { order, paymentRecord: record
   const card = html`<ol class="history ledger">
       ${[...sessions, ...refunds, ...disputes].toReversed()}
     </ol>
-    ${record.refunds.some((refund) => canWithdraw(refund, order, isRemoved(refund))) ? withdrawal : ''}`
+    ${record.refunds.some((refund) => canWithdraw(refund, order, isRemoved(refund))) && withdrawal}`
   const shown = record.sessions.filter(({ status }) => status !== 'expired')
   return section(unique(shown.map(({ provider }) => provider)).join(', '), card)
 }

@@ -46,7 +46,7 @@ function regionField(form: FormState, name: string): Html {
   const select = field(form, { name, label: regionLabel(country), choices, isOptional: true })
   return html`<div id="regions">
     ${datalist('time-zones', zones)}
-    ${choices.length > 1 || form.errors?.[name] ? [hidden({ regionCountry: country }), select] : ''}
+    ${(choices.length > 1 || form.errors?.[name]) && [hidden({ regionCountry: country }), select]}
   </div>`
 }
 

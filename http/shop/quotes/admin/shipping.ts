@@ -117,7 +117,7 @@ function orderHtml(rates: readonly ShippingRate[]): Html | '' {
   const item = (name: string, index: number): Html =>
     html`<li>
       <form class="row spread" method="post" action="${path}/order">
-        <span>${name}</span> ${hidden({ name, before: names[index - 1] })} ${index === 0 ? '' : moveUp(name)}
+        <span>${name}</span> ${hidden({ name, before: names[index - 1] })} ${index !== 0 && moveUp(name)}
       </form>
     </li>`
   const list = html`<ol class="method-order">
@@ -152,7 +152,7 @@ function listView({ shop }: AdminVisit, message: Content): View {
         )
       : t('Only countries with a rate are offered. Shoppers choose among the methods that cover their order.')
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
-    ${warningsHtml(findShippingWarnings(shop, settings))} ${zones.size === 0 ? '' : taxGapsNotice(shop)}
+    ${warningsHtml(findShippingWarnings(shop, settings))} ${zones.size > 0 && taxGapsNotice(shop)}
     <header class="page-head">
       ${introText(intro)}
       <div class="toolbar needs-write">${buttonLink(`${path}/new`, t('shipping|Add rate'))}</div>

@@ -122,7 +122,7 @@ function gapsHtml(shop: AppContext, settings: CheckoutSettings): Html | '' {
   return html`<div class="notice warning tax-gaps">
     <p>${t('You sell to places whose tax you have not set.')} ${note}</p>
     <ul>
-      ${isEuOpen ? question : ''} ${sortCountries(countries).map(item)}
+      ${isEuOpen && question} ${sortCountries(countries).map(item)}
     </ul>
   </div>`
 }
@@ -236,10 +236,10 @@ function countryView(visit: AdminVisit, message: Content): View {
   const title = t('Tax: {country}', { country: nameCountry(country) })
   const body = html`${breadcrumb(path, t('settings|Tax'))}
   ${pageHead(title, addLink(`${listPath}/new`, t('tax|Add rate')))} ${message}
-  ${all.length + imported.length > 20 || q !== '' ? search : ''}
+  ${(all.length + imported.length > 20 || q !== '') && search}
   ${untitledSection(ratesTable(rows, imported.length > 0 ? t('No rates of your own found.') : t('No rates found.')))}
   ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}
-  ${imported.length > 0 ? importedHtml(shop, imported) : ''}`
+  ${imported.length > 0 && importedHtml(shop, imported)}`
   return settingsView(title, body)
 }
 

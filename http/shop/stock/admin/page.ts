@@ -65,7 +65,7 @@ function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Ht
     <small class="muted">${t('Quantities exclude units that are already ordered.')}</small>
   </div>`
   return html`<form method="post" action="${formatHref(visit)}" class="stock-form" autocomplete="off">
-    ${hidden({ key })} ${stockTable(rows, { canWrite })} ${canWrite ? actions : ''}
+    ${hidden({ key })} ${stockTable(rows, { canWrite })} ${canWrite && actions}
   </form>`
 }
 
@@ -92,14 +92,14 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
     ${buttonLink('/admin/import', t('verb|Import'), 'needs-write secondary outline')}
     <span>${tHtml('Export <a>CSV</a>', { a: linkTo('/admin/export?format=csv') })}</span>
   </div>`
-  const body = html`${product === null ? '' : breadcrumb(productHref(product.handle), product.title)}
-    ${pageHead(html`${t('Stock')} ${product === null ? '' : smallText(product.title)}`, hasRoute(visit.shop, '/admin/import') ? toolbar : '')}
+  const body = html`${product && breadcrumb(productHref(product.handle), product.title)}
+    ${pageHead(html`${t('Stock')} ${product && smallText(product.title)}`, hasRoute(visit.shop, '/admin/import') ? toolbar : '')}
     ${message} ${filterTabs(t('Stock'), path, filter, 'state', states)}
     ${searchForm(path, t('Find variants'), [hidden({ state }), search])}
     ${rows.length === 0 ? emptyState(emptyText) : formHtml(visit, rows, key)}
     <p>
       ${nextPageLink(path, filter, next)}
-      ${cursor === undefined ? '' : textLink(`${path}${toQueryString(filter)}`, t('First page'))}
+      ${cursor !== undefined && textLink(`${path}${toQueryString(filter)}`, t('First page'))}
     </p>`
   return { title: t('Stock'), body, scripts: [stockScript] }
 }

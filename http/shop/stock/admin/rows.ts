@@ -185,7 +185,7 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
         name="${prefix}${name}.${at}"
         value="on"
         aria-label="${label}: ${title}"
-        ${isChecked ? 'checked' : ''}
+        ${isChecked && 'checked'}
         ${disabled}
       /><span aria-hidden="true">${label}</span></label
     >`
@@ -194,7 +194,7 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
   return html`<tr>
     <th scope="row">
       ${options.name?.(row) ?? productLink(handle, title)}
-      ${showsStatus ? badge(formatProductStatus(status)) : ''} ${stockBadge(level)}
+      ${showsStatus && badge(formatProductStatus(status))} ${stockBadge(level)}
       <small>${sku}</small>
       ${fieldError(`error-${at}`, row.error)}
     </th>
@@ -208,7 +208,7 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
         placeholder="${t('Not tracked')}"
         aria-label="${t('Quantity')}: ${title}"
         ${invalid}
-        ${hasFocus ? 'autofocus' : ''}
+        ${hasFocus && 'autofocus'}
         ${disabled}
       />
     </td>

@@ -30,9 +30,8 @@ function totalHtml(levels: readonly (StockLevel | null)[]): Html {
   if (soldOutCount === levels.length) return html`${stockBadge(tracked[0]!)}`
   const count = sumBy(tracked, ({ quantity }) => Math.max(quantity, 0))
   const soldOut = t('{count, plural, one {# variant} other {# variants}} sold out', { count: soldOutCount })
-  return html`${t('{count, number} in stock', { count })}
-  ${levels.length === 1 ? stockBadge(tracked[0]!) : ''}
-  ${soldOutCount === 0 ? '' : html`<small class="error">${soldOut}</small>`}`
+  return html`${t('{count, number} in stock', { count })} ${levels.length === 1 && stockBadge(tracked[0]!)}
+  ${soldOutCount !== 0 && html`<small class="error">${soldOut}</small>`}`
 }
 
 /**

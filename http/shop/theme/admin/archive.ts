@@ -17,7 +17,7 @@ import { editorView, nameParts, notices, warningList } from './frame.ts'
 const path = '/admin/theme/file'
 
 function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '', notices)): View {
-  const form = { typed: {}, optional: '' }
+  const form = { typed: {} }
   const offersSnippets = hasPermission(visit.staff, 'system') && archivedSnippets.list(visit.shop).length > 0
   const snippets = checkbox(
     form,
@@ -43,7 +43,7 @@ function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '',
     section(
       t('Import theme'),
       html`<form method="post" action="${path}" enctype="multipart/form-data">
-        ${file} ${offersSnippets ? snippets : ''} ${toolbar(submitButton(t('Import into draft')))}
+        ${file} ${offersSnippets && snippets} ${toolbar(submitButton(t('Import into draft')))}
       </form>`,
       t('It replaces these parts of your draft. Shoppers see nothing of it until you publish.'),
     ),

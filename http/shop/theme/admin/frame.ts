@@ -97,7 +97,7 @@ export function pageLinks({ shop }: AdminVisit, current: string): Html {
     ...shop.node.content.pages.map(({ name, title }) => ({ title, href: toSectionsPath(name) })),
   ].map(
     ({ title, href }) =>
-      html`<a href="${href}" ${href === current ? html`aria-current="page"` : ''}>${title}</a>`,
+      html`<a href="${href}" ${href === current && html`aria-current="page"`}>${title}</a>`,
   )
   return html`<nav class="chips page-links" aria-label="${t('Pages')}">${links}</nav>`
 }
@@ -151,7 +151,7 @@ function preview(path: string): Html {
         type="radio"
         name="device"
         value="${value}"
-        ${value === 'desktop' ? 'checked' : ''}
+        ${value === 'desktop' && 'checked'}
       />${label}</label
     >`
   return html`<aside class="theme-preview" aria-label="${t('Preview')}">

@@ -169,7 +169,7 @@ function renderTree({ typed, errors = {} }: FormState, name: string, { itemsMax,
           type="checkbox"
           value="on"
           name="${name}.sub.${index}"
-          ${typed[`${name}.sub.${index}`] ? 'checked' : ''}
+          ${typed[`${name}.sub.${index}`] && 'checked'}
         />${sublabel}</label
       >
       ${rowButtons()} ${fieldError(errorId, error)}

@@ -80,13 +80,13 @@ function contentPage({ shop, params }: SharedVisit): View {
   const sections = getSections(shop.branding.theme, name)
   const [hero, rest] = splitHero(sections)
   const own = html`<section class="content-page">
-    ${hero === null ? html`<h1>${title}</h1>` : ''} ${safeDescription(text)}
+    ${hero === null && html`<h1>${title}</h1>`} ${safeDescription(text)}
   </section>`
   const top = hero && heroSection(shop, { ...hero, heading: hero.heading || title }, true)
   const path = contentPageHref(page)
   return {
     title,
-    body: html`${top}${hero === null || text !== '' ? own : ''}${[...renderSections(shop, rest).values()]}`,
+    body: html`${top}${(hero === null || text !== '') && own}${[...renderSections(shop, rest).values()]}`,
     canonical: path,
     menuPath: path,
     description: plainText(text || (hero?.text ?? '')),

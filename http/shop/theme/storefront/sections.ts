@@ -30,7 +30,7 @@ function words(
   const isLinked = button !== null && !isDeadLink(shop, button.href)
   return html`<div class="section-content breakable">
     ${title} ${text && html`<div class="description">${safeDescription(text)}</div>`}
-    ${isLinked ? html`<a role="button" href="${button.href}">${button.label}</a>` : ''}
+    ${isLinked && html`<a role="button" href="${button.href}">${button.label}</a>`}
   </div>`
 }
 

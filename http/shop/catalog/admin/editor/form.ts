@@ -47,7 +47,7 @@ function seoSection(form: Section, handle: Handle | null): Html {
     <h2>${t('Search engine listing')}</h2>
     <div class="search-result">
       <small class="truncated"
-        >${form.shop.publicUrl ?? ''}/products/<span data-shows="handle">${slug}</span></small
+        >${form.shop.publicUrl}/products/<span data-shows="handle">${slug}</span></small
       >
       <strong class="truncated" data-shows="title">${seoTitle || title}</strong>
       <span data-shows="description">${seoDescription || plainText(description)}</span>
@@ -72,7 +72,7 @@ function organizationSection(form: Section): Html {
   const categories = form.shop.node.search.categories().map(({ name }) => name)
   return html`<section class="box">
     ${text(form, 'status', t('Status'), { choices: statuses })}
-    ${offersGiftCards ? text(form, 'isGiftCard', t('Kind'), { choices: kinds }) : ''}
+    ${offersGiftCards && text(form, 'isGiftCard', t('Kind'), { choices: kinds })}
     ${text(form, 'category', t('Category'), { lengthMax: 255, suggestions: categories })}
     ${text(form, 'vendor', t('Vendor'), { lengthMax: 255 })}
     ${text(form, 'tags', t('Tags, separated by commas'))}

@@ -43,7 +43,7 @@ export function draftField(
   more: Partial<Field> = {},
 ): Html {
   const spec = { name, label, isOptional: true, errorId: `error-${name.replaceAll('.', '-')}`, ...more }
-  return field({ typed: { [name]: value }, errors, optional: '' }, spec)
+  return field({ typed: { [name]: value }, errors }, spec)
 }
 
 /**

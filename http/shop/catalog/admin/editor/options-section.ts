@@ -52,7 +52,7 @@ function optionHtml(section: Section, option: OptionDraft, column: number): Html
     ${draftField(errors, `option.${column}`, t('Option name'), name, example(nameExample))}
     ${draftField(errors, `values.${column}`, valuesLabel, added, example(valuesExample))}
     <div class="option-tools">${isSpare ? '' : buttons}</div>
-    ${values.length === 0 ? '' : valuesHtml(section, option, column)}
+    ${values.length > 0 && valuesHtml(section, option, column)}
   </fieldset>`
 }
 
@@ -68,7 +68,7 @@ export function optionsSection(section: Section): Html {
   return html`<section class="box" id="options">
     <h2>${t('Options')}</h2>
     ${finePrint(help)} ${options.map((option, column) => optionHtml(section, option, column))}
-    ${options.length < optionsMax ? another : ''}
+    ${options.length < optionsMax && another}
     <div class="buttons toolbar">
       ${stepButton(`${section.action}#variants`, 'update', t('Update variants'))}
     </div>

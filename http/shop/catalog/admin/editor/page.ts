@@ -121,14 +121,14 @@ async function editView(visit: AdminVisit, product: Product, state: FormState, i
       <h1>${title} ${badge(formatProductStatus(status), status)}</h1>
       <div class="toolbar">
         <span
-          >${status === 'active' ? link : ''}
+          >${status === 'active' && link}
           <small>${tHtml('updated {time}', { time: relativeTime(shop, updatedAt) })}</small></span
         >
         ${buttonLink(duplicateHref, t('Duplicate'), 'needs-write secondary outline')}
         ${await deleteForm(shop, product)}
       </div>
     </header>
-    ${isSaved ? notice(t('Saved.')) : ''} ${alert(state.message ?? null)}
+    ${isSaved && notice(t('Saved.'))} ${alert(state.message ?? null)}
     ${productForm(shop, handle, state, sections)} ${history}`
   return { title, body, scripts, status: state.status ?? 200 }
 }

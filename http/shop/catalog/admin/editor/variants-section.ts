@@ -252,7 +252,7 @@ function rowHtml(list: List, row: Row): Html {
       ${productImage(variant.image, '', 'thumbnail')}<strong>${name}</strong>
     </div>
     ${main} ${stockField(list, row)}
-    <details ${needsDetails(list, row) ? 'open' : ''}>
+    <details ${needsDetails(list, row) && 'open'}>
       <summary aria-label="${t('More about {name}', { name })}">${t('More')}</summary>
       ${details}
     </details>
@@ -290,7 +290,7 @@ function toolsHtml({ draft, errors, action, matchesCount, imageChoices, taxClass
       : t('Edit all {count, plural, one {# matching variant} other {# matching variants}}', {
           count: matchesCount,
         })
-  return html`${draft.variants.length > unfilteredMax || draft.filter !== '' ? finder : ''}
+  return html`${(draft.variants.length > unfilteredMax || draft.filter !== '') && finder}
   ${disclosure(summary, tools, price !== '' || image !== keepImage || taxClass !== '')}`
 }
 
@@ -327,18 +327,18 @@ export function variantsSection(section: Section): Html {
     count: missingCount,
   })
   const buttons = html`<div class="buttons toolbar">
-    ${count < variantsMax ? stepButton(target, 'add', t('Add variant')) : ''}
-    ${missingCount === 0 ? '' : stepButton(target, 'fill', fillLabel)}
+    ${count < variantsMax && stepButton(target, 'add', t('Add variant'))}
+    ${missingCount !== 0 && stepButton(target, 'fill', fillLabel)}
   </div>`
   const heading = isSimple
     ? t('Price and details')
     : html`${t('Variants')} <small>${count.toLocaleString(getAdminLanguage())}</small>`
   return html`<section class="box" id="variants">
     <h2>${heading}</h2>
-    ${summary === '' ? '' : notice(`${summary} ${t('Not saved yet: review the variants, then save.')}`)}
-    ${fieldError('error-variants', errors['variants'])} ${count > 1 ? toolsHtml(list) : ''}
+    ${summary !== '' && notice(`${summary} ${t('Not saved yet: review the variants, then save.')}`)}
+    ${fieldError('error-variants', errors['variants'])} ${count > 1 && toolsHtml(list)}
     <div class="variant-rows">${rows.map((row) => rowHtml(list, row))}</div>
-    ${rows.length === 0 ? emptyState(t('No variants found.')) : ''} ${pagerHtml(section)}
+    ${rows.length === 0 && emptyState(t('No variants found.'))} ${pagerHtml(section)}
     ${isSimple ? '' : buttons}
   </section>`
 }

@@ -1,13 +1,17 @@
 /**
  * Every list in a request has a size, which is checked before its items. `parseJson` bounds the maps, and
- * `parseInput` the number of problems.
+ * `parseInput` the number of problems. A form has at most `formFieldsMax` fields, so its only other lists are
+ * texts that a parser splits.
  */
 
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { productLine } from '#features/imports/read.ts'
-import { jsonFieldsMax } from '#http/core/limits.ts'
+import { formFieldsMax, jsonFieldsMax } from '#http/core/limits.ts'
 import { getItemsMax } from '#http/core/routes/parse-input.ts'
+import { readMetadata } from '#http/shop/catalog/admin/editor/metadata.ts'
+import { splitValues } from '#http/shop/catalog/admin/editor/option-edits.ts'
+import { parseSynonyms } from '#http/shop/search/admin.ts'
 import { featureParts } from '#server/features.ts'
 
 /** The most values that Zod may check in one piece. Each may be a problem, which takes microseconds. */
@@ -78,4 +82,12 @@ test('the checks find a list without a size, a size that follows a refinement, a
   expect(listUnbounded(schema, '')).toEqual(['.open.inner', '.late'])
   const nested = z.array(list.max(200)).max(200)
   expect(listTooLarge(z.object({ nested, either: nested.or(z.null()) }), '')).toEqual(['.either'])
+})
+
+test('the lists in the texts of large forms are not read beyond their limits', () => {
+  const items = Array.from({ length: formFieldsMax + 1 }, (_, at) => `item${at}`)
+  const toLines = (end: string): string => `${items.join(`${end}\n`)}${end}\nmalformed`
+  expect(parseSynonyms(toLines(' = other'))).toMatch(/more than .* lines/)
+  expect(readMetadata(toLines(': value'))).toMatch(/at most .* keys/)
+  expect(splitValues(items.join('|'), 'en')).toHaveLength(formFieldsMax)
 })

@@ -31,11 +31,10 @@ export function parseSynonyms(text: string): string[][] | string {
       return t('Line {number} has more than {max} words.', { number, max: synonymsPerGroupMax })
     if (words.some((word) => word.length > synonymLengthMax))
       return t('Line {number} has a word with more than {max} characters.', { number, max: synonymLengthMax })
-    groups.push(words)
+    if (groups.push(words) > synonymGroupsMax)
+      return t('There are more than {max} lines.', { max: synonymGroupsMax })
   }
-  return groups.length > synonymGroupsMax
-    ? t('There are more than {max} lines.', { max: synonymGroupsMax })
-    : groups
+  return groups
 }
 
 const path = '/admin/synonyms'

@@ -40,7 +40,7 @@ export function readMetadata(typed: string, before: Metadata = {}): MetadataPatc
     const [, key, value = ''] = /^("(?:[^"\\]|\\.)*"|[^:]*):(.*)$/s.exec(line.trim()) ?? []
     if (key === undefined) return t('Line {line} needs a colon, as in “erp_id: 4711”.', { line: index + 1 })
     if (entries.has(unquote(key))) return t('Line {line} repeats a key.', { line: index + 1 })
-    entries.set(unquote(key), unquote(value))
+    if (entries.set(unquote(key), unquote(value)).size > metadataKeysMax) break
   }
   const { data } = metadataPatchSchema.safeParse(Object.fromEntries(entries))
   if (data !== undefined && entries.size <= metadataKeysMax)

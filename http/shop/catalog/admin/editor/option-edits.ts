@@ -3,6 +3,7 @@
  * Existing variants keep their ids.
  */
 
+import { formFieldsMax } from '#http/core/limits.ts'
 import { type Errors, hasErrors } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { getSeparators } from '#http/core/ui/i18n/price.ts'
@@ -49,10 +50,10 @@ function findSeparator(text: string, locale: string): string | RegExp {
 
 /**
  * Splits a list of option values on `|` if it has one, and otherwise on the commas that are not part of a
- * number.
+ * number. It stops after `formFieldsMax` values, because far fewer are already refused.
  */
 export function splitValues(text: string, locale: string): string[] {
-  const values = text.split(findSeparator(text, locale)).map((value) => value.trim())
+  const values = text.split(findSeparator(text, locale), formFieldsMax).map((value) => value.trim())
   return unique(values).filter((value) => value !== '')
 }
 

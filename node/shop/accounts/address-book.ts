@@ -17,33 +17,30 @@ const addressesQuery = query('addresses', {
  * The saved addresses of accounts, stored on voters. Every method can throw `no-primary` or
  * `outcome-unknown`.
  */
-export class AddressBook {
-  readonly #context: AccountContext
+export function createAddressBook({ log, shop }: AccountContext) {
+  const { addresses } = shop
+  log.handleQuery(addressesQuery, ({ user }) => addresses.addresses(user))
 
-  constructor(context: AccountContext) {
-    this.#context = context
-    const { addresses } = context.shop
-    context.log.handleQuery(addressesQuery, ({ user }) => addresses.addresses(user))
-  }
+  return {
+    /** Returns the user's addresses; none for a guest. */
+    async list(user: UserId): Promise<SavedAddress[]> {
+      return isGuest(user) ? [] : await log.query(addressesQuery, { user })
+    },
 
-  /** Returns the user's addresses; none for a guest. */
-  async list(user: UserId): Promise<SavedAddress[]> {
-    return isGuest(user) ? [] : await this.#context.log.query(addressesQuery, { user })
-  }
+    /**
+     * Inserts or replaces an address by id.
+     * @throws `not-found` for a guest, `conflict` beyond `addressesMax`
+     */
+    async save(user: UserId, address: SavedAddress): Promise<void> {
+      const parsed = savedAddressSchema.safeParse(address)
+      // Validate before proposing: voters can't apply a log entry that does not parse.
+      if (!parsed.success) throw invalidRequest('not a valid address')
+      await log.submit(saveAddress, { user, address: parsed.data })
+    },
 
-  /**
-   * Inserts or replaces an address by id.
-   * @throws `not-found` for a guest, `conflict` beyond `addressesMax`
-   */
-  async save(user: UserId, address: SavedAddress): Promise<void> {
-    const parsed = savedAddressSchema.safeParse(address)
-    // Validate before proposing: voters can't apply a log entry that does not parse.
-    if (!parsed.success) throw invalidRequest('not a valid address')
-    await this.#context.log.submit(saveAddress, { user, address: parsed.data })
-  }
-
-  /** Deletes an address. Idempotent. */
-  async delete(user: UserId, id: string): Promise<void> {
-    await this.#context.log.submit(deleteAddress, { user, id })
+    /** Deletes an address. Idempotent. */
+    async delete(user: UserId, id: string): Promise<void> {
+      await log.submit(deleteAddress, { user, id })
+    },
   }
 }

@@ -6,7 +6,7 @@ import { addressSchema } from '#util/postal-address.ts'
 import { accountEventTypes, accountRecordSchema } from './account.ts'
 import { AccountTable } from './accounts-table.ts'
 import { UserService } from './accounts.ts'
-import { AddressBook } from './address-book.ts'
+import { createAddressBook } from './address-book.ts'
 import { AddressTable } from './addresses-table.ts'
 import { accountCommands } from './commands.ts'
 import { EmailChangeTable } from './email-changes-table.ts'
@@ -153,5 +153,5 @@ export const accountsModule = defineModule({
   erasedIndex: ({ accounts }) => accounts.erasedIndex(),
   eraseUser: ({ emailChanges }, user) => emailChanges.deleteAll(user),
   eraseLocalUser: ({ revocations }, user) => revocations.erase(user),
-  create: (core, { carts }) => ({ users: new UserService(core, carts), addresses: new AddressBook(core) }),
+  create: (core, { carts }) => ({ users: new UserService(core, carts), addresses: createAddressBook(core) }),
 })

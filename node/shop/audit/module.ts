@@ -48,38 +48,33 @@ const indexEntries = command('audit.index', {
 })
 
 /** Reads the audit log, and records actions that have no command of their own. */
-class AuditService {
-  readonly #core: Core<AuditRows>
+function createAuditService(core: Core<AuditRows>) {
+  const { log, reports, shop } = core
+  log.handleQuery(pageQuery, (request) => reports.run(auditReport, request))
 
-  constructor(core: Core<AuditRows>) {
-    this.#core = core
-    core.log.handleQuery(pageQuery, (request) => core.reports.run(auditReport, request))
-  }
+  return {
+    start(): void {
+      startBatchJob(core, {
+        isDue: () => shop.audit.isRangeDue(),
+        runBatch: () => log.submit(indexEntries, {}),
+        failureMessage: 'failed to index the audit log; retrying',
+      })
+    },
 
-  start(): void {
-    const { log, shop } = this.#core
-    startBatchJob(this.#core, {
-      isDue: () => shop.audit.isRangeDue(),
-      runBatch: () => log.submit(indexEntries, {}),
-      failureMessage: 'failed to index the audit log; retrying',
-    })
-  }
+    /**
+     * Returns a page of entries, newest first.
+     *
+     * @throws `invalid-request` for a cursor of another list, `no-primary`, `overloaded`
+     */
+    list: (request: AuditQuery): Promise<AuditPage> => log.query(pageQuery, request, { isReport: true }),
 
-  /**
-   * Returns a page of entries, newest first.
-   *
-   * @throws `invalid-request` for a cursor of another list, `no-primary`, `overloaded`
-   */
-  async list(request: AuditQuery): Promise<AuditPage> {
-    return await this.#core.log.query(pageQuery, request, { isReport: true })
-  }
-
-  /**
-   * Records an action of the current request's staff member, such as an export.
-   * @throws `no-primary`, `outcome-unknown`
-   */
-  async record(action: string, subject = '', changes: FieldChange[] = []): Promise<void> {
-    await this.#core.log.submit(recordAction, { action, subject, changes })
+    /**
+     * Records an action of the current request's staff member, such as an export.
+     * @throws `no-primary`, `outcome-unknown`
+     */
+    async record(action: string, subject = '', changes: FieldChange[] = []): Promise<void> {
+      await log.submit(recordAction, { action, subject, changes })
+    },
   }
 }
 
@@ -127,5 +122,5 @@ export const auditModule = defineModule({
         rows.audit.append({ at: formatInstant(applied.atMs), actor, ...audited })
     }
   },
-  create: (core) => ({ audit: new AuditService(core) }),
+  create: (core) => ({ audit: createAuditService(core) }),
 })

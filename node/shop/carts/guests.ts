@@ -9,7 +9,7 @@ import { isGuest, type MemberId, type UserId } from '#util/ids.ts'
 import { TimeSlice, repeatingTask } from '#util/timing.ts'
 import type { CartContext } from './carts-table.ts'
 import { firstRetainedDay } from './guest-expiry.ts'
-import { MergeMarks, type MergeMark } from './merge-marks.ts'
+import { createMergeMarks, type MergeMarks, type MergeMark } from './merge-marks.ts'
 import { cartsPerMessageMax, guestMergeRpc } from './messages.ts'
 import { deletesPerCommitMax, pace, prefetch } from './scans.ts'
 import type { CartStore } from './store.ts'
@@ -79,7 +79,7 @@ export class GuestMerger {
     this.#context = context
     this.#store = store
     this.#carts = carts
-    this.#marks = new MergeMarks(context)
+    this.#marks = createMergeMarks(context)
     context.rpc.handle(guestMergeRpc, (_from, request) => this.#handleMerge(request))
   }
 

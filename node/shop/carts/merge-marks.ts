@@ -16,30 +16,13 @@ export type MergeMark = { readonly user: UserId; readonly hash: string }
  * any node and at any time, and marks can arrive in any order. A lost mark only causes the cart to be loaded
  * or merged again.
  */
-export class MergeMarks {
-  readonly #context: CartContext
+export function createMergeMarks({ homes, rpc, selfId, stores }: CartContext) {
+  rpc.handle(guestsMergedRpc, async (_from, { marks }) => {
+    await store(marks)
+    return {}
+  })
 
-  constructor(context: CartContext) {
-    this.#context = context
-    context.rpc.handle(guestsMergedRpc, async (_from, { marks }) => {
-      await this.#store(marks)
-      return {}
-    })
-  }
-
-  /** Stores up to `cartsPerMessageMax` marks, and sends them once to the other members of the server sets. */
-  async publish(marks: readonly MergeMark[]): Promise<void> {
-    const { homes, rpc, selfId } = this.#context
-    const deliveries = marks.flatMap((mark) => homes.serverSet(mark.user).map((member) => ({ member, mark })))
-    const sent = [...Map.groupBy(deliveries, ({ member }) => member)].map(async ([member, own]) => {
-      if (member === selfId || homes.lookup.isKnownDead(member)) return
-      await rpc.tryRequest(member, guestsMergedRpc, { marks: own.map(({ mark }) => mark) }, { timeoutMs })
-    })
-    await Promise.all([this.#store(marks), ...sent])
-  }
-
-  async #store(marks: readonly MergeMark[]): Promise<void> {
-    const { homes, stores } = this.#context
+  async function store(marks: readonly MergeMark[]): Promise<void> {
     try {
       await homes.commit.write(() => {
         for (const { user, hash } of marks) stores.local.carts.setMerged(user, hash)
@@ -49,4 +32,21 @@ export class MergeMarks {
       if (!isDiskFull(error)) throw error
     }
   }
+
+  return {
+    /** Stores up to `cartsPerMessageMax` marks, and sends them once to the other members of the server sets. */
+    async publish(marks: readonly MergeMark[]): Promise<void> {
+      const deliveries = marks.flatMap((mark) =>
+        homes.serverSet(mark.user).map((member) => ({ member, mark })),
+      )
+      const sent = [...Map.groupBy(deliveries, ({ member }) => member)].map(async ([member, own]) => {
+        if (member === selfId || homes.lookup.isKnownDead(member)) return
+        await rpc.tryRequest(member, guestsMergedRpc, { marks: own.map(({ mark }) => mark) }, { timeoutMs })
+      })
+      await Promise.all([store(marks), ...sent])
+    },
+  }
 }
+
+/** The service that `createMergeMarks` returns. */
+export type MergeMarks = ReturnType<typeof createMergeMarks>

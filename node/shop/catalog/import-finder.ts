@@ -24,71 +24,64 @@ type ImportPreviewed = (id: string, importer: PreviewRequest) => Promise<string 
  * Finds import jobs across the cluster. Jobs are local to the node that runs them, so lookups fan out to all
  * members.
  */
-export class ImportFinder {
-  readonly #context: Core
-  #findOwn: FindImports = () => []
-  #importOwn: ImportPreviewed = () => Promise.resolve(null)
-
-  constructor(context: Core) {
-    this.#context = context
-    context.rpc.handle(importJobsRpc, async (_from, { id }) => ({ imports: [...this.#findOwn(id)] }))
-    context.rpc.handle(importPreviewedRpc, async (_from, { id, ...importer }) => ({
-      id: await this.#importOwn(id, importer),
-    }))
-  }
-
-  /** Registers the HTTP layer's callbacks that look up local import jobs and import a previewed file. */
-  register(find: FindImports, importPreviewed: ImportPreviewed): void {
-    this.#findOwn = find
-    this.#importOwn = importPreviewed
-  }
-
-  /**
-   * Starts importing a previewed file on the node that stores it. Returns the job id, or null if no node has
-   * the file.
-   * @throws SoukError `outcome-unknown` if a node does not respond, or `conflict` during an upgrade.
-   */
-  async importPreviewed(id: string, importer: PreviewRequest): Promise<string | null> {
-    const own = await this.#importOwn(id, importer)
-    if (own !== null) return own
-    // An older node would drop these choices, and read the file in its own way.
-    const { sheet, encoding, decimalMark, dateOrder } = importer.choice ?? {}
-    if (
-      (sheet ?? encoding ?? decimalMark ?? dateOrder) !== undefined &&
-      !this.#context.log.supports({ level: 4 })
-    )
-      throw conflict('you can choose how the file is read once the upgrade is finalized')
-    const responses = await this.#requestAll(importPreviewedRpc, { id, ...importer })
-    const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
-    // Don't report "not found" if a node did not respond: that node may have the file and may have started
-    // the import.
-    if (jobId === null && responses.includes(null))
-      throw new SoukError('outcome-unknown', 'a node did not respond, and may have started the import')
-    return jobId
-  }
-
-  /** Returns the job with this id, or all jobs if `id` is null, from every member that responds. */
-  async find(id: string | null): Promise<object[]> {
-    const own = this.#findOwn(id)
-    if (id !== null && own.length > 0) return [...own]
-    const found = await this.#requestAll(importJobsRpc, { id })
-    const all = [...own, ...found.flatMap((response) => response?.imports ?? [])]
-    // Don't report "not found" if a node did not respond: that node may have the job. Ask the client to retry
-    // instead.
-    if (id !== null && all.length === 0 && found.includes(null))
-      throw overloaded('a node that may have the import did not respond')
-    return all
-  }
+export function createImportFinder({ failureDetector, log, rpc }: Core) {
+  let findOwn: FindImports = () => []
+  let importOwn: ImportPreviewed = () => Promise.resolve(null)
+  rpc.handle(importJobsRpc, async (_from, { id }) => ({ imports: [...findOwn(id)] }))
+  rpc.handle(importPreviewedRpc, async (_from, { id, ...importer }) => ({
+    id: await importOwn(id, importer),
+  }))
 
   /** Returns the responses of all live peers, with null for each that does not respond. */
-  #requestAll<Request, Response>(
+  function requestAll<Request, Response>(
     kind: Rpc<Request, Response>,
     request: Request,
   ): Promise<(Response | null)[]> {
-    const { failureDetector, rpc } = this.#context
     const options = { timeoutMs: requestTimeoutMs }
     return Promise.all(
       failureDetector.livePeers().map((member) => rpc.tryRequest(member, kind, request, options)),
     )
+  }
+
+  return {
+    /** Registers the HTTP layer's callbacks that look up local import jobs and import a previewed file. */
+    register(find: FindImports, importPreviewed: ImportPreviewed): void {
+      findOwn = find
+      importOwn = importPreviewed
+    },
+
+    /**
+     * Starts importing a previewed file on the node that stores it. Returns the job id, or null if no node has
+     * the file.
+     * @throws SoukError `outcome-unknown` if a node does not respond, or `conflict` during an upgrade.
+     */
+    async importPreviewed(id: string, importer: PreviewRequest): Promise<string | null> {
+      const own = await importOwn(id, importer)
+      if (own !== null) return own
+      // An older node would drop these choices, and read the file in its own way.
+      const { sheet, encoding, decimalMark, dateOrder } = importer.choice ?? {}
+      if ((sheet ?? encoding ?? decimalMark ?? dateOrder) !== undefined && !log.supports({ level: 4 }))
+        throw conflict('you can choose how the file is read once the upgrade is finalized')
+      const responses = await requestAll(importPreviewedRpc, { id, ...importer })
+      const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
+      // Don't report "not found" if a node did not respond: that node may have the file and may have started
+      // the import.
+      if (jobId === null && responses.includes(null))
+        throw new SoukError('outcome-unknown', 'a node did not respond, and may have started the import')
+      return jobId
+    },
+
+    /** Returns the job with this id, or all jobs if `id` is null, from every member that responds. */
+    async find(id: string | null): Promise<object[]> {
+      const own = findOwn(id)
+      if (id !== null && own.length > 0) return [...own]
+      const found = await requestAll(importJobsRpc, { id })
+      const all = [...own, ...found.flatMap((response) => response?.imports ?? [])]
+      // Don't report "not found" if a node did not respond: that node may have the job. Ask the client to retry
+      // instead.
+      if (id !== null && all.length === 0 && found.includes(null))
+        throw overloaded('a node that may have the import did not respond')
+      return all
+    },
   }
 }

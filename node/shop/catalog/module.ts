@@ -11,7 +11,7 @@ import { CatalogService } from './catalog.ts'
 import { writeCatalog } from './commands.ts'
 import { CopyRequestTable } from './copy-requests-table.ts'
 import { HistoryTable, productEventTypes } from './history-table.ts'
-import { ImportFinder } from './import-finder.ts'
+import { createImportFinder } from './import-finder.ts'
 import { catalogPullRpc, catalogTopic, importJobsRpc, importPreviewedRpc } from './messages.ts'
 import { ProductTable } from './products-table.ts'
 import { observeProductRenames } from './renames.ts'
@@ -117,6 +117,6 @@ export const catalogModule = defineModule({
     const catalog = new CatalogService({ ...core, replicator: catalogReplicator, currency: currency.get })
     core.catalogHooks.attach({ waitForVersion: (version) => catalog.waitForVersion(version) })
     const saleExpiry = { start: () => endDueSales(core) }
-    return { catalogReplicator, catalog, saleExpiry, imports: new ImportFinder(core) }
+    return { catalogReplicator, catalog, saleExpiry, imports: createImportFinder(core) }
   },
 })

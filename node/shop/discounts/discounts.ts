@@ -52,98 +52,92 @@ const checkQuery = query('discount-check', {
 /**
  * Reads and changes discount codes, which only voters store. Every method expects codes from `normalizeCode`.
  */
-export class DiscountService {
-  readonly #context: Core<DiscountRows>
+export function createDiscountService({ clusterTime, log, shop }: Core<DiscountRows>) {
+  log.handleQuery(getQuery, ({ code }) => shop.discounts.get(code))
+  log.handleQuery(listQuery, ({ after, limit }) => shop.discounts.list(after, limit))
+  log.handleQuery(namingQuery, ({ collection }) => shop.discounts.listNaming(collection))
+  log.handleQuery(checkQuery, ({ code, subtotal, user, currency }) =>
+    shop.discounts.check(
+      code,
+      subtotal,
+      formatInstant(clusterTime.calendarMs()),
+      shop.addresses.findOwner(user),
+      currency,
+    ),
+  )
 
-  constructor(context: Core<DiscountRows>) {
-    this.#context = context
-    const { clusterTime, log, shop } = context
-    log.handleQuery(getQuery, ({ code }) => shop.discounts.get(code))
-    log.handleQuery(listQuery, ({ after, limit }) => shop.discounts.list(after, limit))
-    log.handleQuery(namingQuery, ({ collection }) => shop.discounts.listNaming(collection))
-    log.handleQuery(checkQuery, ({ code, subtotal, user, currency }) =>
-      shop.discounts.check(
-        code,
-        subtotal,
-        formatInstant(clusterTime.calendarMs()),
-        shop.addresses.findOwner(user),
-        currency,
-      ),
-    )
-  }
+  return {
+    /**
+     * Returns whether the shop has any code that shoppers can enter. It reads the local replica, which normally
+     * lags by under a second.
+     */
+    hasAny: (): boolean => shop.discounts.hasAny(),
 
-  /**
-   * Returns whether the shop has any code that shoppers can enter. It reads the local replica, which normally
-   * lags by under a second.
-   */
-  hasAny(): boolean {
-    return this.#context.shop.discounts.hasAny()
-  }
+    /** Returns all promotions from the local replica, sorted by code, with `uses` set to 0. */
+    listPromotions: (): readonly Discount[] => shop.discounts.listAutomatic(),
 
-  /** Returns all promotions from the local replica, sorted by code, with `uses` set to 0. */
-  listPromotions(): readonly Discount[] {
-    return this.#context.shop.discounts.listAutomatic()
-  }
+    /**
+     * Returns the codes of the discounts that name a collection, promotions included. The read may be stale.
+     * @throws `no-primary`, or `conflict` below feature level 4
+     */
+    listNaming: (collection: string): Promise<string[]> =>
+      log.query(namingQuery, { collection }, { isLinearizable: false }),
 
-  /**
-   * Returns the codes of the discounts that name a collection, promotions included. The read may be stale.
-   * @throws `no-primary`, or `conflict` below feature level 4
-   */
-  async listNaming(collection: string): Promise<string[]> {
-    return await this.#context.log.query(namingQuery, { collection }, { isLinearizable: false })
-  }
+    /**
+     * Returns a discount, or null.
+     * @throws `no-primary`
+     */
+    async get(code: string): Promise<Discount | null> {
+      if (!discountCodeSchema.safeParse(code).success) return null
+      return await log.query(getQuery, { code })
+    },
 
-  /**
-   * Returns a discount, or null.
-   * @throws `no-primary`
-   */
-  async get(code: string): Promise<Discount | null> {
-    if (!discountCodeSchema.safeParse(code).success) return null
-    return await this.#context.log.query(getQuery, { code })
-  }
+    /**
+     * Returns up to 200 discounts, sorted by code. Pass `next` as `after` to get the next page.
+     * @throws `no-primary`
+     */
+    async list(after: string, limit: number): Promise<{ items: Discount[]; next: string | null }> {
+      const found = await log.query(listQuery, { after, limit: limit + 1 })
+      const items = found.slice(0, limit)
+      return { items, next: found.length > limit ? items.at(-1)!.code : null }
+    },
 
-  /**
-   * Returns up to 200 discounts, sorted by code. Pass `next` as `after` to get the next page.
-   * @throws `no-primary`
-   */
-  async list(after: string, limit: number): Promise<{ items: Discount[]; next: string | null }> {
-    const found = await this.#context.log.query(listQuery, { after, limit: limit + 1 })
-    const items = found.slice(0, limit)
-    return { items, next: found.length > limit ? items.at(-1)!.code : null }
-  }
+    /**
+     * Returns the discount if the user can use it now, and otherwise the reason. The read may be stale, because
+     * the state machine checks the code again when it places the order. Amounts are in `currency`.
+     *
+     * Earlier uses with the same e-mail address are checked only when the order is placed. Checking them here
+     * would let anybody find out whether an address has ordered.
+     * @throws `no-primary` if no voter responds
+     */
+    async check(
+      code: string,
+      subtotal: number,
+      user: UserId,
+      currency?: SellingCurrency,
+    ): Promise<AppliedDiscount | DiscountRefusal> {
+      if (!discountCodeSchema.safeParse(code).success) return { reason: 'unknown' }
+      const request = { code, subtotal, user, ...(isFurther(currency) && { currency }) }
+      return await log.query(checkQuery, request, { isLinearizable: false })
+    },
 
-  /**
-   * Returns the discount if the user can use it now, and otherwise the reason. The read may be stale, because
-   * the state machine checks the code again when it places the order. Amounts are in `currency`.
-   *
-   * Earlier uses with the same e-mail address are checked only when the order is placed. Checking them here
-   * would let anybody find out whether an address has ordered.
-   * @throws `no-primary` if no voter responds
-   */
-  async check(
-    code: string,
-    subtotal: number,
-    user: UserId,
-    currency?: SellingCurrency,
-  ): Promise<AppliedDiscount | DiscountRefusal> {
-    if (!discountCodeSchema.safeParse(code).success) return { reason: 'unknown' }
-    const request = { code, subtotal, user, ...(isFurther(currency) && { currency }) }
-    return await this.#context.log.query(checkQuery, request, { isLinearizable: false })
-  }
+    /**
+     * Creates or replaces a discount. `revision` is a precondition, and 0 requires a new code.
+     * @throws `invalid-request` with `errors` by field, `conflict`, `not-found`, `precondition-failed`,
+     * `no-primary`, `outcome-unknown`
+     */
+    async put(fields: DiscountFields, revision?: number): Promise<Discount> {
+      requireValid(findDiscountErrors(fields))
+      return await log.submit(putDiscount, { fields, revision }, { waitLocal: true })
+    },
 
-  /**
-   * Creates or replaces a discount. `revision` is a precondition, and 0 requires a new code.
-   * @throws `invalid-request` with `errors` by field, `conflict`, `not-found`, `precondition-failed`,
-   * `no-primary`, `outcome-unknown`
-   */
-  async put(fields: DiscountFields, revision?: number): Promise<Discount> {
-    requireValid(findDiscountErrors(fields))
-    return await this.#context.log.submit(putDiscount, { fields, revision }, { waitLocal: true })
-  }
-
-  /** Deletes a discount. Throws like `put`. */
-  async delete(code: string, revision?: number): Promise<void> {
-    if (!discountCodeSchema.safeParse(code).success) throw notFound('there is no such discount code')
-    await this.#context.log.submit(deleteDiscount, { code, revision }, { waitLocal: true })
+    /** Deletes a discount. Throws like `put`. */
+    async delete(code: string, revision?: number): Promise<void> {
+      if (!discountCodeSchema.safeParse(code).success) throw notFound('there is no such discount code')
+      await log.submit(deleteDiscount, { code, revision }, { waitLocal: true })
+    },
   }
 }
+
+/** The service that `createDiscountService` returns. */
+export type DiscountService = ReturnType<typeof createDiscountService>

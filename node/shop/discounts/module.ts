@@ -5,7 +5,7 @@ import { settingsModule } from '#node/shop/settings/module.ts'
 import { deleteDiscount, observeCollections, putDiscount } from './commands.ts'
 import { discountSchema } from './discount.ts'
 import { DiscountTable, discountEventTypes } from './discounts-table.ts'
-import { DiscountService } from './discounts.ts'
+import { createDiscountService } from './discounts.ts'
 
 /** Discount codes and promotions. The log entry that places an order also counts their uses. */
 export const discountsModule = defineModule({
@@ -47,5 +47,5 @@ export const discountsModule = defineModule({
     },
     load: ({ discounts }, { subject }) => ({ discount: discounts.get(subject) }),
   },
-  create: (core) => ({ discounts: new DiscountService(core) }),
+  create: (core) => ({ discounts: createDiscountService(core) }),
 })

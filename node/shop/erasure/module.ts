@@ -11,7 +11,7 @@ import {
   eraseRecords,
 } from './commands.ts'
 import { ErasureService } from './erasures.ts'
-import { Purger } from './purger.ts'
+import { startPurging } from './purger.ts'
 
 /** Erasure of personal data (GDPR, article 17). */
 export const erasureModule = defineModule({
@@ -20,6 +20,6 @@ export const erasureModule = defineModule({
   commands: [eraseAccount, continueErasure, eraseOrders, eraseRecords, erasePreviousEmails, expireBuyers],
   create: (core, { users, records }) => ({
     erasures: new ErasureService(core, users, records),
-    purger: new Purger(core, records),
+    purger: { start: () => startPurging(core, records) },
   }),
 })

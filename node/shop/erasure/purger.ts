@@ -17,50 +17,35 @@ const stepPauseMs = 100
 const overdueMs = 600_000
 
 /** Wipes the bytes of erased personal data from all of this node's files. An interrupted wipe starts over. */
-export class Purger {
-  readonly #context: AccountContext
-  readonly #records: RecordService
+export function startPurging(context: AccountContext, records: RecordService): void {
+  const { announcer, clock, logger, primaryTracker, raftDriver, selfId, shop, snapshots, stores } = context
   /** Counts the snapshots that replaced `shop.db`. */
-  #replacements = 0
-  #warnAtMs = 0
+  let replacementCount = 0
+  let warnAtMs = 0
+  shop.replaced.on(() => (replacementCount += 1))
 
-  constructor(context: AccountContext, records: RecordService) {
-    this.#records = records
-    this.#context = context
-    context.shop.replaced.on(() => {
-      this.#replacements += 1
-    })
-  }
-
-  start(): void {
-    repeatingTask(this.#context, pollIntervalMs, () => this.#poll(), 'failed to purge erased data; retrying')
-  }
-
-  async #poll(): Promise<void> {
-    const { stores, clock, logger } = this.#context
+  async function poll(): Promise<void> {
     const { revocations } = stores.local
-    const index = Math.max(revocations.erasedIndex(), stores.shop.accounts.erasedIndex())
+    const index = Math.max(revocations.erasedIndex(), shop.accounts.erasedIndex())
     if (index <= revocations.purgedIndex()) return
-    this.#warnAtMs = clock.monotonicMs() + overdueMs
+    warnAtMs = clock.monotonicMs() + overdueMs
     await pause(clock, delayMs)
     try {
-      await this.#purge(index)
+      await purge(index)
     } catch (error) {
       rethrowUnexpected(error)
       logger.warn({ reason: error.message }, 'failed to purge erased data; retrying')
     }
   }
 
-  async #purge(index: LogIndex): Promise<void> {
-    const { stores, logger } = this.#context
-    while (!(await this.#areRowsGone(index))) await this.#wait(pollIntervalMs)
-    const replacements = this.#replacements
-    await stores.shop.removeSetAsideFiles()
-    for (const store of [stores.shop, stores.log, stores.local])
-      await store.wipe(() => this.#wait(stepPauseMs))
+  async function purge(index: LogIndex): Promise<void> {
+    while (!(await areRowsGone(index))) await wait(pollIntervalMs)
+    const replacements = replacementCount
+    await shop.removeSetAsideFiles()
+    for (const store of [shop, stores.log, stores.local]) await store.wipe(() => wait(stepPauseMs))
     // Don't record the purge as done if a snapshot was installed meanwhile: it may still contain the erased
     // data.
-    if (replacements !== this.#replacements) return
+    if (replacements !== replacementCount) return
     await writeDurably(stores.local, () => stores.local.revocations.setPurgedIndex(index))
     logger.info({ index }, 'purged erased data from all files')
   }
@@ -69,20 +54,18 @@ export class Purger {
    * Returns whether this node's tables and Raft log are free of the data that was erased up to log index
    * `index`.
    */
-  async #areRowsGone(index: LogIndex): Promise<boolean> {
-    const { stores, primaryTracker, snapshots, selfId } = this.#context
+  async function areRowsGone(index: LogIndex): Promise<boolean> {
     if (stores.local.revocations.watermark() < index || snapshots.holdsCatalog()) return false
     if (primaryTracker.followsLog())
-      return Math.min(stores.log.snapshotIndex(), stores.shop.applied().index) >= index
+      return Math.min(stores.log.snapshotIndex(), shop.applied().index) >= index
     // Don't discard a voter's Raft log, even while the voter applies no entries because it waits for a
     // snapshot.
     if (primaryTracker.voters().includes(selfId)) return false
-    if (!this.#compactFormerLog(index)) return false
+    if (!compactFormerLog(index)) return false
     // A node that has never applied the Raft log fetches erasures and changes to the `records` table
     // separately. It may know of the erasure but still store the erased rows, so wait until that table is up
     // to date.
-    if (stores.shop.applied().index === 0)
-      return (await this.#records.catchUp().catch(ignoreExpected)) === true
+    if (shop.applied().index === 0) return (await records.catchUp().catch(ignoreExpected)) === true
     // A former voter still has orders and accounts, but no longer applies erasures to them. Install a
     // catalog-only snapshot, which deletes all those orders and accounts.
     const primary = primaryTracker.primary()
@@ -99,8 +82,7 @@ export class Purger {
    *
    * @returns Whether the log has no entry at or before `erasedIndex`.
    */
-  #compactFormerLog(erasedIndex: LogIndex): boolean {
-    const { stores, raftDriver, announcer } = this.#context
+  function compactFormerLog(erasedIndex: LogIndex): boolean {
     const { log } = stores
     if (log.snapshotIndex() >= Math.min(erasedIndex, log.lastIndex())) return true
     const hint = announcer.hint()
@@ -113,14 +95,15 @@ export class Purger {
     return true
   }
 
-  async #wait(waitMs: number): Promise<void> {
-    const { clock, logger } = this.#context
+  async function wait(waitMs: number): Promise<void> {
     await pause(clock, waitMs)
-    if (clock.monotonicMs() < this.#warnAtMs) return
-    this.#warnAtMs += overdueMs
+    if (clock.monotonicMs() < warnAtMs) return
+    warnAtMs += overdueMs
     logger.warn(
       {},
       'erased personal data is still on this disk; check that no other process is reading the databases',
     )
   }
+
+  repeatingTask(context, pollIntervalMs, poll, 'failed to purge erased data; retrying')
 }

@@ -7,7 +7,7 @@ import { noPrimary, overloaded } from '#util/timing.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
 import type { ImageContext, ImageInventory } from './inventory.ts'
 import { imageStoreRpc } from './messages.ts'
-import { ImageTransfers } from './transfers.ts'
+import { createImageTransfers, type ImageTransfers } from './transfers.ts'
 
 /**
  * After this time, an upload or a fetch stops trying further members. A transfer that is still making
@@ -45,7 +45,7 @@ export class ImageService {
   constructor(context: ImageContext, inventory: ImageInventory) {
     this.#context = context
     this.#inventory = inventory
-    this.#transfers = new ImageTransfers(context, (name) => this.readLocal(name))
+    this.#transfers = createImageTransfers(context, (name) => this.readLocal(name))
     context.rpc.handle(imageStoreRpc, async (from, { name }) => {
       const nowMs = context.clusterTime.nowMs()
       const own = await this.readLocal(name)

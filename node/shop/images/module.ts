@@ -2,7 +2,7 @@ import { defineModule } from '#node/core/module.ts'
 import { catalogModule } from '#node/shop/catalog/module.ts'
 import { ImageService } from './images.ts'
 import { ImageInventory } from './inventory.ts'
-import { ImageMaintenance } from './maintenance.ts'
+import { createImageMaintenance } from './maintenance.ts'
 import { imageGetRpc, imageListRpc, imageStoreRpc, imagesHeartbeat } from './messages.ts'
 import type { ImageStorage } from './storage.ts'
 import { ImageSync } from './sync.ts'
@@ -22,7 +22,7 @@ export const imagesModule = defineModule({
       images,
       imageSync,
       imageInventory: inventory,
-      imageMaintenance: new ImageMaintenance(context, inventory, images),
+      imageMaintenance: createImageMaintenance(context, inventory, images),
     }
   },
 })

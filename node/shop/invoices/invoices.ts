@@ -60,81 +60,70 @@ const monthQuery = query('invoice-month', {
 })
 
 /** Reads invoices and credit notes from the voters. The commands of the orders module issue them. */
-export class InvoiceService {
-  readonly #context: Core<InvoiceRows>
+export function createInvoiceService({ log, reports, shop }: Core<InvoiceRows>) {
+  log.handleQuery(getQuery, ({ number }) => shop.invoices.get(number))
+  log.handleQuery(logoQuery, ({ hash }) => shop.invoices.getLogo(hash))
+  log.handleQuery(pageQuery, (request) => shop.invoices.page(request.query))
+  log.handleQuery(searchQuery, async ({ query: request }) => {
+    const { ids, next } = await reports.run(buyerReport, request)
+    const page = shop.invoices.page(request, ids)
+    return { ...page, next: page.next ?? next }
+  })
+  log.handleQuery(headsQuery, ({ order }) => shop.invoices.listHeads(order))
+  log.handleQuery(numberingQuery, () => shop.invoices.numberingState())
+  log.handleQuery(monthQuery, (request) => reports.run(monthReport, request))
 
-  constructor(context: Core<InvoiceRows>) {
-    this.#context = context
-    const { log, shop, reports } = context
-    log.handleQuery(getQuery, ({ number }) => shop.invoices.get(number))
-    log.handleQuery(logoQuery, ({ hash }) => shop.invoices.getLogo(hash))
-    log.handleQuery(pageQuery, (request) => shop.invoices.page(request.query))
-    log.handleQuery(searchQuery, async ({ query: request }) => {
-      const { ids, next } = await reports.run(buyerReport, request)
-      const page = shop.invoices.page(request, ids)
-      return { ...page, next: page.next ?? next }
-    })
-    log.handleQuery(headsQuery, ({ order }) => shop.invoices.listHeads(order))
-    log.handleQuery(numberingQuery, () => shop.invoices.numberingState())
-    log.handleQuery(monthQuery, (request) => reports.run(monthReport, request))
-  }
+  return {
+    /**
+     * Returns the document with this number, or null.
+     * @throws `no-primary`
+     */
+    get: (number: string): Promise<Invoice | null> => log.query(getQuery, { number }),
 
-  /**
-   * Returns the document with this number, or null.
-   * @throws `no-primary`
-   */
-  async get(number: string): Promise<Invoice | null> {
-    return await this.#context.log.query(getQuery, { number })
-  }
+    /**
+     * Returns how documents are numbered, and the next numbers.
+     * @throws `no-primary`
+     */
+    getNumbering: (): Promise<NumberingState> => log.query(numberingQuery, {}),
 
-  /**
-   * Returns how documents are numbered, and the next numbers.
-   * @throws `no-primary`
-   */
-  async getNumbering(): Promise<NumberingState> {
-    return await this.#context.log.query(numberingQuery, {})
-  }
+    /**
+     * Replaces the numbering of future documents. `revision` is a precondition.
+     * @throws `conflict` with `errors` by field, `precondition-failed`, `no-primary`, `outcome-unknown`
+     */
+    setNumbering: (numbering: Numbering, revision?: number): Promise<NumberingState> =>
+      log.submit(setNumbering, { numbering, revision }),
 
-  /**
-   * Replaces the numbering of future documents. `revision` is a precondition.
-   * @throws `conflict` with `errors` by field, `precondition-failed`, `no-primary`, `outcome-unknown`
-   */
-  async setNumbering(numbering: Numbering, revision?: number): Promise<NumberingState> {
-    return await this.#context.log.submit(setNumbering, { numbering, revision })
-  }
+    /**
+     * Returns the logo that a document names.
+     * @throws `not-found`, `no-primary`
+     */
+    async getLogo(hash: string): Promise<Logo> {
+      return requireFound(await log.query(logoQuery, { hash }), 'no document has this logo')
+    },
 
-  /**
-   * Returns the logo that a document names.
-   * @throws `not-found`, `no-primary`
-   */
-  async getLogo(hash: string): Promise<Logo> {
-    return requireFound(await this.#context.log.query(logoQuery, { hash }), 'no document has this logo')
-  }
+    /**
+     * Returns a page of documents.
+     * @throws `no-primary`, or `invalid-request` for an unknown cursor
+     */
+    async list(wanted: InvoiceQuery): Promise<InvoicePage> {
+      if (wanted.buyer !== undefined)
+        return await log.query(searchQuery, { query: wanted }, { isReport: true })
+      return await log.query(pageQuery, { query: wanted })
+    },
 
-  /**
-   * Returns a page of documents.
-   * @throws `no-primary`, or `invalid-request` for an unknown cursor
-   */
-  async list(wanted: InvoiceQuery): Promise<InvoicePage> {
-    if (wanted.buyer !== undefined)
-      return await this.#context.log.query(searchQuery, { query: wanted }, { isReport: true })
-    return await this.#context.log.query(pageQuery, { query: wanted })
-  }
+    /**
+     * Returns the sums of the documents whose printed date is in a month (`YYYY-MM`) or a year (`YYYY`).
+     * @throws `no-primary`, `overloaded`
+     */
+    summarizeMonth: (month: string): Promise<MonthSummary> =>
+      log.query(monthQuery, { month }, { isReport: true }),
 
-  /**
-   * Returns the sums of the documents whose printed date is in a month (`YYYY-MM`) or a year (`YYYY`).
-   * @throws `no-primary`, `overloaded`
-   */
-  async summarizeMonth(month: string): Promise<MonthSummary> {
-    return await this.#context.log.query(monthQuery, { month }, { isReport: true })
-  }
-
-  /**
-   * Returns an order's invoice and credit notes, in the order of issue. With `stale`, the read needs no
-   * quorum, and may miss the newest documents.
-   * @throws `no-primary`
-   */
-  async listOfOrder(order: OrderId, { stale = false } = {}): Promise<InvoiceHead[]> {
-    return await this.#context.log.query(headsQuery, { order }, { isLinearizable: !stale })
+    /**
+     * Returns an order's invoice and credit notes, in the order of issue. With `stale`, the read needs no
+     * quorum, and may miss the newest documents.
+     * @throws `no-primary`
+     */
+    listOfOrder: (order: OrderId, { stale = false } = {}): Promise<InvoiceHead[]> =>
+      log.query(headsQuery, { order }, { isLinearizable: !stale }),
   }
 }

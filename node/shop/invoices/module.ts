@@ -3,7 +3,7 @@ import { quotesModule } from '#node/shop/quotes/module.ts'
 import { setNumbering } from './commands.ts'
 import { invoiceSchema, omitRetainedBuyer } from './invoice.ts'
 import { InvoiceTable, invoiceEventTypes } from './invoices-table.ts'
-import { InvoiceService } from './invoices.ts'
+import { createInvoiceService } from './invoices.ts'
 
 /** Invoices and credit notes: immutable, and numbered without gaps. */
 export const invoicesModule = defineModule({
@@ -74,5 +74,5 @@ export const invoicesModule = defineModule({
       return { invoice: invoice && omitRetainedBuyer(invoice) }
     },
   },
-  create: (core) => ({ invoices: new InvoiceService(core) }),
+  create: (core) => ({ invoices: createInvoiceService(core) }),
 })

@@ -15,7 +15,7 @@ import { expireMails, queueMail } from './commands.ts'
 import { mailRunSetting, audiences, mailSetting, type Audience, type Mail } from './mail.ts'
 import { mailReportRpc, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { SmtpClient } from './port.ts'
-import { MailPreviews } from './previews.ts'
+import { createMailPreviews, type MailPreviews } from './previews.ts'
 import { listExpiredMails, type QueuedMail } from './queued.ts'
 import { mergeStates, toAudience, toReader } from './readers.ts'
 import type { MailDelivery, MailProblem, MailResult, MailStatus } from './status.ts'
@@ -37,7 +37,7 @@ export class MailService {
 
   constructor(context: MailContext & PatiencePort) {
     this.#context = context
-    this.previews = new MailPreviews(context)
+    this.previews = createMailPreviews(context)
     this.#channel = new MailChannel(context)
     this.#dispatcher = new Dispatcher(context, this.#channel)
     watchMail(context, this.#channel, context.alertAfterMs)

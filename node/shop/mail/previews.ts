@@ -23,86 +23,82 @@ type Page<Item> = { readonly items: Item[]; readonly next: number | null }
 /**
  * Renders the e-mails of past events on demand, at any node. Nothing is stored, so erased data never appears.
  */
-export class MailPreviews {
-  readonly #context: MailContext
-  readonly #query: ReturnType<typeof defineMailEventsQuery>
+export function createMailPreviews(context: MailContext) {
+  const { clock, composeMail, failedItems, feed, log, mailedEvents, shop } = context
+  const eventsQuery = defineMailEventsQuery(feed.eventSchema)
+  log.handleQuery(eventsQuery, ({ before, limit }) => readLocal(before, limit))
 
-  constructor(context: MailContext) {
-    this.#context = context
-    this.#query = defineMailEventsQuery(context.feed.eventSchema)
-    context.log.handleQuery(this.#query, ({ before, limit }) => this.#readLocal(before, limit))
-  }
-
-  /**
-   * Returns the e-mails of the events before the number `before`, newest first. Pass the result's `next` to
-   * get the following page.
-   *
-   * @throws SoukError `no-primary`
-   */
-  async list(before = Number.MAX_SAFE_INTEGER): Promise<Page<Preview>> {
-    const items: Preview[] = []
-    let next: number | null = before
-    for (
-      let count = 0;
-      next !== null && count < queriesPerPageMax && items.length < mailsPerPageMin;
-      count += 1
-    ) {
-      const page: Page<FeedEvent> = await this.#read(next, eventsPerQuery)
-      for (const event of page.items) {
-        const previews = await Promise.all(audiences.map((audience) => this.#tryRender(event, audience)))
-        items.push(...previews.filter((preview) => preview !== null))
-        await yieldToEventLoop(this.#context.clock)
-      }
-      await yieldToEventLoop(this.#context.clock)
-      next = page.next
-    }
-    return { items, next }
-  }
-
-  /**
-   * Returns one e-mail.
-   * @throws SoukError `not-found` if the event has none for the audience, or `no-primary`.
-   */
-  async get(number: number, audience: Audience): Promise<Preview> {
-    const [event] = (await this.#read(number + 1, 1)).items
-    const preview = event?.number === number ? await this.#render(event, audience) : null
-    if (preview !== null) return preview
-    throw notFound('there is no such email, or its link has expired or its recipient was erased')
-  }
-
-  /** Like `#render`, but reports an e-mail that fails and returns null, so that the list has the other e-mails. */
-  async #tryRender(event: FeedEvent, audience: Audience): Promise<Preview | null> {
+  /** Like `render`, but reports an e-mail that fails and returns null, so that the list has the other e-mails. */
+  async function tryRender(event: FeedEvent, audience: Audience): Promise<Preview | null> {
     try {
-      return await this.#render(event, audience)
+      return await render(event, audience)
     } catch (error) {
       if (isSoukError(error)) throw error
       // Report the redacted text, because the error may quote an e-mail address.
-      this.#context.failedItems.report(
-        `e-mail preview: event ${event.number}`,
-        redactAddresses(String(error)),
-      )
+      failedItems.report(`e-mail preview: event ${event.number}`, redactAddresses(String(error)))
       return null
     }
   }
 
-  async #render(event: FeedEvent, audience: Audience): Promise<Preview | null> {
-    if (!matchesTypeFilter(this.#context.mailedEvents[audience], event.type)) return null
-    const mail = await this.#context.composeMail(event, audience, 'preview')
+  async function render(event: FeedEvent, audience: Audience): Promise<Preview | null> {
+    if (!matchesTypeFilter(mailedEvents[audience], event.type)) return null
+    const mail = await composeMail(event, audience, 'preview')
     return mail === null ? null : { event, audience, mail }
   }
 
-  async #read(before: number, limit: number): Promise<Page<FeedEvent>> {
-    const { events, next } = await this.#context.log.query(this.#query, { before, limit })
+  async function read(before: number, limit: number): Promise<Page<FeedEvent>> {
+    const { events, next } = await log.query(eventsQuery, { before, limit })
     return { items: events, next }
   }
 
-  #readLocal(before: number, limit: number): { events: FeedEvent[]; next: number | null } {
-    const { shop, feed } = this.#context
-    const types = Object.values(this.#context.mailedEvents).flat()
+  function readLocal(before: number, limit: number): { events: FeedEvent[]; next: number | null } {
+    const types = Object.values(mailedEvents).flat()
     const rows = shop.events.before(before, rowsPerQuery)
     const wanted = rows.filter(({ type }) => matchesTypeFilter(types, type))
     const found = wanted.slice(0, limit)
     const last = wanted.length > limit ? found.at(-1) : rows[rowsPerQuery - 1]
     return { events: found.flatMap((row) => feed.toEvent(row) ?? []), next: last?.number ?? null }
   }
+
+  return {
+    /**
+     * Returns the e-mails of the events before the number `before`, newest first. Pass the result's `next` to
+     * get the following page.
+     *
+     * @throws SoukError `no-primary`
+     */
+    async list(before = Number.MAX_SAFE_INTEGER): Promise<Page<Preview>> {
+      const items: Preview[] = []
+      let next: number | null = before
+      for (
+        let count = 0;
+        next !== null && count < queriesPerPageMax && items.length < mailsPerPageMin;
+        count += 1
+      ) {
+        const page: Page<FeedEvent> = await read(next, eventsPerQuery)
+        for (const event of page.items) {
+          const previews = await Promise.all(audiences.map((audience) => tryRender(event, audience)))
+          items.push(...previews.filter((preview) => preview !== null))
+          await yieldToEventLoop(clock)
+        }
+        await yieldToEventLoop(clock)
+        next = page.next
+      }
+      return { items, next }
+    },
+
+    /**
+     * Returns one e-mail.
+     * @throws SoukError `not-found` if the event has none for the audience, or `no-primary`.
+     */
+    async get(number: number, audience: Audience): Promise<Preview> {
+      const [event] = (await read(number + 1, 1)).items
+      const preview = event?.number === number ? await render(event, audience) : null
+      if (preview !== null) return preview
+      throw notFound('there is no such email, or its link has expired or its recipient was erased')
+    },
+  }
 }
+
+/** The service that `createMailPreviews` returns. */
+export type MailPreviews = ReturnType<typeof createMailPreviews>

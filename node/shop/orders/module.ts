@@ -9,9 +9,9 @@ import { recordsModule } from '#node/shop/records/module.ts'
 import { staffModule } from '#node/shop/staff/module.ts'
 import { stockModule } from '#node/shop/stock/module.ts'
 import type { OrderId } from '#util/ids.ts'
-import { BalanceService } from './balances/balance-service.ts'
+import { createBalanceService } from './balances/balance-service.ts'
 import { DeadlineTable } from './changes/deadlines-table.ts'
-import { ExpiryJob } from './changes/expiry.ts'
+import { expireUnpaidOrders } from './changes/expiry.ts'
 import { orderCommands } from './commands.ts'
 import { observeOwnLocale } from './former-locales.ts'
 import { findFirstCurrent } from './ledger/ledger.ts'
@@ -24,7 +24,7 @@ import { pickPersonalData } from './personal-data.ts'
 import { OutboxTable } from './placing/outbox-table.ts'
 import { watchOutbox } from './placing/troubles.ts'
 import { UnpaidTable } from './placing/unpaid-table.ts'
-import { ReviewService } from './review/review.ts'
+import { createReviewService } from './review/review.ts'
 import { indexOrders } from './search/indexing.ts'
 import { invoicedTrigger } from './search/order-index.ts'
 
@@ -240,9 +240,9 @@ export const ordersModule = defineModule({
     )
     return {
       orders: new OrderService(core, carts, quotes),
-      expiry: new ExpiryJob(core, staff),
-      review: new ReviewService(core),
-      balances: new BalanceService(core),
+      expiry: { start: () => expireUnpaidOrders(core, staff) },
+      review: createReviewService(core),
+      balances: createBalanceService(core),
     }
   },
 })

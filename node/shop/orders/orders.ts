@@ -50,7 +50,7 @@ import { handleSoldOutQuery, readAvailabilityIndex } from './placing/sold-out.ts
 import { readToday } from './placing/today.ts'
 import { watchLastUnits } from './placing/troubles.ts'
 import { OrderReads } from './reads/reads.ts'
-import { OrderSubscriptions } from './reads/subscriptions.ts'
+import { createOrderSubscriptions, type OrderSubscriptions } from './reads/subscriptions.ts'
 import type { OrderSummary, SummaryQuery } from './reads/summary-schemas.ts'
 import type {
   CommittedPage,
@@ -95,7 +95,7 @@ export class OrderService {
     this.#outbox = new Outbox(context, carts, (order) => this.#notify(order))
     this.#reads = new OrderReads(context, (user) => this.#pendingIntents(user))
     this.#checkout = new HomeCheckout(context, carts, this.#outbox, this.#reads)
-    this.#subscriptions = new OrderSubscriptions(context, this.#reads, (order) => this.#notify(order))
+    this.#subscriptions = createOrderSubscriptions(context, this.#reads, (order) => this.#notify(order))
     followOrderOutcomes(context, carts, (updates) => {
       for (const { order, status } of updates)
         if (status === 'paid' || status === 'shipped') this.settled.emit(order)

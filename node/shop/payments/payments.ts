@@ -34,7 +34,7 @@ import type { PaymentContext } from './payments-table.ts'
 import { Poller } from './poller.ts'
 import { Reconciler, toSessionKey, type CheckoutPage } from './reconciler.ts'
 import { watchRemovedGateways } from './removed.ts'
-import { Scanner } from './scanner.ts'
+import { startScanner } from './scanner.ts'
 
 /**
  * The maximum number of rounds of `startCheckout`. A round can be spent on ending an old session, or be lost
@@ -129,7 +129,7 @@ export class GatewayService {
     for (const reconciler of this.#active) {
       const events = startFeeds(this.#context, reconciler)
       new Poller(this.#context, reconciler, events).start()
-      new Scanner(this.#context, reconciler).start()
+      startScanner(this.#context, reconciler)
       const verify = () => reconciler.client.checkIfDue()
       repeatingTask(this.#context, verifyIntervalMs, verify, 'failed to check the secrets of a gateway')
     }

@@ -4,7 +4,6 @@ import { isSoukError } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { repeatingTask } from '#util/timing.ts'
-import type { GatewayClient } from './client.ts'
 import { endCatchUp } from './commands.ts'
 import { findSession, isUnresolved, listedMax } from './payment.ts'
 import type { ListedPayment, PaymentContext } from './payments-table.ts'
@@ -29,36 +28,24 @@ const newestPayment: ListedPayment = { id: '', createdMs: Number.MAX_SAFE_INTEGE
  * While this node is the primary, polls a provider for changes that its event lists may miss: those of
  * unresolved disputes, and refunds of completed payments. Each step checks one dispute and one payment.
  */
-export class Scanner {
-  readonly #context: PaymentContext
-  readonly #client: GatewayClient
-  readonly #reconciler: Reconciler
+export function startScanner(context: PaymentContext, reconciler: Reconciler): void {
+  const { clusterTime, failedItems, log, shop } = context
   /** When the disputes of each order were last checked, in cluster time. */
-  readonly #checkedMs = new LruMap<OrderId, number>(2 * listedMax)
-  #scan = { last: newestPayment, count: 0, dueMs: 0, hasFailed: false }
+  const lastChecksMs = new LruMap<OrderId, number>(2 * listedMax)
+  let scan = { last: newestPayment, count: 0, dueMs: 0, hasFailed: false }
+  const { client } = reconciler
 
-  constructor(context: PaymentContext, reconciler: Reconciler) {
-    this.#context = context
-    this.#client = reconciler.client
-    this.#reconciler = reconciler
+  function isActive(): boolean {
+    return client.mayPoll() && log.mayRunJobs()
   }
 
-  start(): void {
-    repeatingTask(this.#context, stepMs, () => this.#checkDispute(), 'failed to check a dispute')
-    repeatingTask(this.#context, stepMs, () => this.#scanPayment(), 'failed to check recent payments')
-  }
-
-  #isActive(): boolean {
-    return this.#client.mayPoll() && this.#context.log.mayRunJobs()
-  }
-
-  async #attempt(work: Promise<unknown>): Promise<void> {
+  async function attempt(work: Promise<unknown>): Promise<void> {
     try {
       await work
     } catch (error) {
       // Ignore an expected failure. `GatewayClient` has reported it, and the next round tries again.
-      if (!isSoukError(error)) this.#context.failedItems.report(`${this.#client.id}: payments`, error)
-      if (getFailure(error) !== 'missing') this.#scan.hasFailed = true
+      if (!isSoukError(error)) failedItems.report(`${client.id}: payments`, error)
+      if (getFailure(error) !== 'missing') scan.hasFailed = true
     }
   }
 
@@ -66,31 +53,27 @@ export class Scanner {
    * Checks the next order whose unresolved dispute is due for a check. The interval doubles after each check
    * without a change, up to a day, because a dispute can stay open for months.
    */
-  async #checkDispute(): Promise<void> {
-    if (!this.#isActive()) return
-    const { clusterTime, shop } = this.#context
+  async function checkDispute(): Promise<void> {
+    if (!isActive()) return
     const nowMs = clusterTime.nowMs()
     for (const { order, changedMs } of shop.payments.listDisputed(listedMax)) {
-      const checkedMs = Math.max(this.#checkedMs.peek(order) ?? 0, changedMs)
+      const checkedMs = Math.max(lastChecksMs.peek(order) ?? 0, changedMs)
       if (nowMs - checkedMs < Math.min(Math.max(checkedMs - changedMs, stepMs), dayMs)) continue
-      this.#checkedMs.set(order, nowMs)
+      lastChecksMs.set(order, nowMs)
       const record = shop.payments.get(order)
       const payments = record.disputes
-        .filter((one) => isUnresolved(one) && findSession(record, one.payment)?.gateway === this.#client.id)
+        .filter((one) => isUnresolved(one) && findSession(record, one.payment)?.gateway === client.id)
         .map(({ payment }) => payment)
-      for (const payment of new Set(payments))
-        await this.#attempt(this.#reconciler.handle({ kind: 'payment', payment }))
+      for (const payment of new Set(payments)) await attempt(reconciler.handle({ kind: 'payment', payment }))
       if (payments.length > 0) return
     }
   }
 
   /** Asks about the next recent payment, newest first. */
-  async #scanPayment(): Promise<void> {
-    if (!this.#isActive()) return
-    const { clusterTime, log, shop } = this.#context
-    const { id, gateway } = this.#client
+  async function scanPayment(): Promise<void> {
+    if (!isActive()) return
+    const { id, gateway } = client
     const nowMs = clusterTime.nowMs()
-    const scan = this.#scan
     if (gateway.traits.listsAllChanges || nowMs < scan.dueMs) return
     // After a restore, the shop must catch up on the changes at the provider that the restore lost. It
     // normally reads the provider's event list for that. If the gateway has none, the catch-up ends once this
@@ -109,16 +92,17 @@ export class Scanner {
         scan.dueMs = nowMs + batch.pauseMs
       }
       const notice = { kind: 'payment', payment: payment.id } as const
-      return await this.#attempt(
-        needsAll ? this.#reconciler.handle(notice) : this.#reconciler.checkRefunds(payment.id),
-      )
+      return await attempt(needsAll ? reconciler.handle(notice) : reconciler.checkRefunds(payment.id))
     }
     if (isCatchingUp) {
       for (const { order } of shop.payments.listOpen(id, '', openOrdersMax))
-        if (!scan.hasFailed) await this.#attempt(this.#reconciler.reconcile(order))
-      if (!scan.hasFailed) await this.#attempt(log.submit(endCatchUp, { gateway: id }))
+        if (!scan.hasFailed) await attempt(reconciler.reconcile(order))
+      if (!scan.hasFailed) await attempt(log.submit(endCatchUp, { gateway: id }))
     }
     const pauseMs = isCatchingUp && scan.hasFailed ? catchUpRetryMs : batch.pauseMs
-    this.#scan = { last: newestPayment, count: 0, dueMs: nowMs + pauseMs, hasFailed: false }
+    scan = { last: newestPayment, count: 0, dueMs: nowMs + pauseMs, hasFailed: false }
   }
+
+  repeatingTask(context, stepMs, checkDispute, 'failed to check a dispute')
+  repeatingTask(context, stepMs, scanPayment, 'failed to check recent payments')
 }

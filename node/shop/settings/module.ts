@@ -2,7 +2,7 @@ import { defineModule } from '#node/core/module.ts'
 import { baseline } from '#node/core/sqlite/migrations.ts'
 import { recordsModule } from '#node/shop/records/module.ts'
 import { SettingsTable } from './settings-table.ts'
-import { SettingsService } from './settings.ts'
+import { createSettingsService } from './settings.ts'
 
 /** The merchant's settings. Each is stored as a record. */
 export const settingsModule = defineModule({
@@ -12,5 +12,5 @@ export const settingsModule = defineModule({
   // records the old table's migrations would appear to come from a newer release.
   migrations: { shop: baseline({ version: 2, readableSince: 2 }, '') },
   rows: (_database, { records }) => ({ settings: new SettingsTable(records) }),
-  create: (_core, { records }) => ({ settings: new SettingsService(records) }),
+  create: (_core, { records }) => ({ settings: createSettingsService(records) }),
 })

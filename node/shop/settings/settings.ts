@@ -22,59 +22,22 @@ function toCodec<Value>(setting: Setting<Value>): Codec<Value> {
 }
 
 /** Reads the merchant's settings from the local replica, and changes them through the log. */
-export class SettingsService {
-  readonly #records: RecordService
-  readonly #known = new WeakMap<object, Known<unknown>>()
+export function createSettingsService(records: RecordService) {
+  const knownSettings = new WeakMap<object, Known<unknown>>()
 
-  constructor(records: RecordService) {
-    this.#records = records
-  }
-
-  #get<Value>(setting: Setting<Value>): Known<Value> {
-    let known = this.#known.get(setting) as Known<Value> | undefined
+  function get<Value>(setting: Setting<Value>): Known<Value> {
+    let known = knownSettings.get(setting) as Known<Value> | undefined
     if (known === undefined) {
       const { data: initial = setting.initial } = setting.schema.safeParse(setting.initial)
       known = { codec: toCodec(setting), initial, last: { value: initial, revision: 0 } }
-      this.#known.set(setting, known)
+      knownSettings.set(setting, known)
     }
     return known
   }
 
-  /**
-   * Returns the local value, which normally lags by under a second. It is the same object until it changes.
-   */
-  read<Value>(setting: Setting<Value>): SettingValue<Value> {
-    const known = this.#get(setting)
-    const { value: stored, revision } = this.#records.read(known.codec, setting.name)
-    const fallback = revision === 0 ? known.initial : setting.initial
-    const value = stored === undefined ? fallback : stored
-    if (value !== known.last.value || revision !== known.last.revision) known.last = { value, revision }
-    return known.last
-  }
-
-  /**
-   * Writes a setting if `revision` is current, waits briefly for the local replica, and returns the new
-   * revision. Writing the value that the setting already has succeeds with any revision, so retries are safe.
-   *
-   * @throws SoukError `invalid-request`, `precondition-failed`, `too-large`, `no-primary` or
-   * `outcome-unknown`.
-   */
-  async write<Value>(setting: Setting<Value>, value: NoInfer<Value>, revision: number): Promise<number> {
-    const { codec } = this.#get(setting)
-    return (await this.#records.write((batch) => batch.set(codec, setting.name, value, revision))).revision
-  }
-
-  /**
-   * Performs an optimistic read-modify-write, calling `change` again after a conflict, and returns the new
-   * value. An unchanged value is also proposed, because the local replica may be stale. Throws like `write`.
-   */
-  async update<Value>(setting: Setting<Value>, change: (newest: Value) => Value): Promise<Value> {
-    return (await this.#records.write((batch) => this.edit(batch, setting, change))).value
-  }
-
   /** Adds a change of a setting to a batch of `records.write`, and returns the new value. */
-  edit<Value>(batch: Batch, setting: Setting<Value>, change: (newest: Value) => Value): Value {
-    const { codec, initial } = this.#get(setting)
+  function edit<Value>(batch: Batch, setting: Setting<Value>, change: (newest: Value) => Value): Value {
+    const { codec, initial } = get(setting)
     const stored = batch.get(codec, setting.name)
     const current = stored === undefined ? initial : stored
     const next = change(current)
@@ -82,32 +45,71 @@ export class SettingsService {
     return next
   }
 
-  /**
-   * Calls `write` with the local value. If that fails because another writer changed the value first, waits
-   * for the newer value and calls `write` again.
-   */
-  async readModifyWrite<Value, Result>(
-    read: () => SettingValue<Value>,
-    write: (current: SettingValue<Value>) => Promise<Result>,
-  ): Promise<Result> {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await write(read())
-      } catch (error) {
-        const revision = hasErrorCode(error, 'precondition-failed') && error.data['revision']
-        if (typeof revision !== 'number' || attempt === attemptsMax) throw error
-        await this.#records.waitForRevision(revision)
+  return {
+    edit,
+
+    /**
+     * Returns the local value, which normally lags by under a second. It is the same object until it changes.
+     */
+    read<Value>(setting: Setting<Value>): SettingValue<Value> {
+      const known = get(setting)
+      const { value: stored, revision } = records.read(known.codec, setting.name)
+      const fallback = revision === 0 ? known.initial : setting.initial
+      const value = stored === undefined ? fallback : stored
+      if (value !== known.last.value || revision !== known.last.revision) known.last = { value, revision }
+      return known.last
+    },
+
+    /**
+     * Writes a setting if `revision` is current, waits briefly for the local replica, and returns the new
+     * revision. Writing the value that the setting already has succeeds with any revision, so retries are safe.
+     *
+     * @throws SoukError `invalid-request`, `precondition-failed`, `too-large`, `no-primary` or
+     * `outcome-unknown`.
+     */
+    async write<Value>(setting: Setting<Value>, value: NoInfer<Value>, revision: number): Promise<number> {
+      const { codec } = get(setting)
+      return (await records.write((batch) => batch.set(codec, setting.name, value, revision))).revision
+    },
+
+    /**
+     * Performs an optimistic read-modify-write, calling `change` again after a conflict, and returns the new
+     * value. An unchanged value is also proposed, because the local replica may be stale. Throws like `write`.
+     */
+    async update<Value>(setting: Setting<Value>, change: (newest: Value) => Value): Promise<Value> {
+      return (await records.write((batch) => edit(batch, setting, change))).value
+    },
+
+    /**
+     * Calls `write` with the local value. If that fails because another writer changed the value first, waits
+     * for the newer value and calls `write` again.
+     */
+    async readModifyWrite<Value, Result>(
+      read: () => SettingValue<Value>,
+      write: (current: SettingValue<Value>) => Promise<Result>,
+    ): Promise<Result> {
+      for (let attempt = 1; ; attempt += 1) {
+        try {
+          return await write(read())
+        } catch (error) {
+          const revision = hasErrorCode(error, 'precondition-failed') && error.data['revision']
+          if (typeof revision !== 'number' || attempt === attemptsMax) throw error
+          await records.waitForRevision(revision)
+        }
       }
-    }
-  }
+    },
 
-  /** Waits up to two seconds for the local replica to have a committed revision. */
-  async waitForRevision(revision: number): Promise<void> {
-    await this.#records.waitForRevision(revision)
-  }
+    /** Waits up to two seconds for the local replica to have a committed revision. */
+    async waitForRevision(revision: number): Promise<void> {
+      await records.waitForRevision(revision)
+    },
 
-  /** Calls `listener` after each change to the local replica, whether of a setting or of any other record. */
-  onChange(listener: () => void): void {
-    this.#records.onChange(listener)
+    /** Calls `listener` after each change to the local replica, whether of a setting or of any other record. */
+    onChange(listener: () => void): void {
+      records.onChange(listener)
+    },
   }
 }
+
+/** The service that `createSettingsService` returns. */
+export type SettingsService = ReturnType<typeof createSettingsService>

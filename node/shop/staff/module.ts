@@ -4,7 +4,7 @@ import { recordsModule } from '#node/shop/records/module.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
 import { ApiKeys } from './api-keys.ts'
 import { People } from './people.ts'
-import { SessionUses } from './sessions.ts'
+import { createSessionUses } from './sessions.ts'
 
 /** The people who work in the admin, and the API keys of integrations. */
 export const staffModule = defineModule({
@@ -13,6 +13,6 @@ export const staffModule = defineModule({
   create: (core, { records, settings, users }) => ({
     people: new People(core, { records, settings, users }),
     apiKeys: new ApiKeys(core, records),
-    sessionUses: new SessionUses(core, records),
+    sessionUses: createSessionUses(core, records),
   }),
 })

@@ -51,66 +51,59 @@ const retentionMs = dayMs
  * Replicates the time at which each admin session was last used, so that every node can expire idle sessions.
  * The writes happen in the background, so no request waits for them.
  */
-export class SessionUses {
-  readonly #core: Core
-  readonly #records: RecordService
+export function createSessionUses({ logger }: Core, records: RecordService) {
   /**
    * The uses that this node has seen itself. They keep a session alive here even while there is no primary to
    * record them.
    */
-  readonly #local = new LruMap<string, { usedAtMs: number; writtenAtMs: number }>(sessionsMax)
-
-  constructor(core: Core, records: RecordService) {
-    this.#core = core
-    this.#records = records
-  }
+  const local = new LruMap<string, { usedAtMs: number; writtenAtMs: number }>(sessionsMax)
 
   /**
    * Returns the last use of each session that was used within about the last day, including sessions that
    * have ended.
    */
-  list(): readonly SessionUse[] {
-    return this.#records.list(sessionRecords)
+  function list(): readonly SessionUse[] {
+    return records.list(sessionRecords)
   }
 
-  /** Returns the cluster time of the session's last use that this node knows of, or 0. */
-  lastUsedAtMs(id: string): number {
-    return Math.max(this.#local.get(id)?.usedAtMs ?? 0, this.#recordedAtMs(id))
+  function recordedAtMs(id: string): number {
+    return records.find(sessionRecords, id)?.value.usedAtMs ?? -Infinity
   }
 
-  /**
-   * Records that a session was used. The use is written to the replicated log at most once per session every
-   * five minutes.
-   */
-  record(use: SessionUse): void {
-    const { id, usedAtMs } = use
-    const writtenAtMs = this.#local.get(id)?.writtenAtMs ?? -Infinity
-    const isDue =
-      usedAtMs - this.#recordedAtMs(id) >= writeIntervalMs && usedAtMs - writtenAtMs >= retryDelayMs
-    this.#local.set(id, { usedAtMs, writtenAtMs: isDue ? usedAtMs : writtenAtMs })
-    if (isDue) void this.#write(use)
-  }
-
-  #recordedAtMs(id: string): number {
-    return this.#records.find(sessionRecords, id)?.value.usedAtMs ?? -Infinity
-  }
-
-  async #write(use: SessionUse): Promise<void> {
-    const isOld = ({ id }: SessionUse): boolean => this.#recordedAtMs(id) + retentionMs < use.usedAtMs
+  async function write(use: SessionUse): Promise<void> {
+    const isOld = ({ id }: SessionUse): boolean => recordedAtMs(id) + retentionMs < use.usedAtMs
     try {
       // Find the expired records before starting the batch. Reading the whole list inside the batch would
       // make the writes of different sessions conflict with each other.
-      const old = this.list().filter(({ usedAtMs }) => usedAtMs + retentionMs < use.usedAtMs)
-      await this.#records.write((batch) => {
+      const old = list().filter(({ usedAtMs }) => usedAtMs + retentionMs < use.usedAtMs)
+      await records.write((batch) => {
         for (const { id } of old.slice(0, deletionsPerWriteMax).filter(isOld))
           batch.delete(sessionRecords, id)
         batch.put(sessionRecords, use)
       })
     } catch (error) {
-      const { logger } = this.#core
       if (isSoukError(error))
         logger.debug({ reason: error.message }, 'failed to record a session; retrying at its next use')
       else logger.error({ err: error }, 'failed to record a session')
     }
+  }
+
+  return {
+    list,
+
+    /** Returns the cluster time of the session's last use that this node knows of, or 0. */
+    lastUsedAtMs: (id: string): number => Math.max(local.get(id)?.usedAtMs ?? 0, recordedAtMs(id)),
+
+    /**
+     * Records that a session was used. The use is written to the replicated log at most once per session every
+     * five minutes.
+     */
+    record(use: SessionUse): void {
+      const { id, usedAtMs } = use
+      const writtenAtMs = local.get(id)?.writtenAtMs ?? -Infinity
+      const isDue = usedAtMs - recordedAtMs(id) >= writeIntervalMs && usedAtMs - writtenAtMs >= retryDelayMs
+      local.set(id, { usedAtMs, writtenAtMs: isDue ? usedAtMs : writtenAtMs })
+      if (isDue) void write(use)
+    },
   }
 }

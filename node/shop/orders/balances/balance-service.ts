@@ -21,28 +21,22 @@ const pageQuery = query('order-balance-page', {
 })
 
 /** Reads the open balances from the voters. */
-export class BalanceService {
-  readonly #context: OrderContext
+export function createBalanceService({ log, reports }: OrderContext) {
+  log.handleQuery(balancesQuery, (period) => reports.run(balanceReport, period))
+  log.handleQuery(pageQuery, (request) => reports.run(balancePageReport, request))
 
-  constructor(context: OrderContext) {
-    this.#context = context
-    context.log.handleQuery(balancesQuery, (period) => context.reports.run(balanceReport, period))
-    context.log.handleQuery(pageQuery, (request) => context.reports.run(balancePageReport, request))
-  }
+  return {
+    /**
+     * Returns the sums of the open balances of all orders, and the orders of the period that lack an invoice.
+     * @throws `no-primary`, `overloaded`
+     */
+    get: (period: BalancePeriod): Promise<Balances> => log.query(balancesQuery, period, { isReport: true }),
 
-  /**
-   * Returns the sums of the open balances of all orders, and the orders of the period that lack an invoice.
-   * @throws `no-primary`, `overloaded`
-   */
-  async get(period: BalancePeriod): Promise<Balances> {
-    return await this.#context.log.query(balancesQuery, period, { isReport: true })
-  }
-
-  /**
-   * Returns a page of the orders that had an open balance.
-   * @throws `no-primary`, `overloaded`
-   */
-  async list(request: BalancePageQuery): Promise<BalancePage> {
-    return await this.#context.log.query(pageQuery, request, { isReport: true })
+    /**
+     * Returns a page of the orders that had an open balance.
+     * @throws `no-primary`, `overloaded`
+     */
+    list: (request: BalancePageQuery): Promise<BalancePage> =>
+      log.query(pageQuery, request, { isReport: true }),
   }
 }

@@ -38,53 +38,37 @@ function submitDue(
 }
 
 /** While this node is the primary, cancels the orders that are unpaid after their deadline. */
-export class ExpiryJob {
-  readonly #context: OrderContext
-  readonly #staff: StaffServices
+export function expireUnpaidOrders(context: OrderContext, { records, people, apiKeys }: StaffServices): void {
+  const { clock, clusterTime, hold, log, primaryTracker, shop } = context
   /** The last monotonic time at which the shop may have refused one of its API keys. */
-  #keyRefusedAtMs = -Infinity
+  let keyRefusedAtMs = -Infinity
 
-  constructor(context: OrderContext, staff: StaffServices) {
-    this.#context = context
-    this.#staff = staff
+  function recordRefusal(keys: readonly ApiKey[]): void {
+    if (keys.some((key) => !apiKeys.isExpired(key))) keyRefusedAtMs = clock.monotonicMs()
   }
 
-  start(): void {
-    // Count the time before this start as a refusal. This node can't know whether the shop was down or on
-    // hold then.
-    this.#recordRefusal(this.#staff.apiKeys.list())
-    repeatingTask(
-      this.#context,
-      pollIntervalMs,
-      () => this.#run(),
-      'failed to cancel unpaid orders; retrying',
-    )
-  }
-
-  #recordRefusal(keys: readonly ApiKey[]): void {
-    if (keys.some((key) => !this.#staff.apiKeys.isExpired(key)))
-      this.#keyRefusedAtMs = this.#context.clock.monotonicMs()
-  }
-
-  async #run(): Promise<void> {
-    const { clock, clusterTime, hold, log, primaryTracker, shop } = this.#context
-    const { records, people, apiKeys } = this.#staff
+  async function run(): Promise<void> {
     // Expire nothing while an API key is refused, and for an hour afterward. The key may belong to an
     // integration that records payments, so an order that looks unpaid may have been paid. Every node tracks
     // the refusals, because any voter can become the primary. All keys are refused during a hold or another
     // long time without a primary.
     const isOutage = primaryTracker.primary() === null && !records.isCurrent()
-    this.#recordRefusal(isOutage ? apiKeys.list() : people.listSuspendedKeys())
-    if (clock.monotonicMs() - this.#keyRefusedAtMs < keyGraceMs) return
+    recordRefusal(isOutage ? apiKeys.list() : people.listSuspendedKeys())
+    if (clock.monotonicMs() - keyRefusedAtMs < keyGraceMs) return
     // After a start, expire nothing until the backup storage has been checked, or an hour has passed. If this
     // host was reset to an old snapshot, the backup may contain the payment of an order that looks unpaid
     // here.
     while (log.mayRunJobs() && !hold.isCheckDue(hourMs)) {
       const listDue = (skipped: string[]) =>
         shop.deadlines.listDue(getTrustedMs(clusterTime), batchMax, skipped)
-      if (!(await submitDue(this.#context, expireOrder, listDue))) return
+      if (!(await submitDue(context, expireOrder, listDue))) return
     }
   }
+
+  // Count the time before this start as a refusal. This node can't know whether the shop was down or on
+  // hold then.
+  recordRefusal(apiKeys.list())
+  repeatingTask(context, pollIntervalMs, run, 'failed to cancel unpaid orders; retrying')
 }
 
 /**

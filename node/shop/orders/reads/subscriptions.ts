@@ -22,76 +22,75 @@ const retryDelayMs = 1_000
  * node did not apply from the log, because the node is a non-voter or installed a snapshot. It reads each
  * such order from a voter.
  */
-export class OrderSubscriptions {
-  readonly #context: OrderContext
-  readonly #reads: OrderReads
-  readonly #notify: (order: OrderRecord) => void
+export function createOrderSubscriptions(
+  { clock, logger, stores, userEvents }: OrderContext,
+  reads: OrderReads,
+  notify: (order: OrderRecord) => void,
+) {
   /** FIFO queue of orders to read. Repeated changes of one order are coalesced. */
-  readonly #waiting = new Map<OrderId, OrderUpdate>()
-  #inFlight = 0
-  #cancel: CancelTimer = () => undefined
+  const waiting = new Map<OrderId, OrderUpdate>()
+  let inFlight = 0
+  let cancel: CancelTimer = () => undefined
 
-  constructor(context: OrderContext, reads: OrderReads, notify: (order: OrderRecord) => void) {
-    this.#context = context
-    this.#reads = reads
-    this.#notify = notify
+  function enqueue(update: OrderUpdate): void {
+    if (waiting.size < waitingMax || waiting.has(update.order)) waiting.set(update.order, update)
   }
 
-  handleOutcomes(updates: readonly OrderUpdate[]): void {
-    const { shop } = this.#context.stores
-    for (const update of updates) {
-      if (!this.#context.userEvents.hasListener(update.user)) continue
-      const own = shop.replicationMode() === 'log' ? shop.orders.get(update.order) : null
-      // Notify at once if the order is stored locally. That may repeat a notification, but `notify` drops
-      // duplicates.
-      if (own !== null) this.#notify(own)
-      else this.#enqueue(update)
-    }
-    this.#drain()
-  }
-
-  #enqueue(update: OrderUpdate): void {
-    if (this.#waiting.size < waitingMax || this.#waiting.has(update.order))
-      this.#waiting.set(update.order, update)
-  }
-
-  #drain(): void {
-    for (const [order, update] of this.#waiting) {
-      if (this.#context.clock.isStopped || this.#inFlight >= concurrentReadsMax) return
-      this.#waiting.delete(order)
-      this.#inFlight += 1
-      this.#read(update).then(
-        (isDone) => this.#onReadEnd(update, isDone),
+  function drain(): void {
+    for (const [order, update] of waiting) {
+      if (clock.isStopped || inFlight >= concurrentReadsMax) return
+      waiting.delete(order)
+      inFlight += 1
+      read(update).then(
+        (isDone) => onReadEnd(update, isDone),
         (error: unknown) => {
-          this.#context.logger.warn({ order, reason: String(error) }, 'failed to read a changed order')
-          this.#onReadEnd(update, true)
+          logger.warn({ order, reason: String(error) }, 'failed to read a changed order')
+          onReadEnd(update, true)
         },
       )
     }
   }
 
-  #onReadEnd(update: OrderUpdate, isDone: boolean): void {
-    this.#inFlight -= 1
-    if (this.#context.clock.isStopped) return
-    if (isDone) return this.#drain()
-    if (!this.#waiting.has(update.order)) this.#enqueue(update)
-    this.#cancel()
-    this.#cancel = this.#context.clock.timer(retryDelayMs, () => this.#drain())
+  function onReadEnd(update: OrderUpdate, isDone: boolean): void {
+    inFlight -= 1
+    if (clock.isStopped) return
+    if (isDone) return drain()
+    if (!waiting.has(update.order)) enqueue(update)
+    cancel()
+    cancel = clock.timer(retryDelayMs, () => drain())
   }
 
   /** Reads a changed order and notifies its shopper. Returns false if the read must be retried. */
-  async #read(update: OrderUpdate): Promise<boolean> {
-    if (!this.#context.userEvents.hasListener(update.user)) return true
+  async function read(update: OrderUpdate): Promise<boolean> {
+    if (!userEvents.hasListener(update.user)) return true
     try {
-      const found = await this.#reads.find(update.order)
+      const found = await reads.find(update.order)
       if (found === null) return true
       // Retry if a stale read shows another status than the update, because the read may predate the change.
       if (found.stale && found.order.status !== update.status) return false
-      this.#notify(found.order)
+      notify(found.order)
       return true
     } catch (error) {
       rethrowUnexpected(error)
       return false
     }
   }
+
+  return {
+    handleOutcomes(updates: readonly OrderUpdate[]): void {
+      const { shop } = stores
+      for (const update of updates) {
+        if (!userEvents.hasListener(update.user)) continue
+        const own = shop.replicationMode() === 'log' ? shop.orders.get(update.order) : null
+        // Notify at once if the order is stored locally. That may repeat a notification, but `notify` drops
+        // duplicates.
+        if (own !== null) notify(own)
+        else enqueue(update)
+      }
+      drain()
+    },
+  }
 }
+
+/** The service that `createOrderSubscriptions` returns. */
+export type OrderSubscriptions = ReturnType<typeof createOrderSubscriptions>

@@ -26,39 +26,37 @@ const listQuery = query('review-orders', {
  * Lets staff end the review that follows a restore or recovery. All methods can throw `no-primary`, and those
  * that change something also `outcome-unknown`.
  */
-export class ReviewService {
-  readonly #context: OrderContext
+export function createReviewService({ log, shop }: OrderContext) {
+  log.handleQuery(listQuery, () => shop.orders.review.list(finishedOrdersMax))
+  log.handleQuery(stateQuery, () => {
+    const orders = shop.orders.review.count(reviewCountMax)
+    return { isOpen: orders > 0 || shop.orders.review.throughIndex() !== null, orders }
+  })
 
-  constructor(context: OrderContext) {
-    this.#context = context
-    const { log, shop } = context
-    log.handleQuery(listQuery, () => shop.orders.review.list(finishedOrdersMax))
-    log.handleQuery(stateQuery, () => {
-      const orders = shop.orders.review.count(reviewCountMax)
-      return { isOpen: orders > 0 || shop.orders.review.throughIndex() !== null, orders }
-    })
-  }
-
-  async get({ isLinearizable = true } = {}): Promise<Review> {
-    return await this.#context.log.query(stateQuery, {}, { isLinearizable })
+  async function get({ isLinearizable = true } = {}): Promise<Review> {
+    return await log.query(stateQuery, {}, { isLinearizable })
   }
 
   /**
    * Releases orders. Idempotent.
    * @throws `not-found`, `conflict` for an invoice without a seller
    */
-  async release(ids: readonly OrderId[], release: Release): Promise<void> {
+  async function releaseOrders(ids: readonly OrderId[], release: Release): Promise<void> {
     for (let at = 0; at < ids.length; at += batchMax) {
       const batch = ids.slice(at, at + batchMax)
-      await Promise.all(batch.map((order) => this.#context.log.submit(releaseOrder, { order, ...release })))
+      await Promise.all(batch.map((order) => log.submit(releaseOrder, { order, ...release })))
     }
   }
 
-  /** Releases up to 2,000 listed orders, and ends the review if none is left. Throws like `release`. */
-  async finish(release: Release): Promise<Review> {
-    const { log } = this.#context
-    await this.release(await log.query(listQuery, {}), release)
-    await log.submit(endReview, {})
-    return await this.get()
+  return {
+    get,
+    release: releaseOrders,
+
+    /** Releases up to 2,000 listed orders, and ends the review if none is left. Throws like `release`. */
+    async finish(release: Release): Promise<Review> {
+      await releaseOrders(await log.query(listQuery, {}), release)
+      await log.submit(endReview, {})
+      return await get()
+    },
   }
 }

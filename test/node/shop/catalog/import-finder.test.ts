@@ -2,12 +2,12 @@
 
 import { expect, test } from 'vitest'
 import { RpcRouter } from '#node/core/network/rpc.ts'
-import { ImportFinder } from '#node/shop/catalog/import-finder.ts'
+import { createImportFinder } from '#node/shop/catalog/import-finder.ts'
 import type { Logger } from '#util/clock.ts'
 import { SoukError } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
 
-type Node = { id: MemberId; finder: ImportFinder; rpc: RpcRouter; isUp: boolean }
+type Node = { id: MemberId; finder: ReturnType<typeof createImportFinder>; rpc: RpcRouter; isUp: boolean }
 
 const logger = { debug: () => undefined } as unknown as Logger
 
@@ -30,7 +30,7 @@ function nodes(...names: string[]): Node[] {
         logger,
       ),
     }
-    const finder = new ImportFinder(context as unknown as ConstructorParameters<typeof ImportFinder>[0])
+    const finder = createImportFinder(context as unknown as Parameters<typeof createImportFinder>[0])
     finder.register(
       (id) => (id === null || id === `of ${name}` ? [{ id: `of ${name}` }] : []),
       (id, { by }) => Promise.resolve(id === `file of ${name}` ? `${id} for ${by}` : null),

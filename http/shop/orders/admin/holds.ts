@@ -15,6 +15,7 @@ import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { buyerLines } from '#http/shop/addresses/billing.ts'
 import type { HoldBody } from '#node/shop/orders/changes/order-change.ts'
+import { listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline, isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
@@ -50,12 +51,19 @@ export const releaseCheckboxes = (): Html =>
     >
   </fieldset>`
 
-function reviewCard({ id }: OrderRecord, isWriter: boolean): Html {
-  const text = tHtml(
-    'This order is from before <a>a restore</a>, so it may be out of date. Record the payments, shipments and refunds that it lacks. Until you release it, it does not expire, and gets no email, invoice or refund.',
-    { a: linkTo(reviewPath) },
-  )
-  const form = html`<form method="post" action="${orderHref(id)}/release">
+function reviewCard(order: OrderRecord, isWriter: boolean): Html {
+  const link = { a: linkTo(reviewPath) }
+  const text =
+    listCardShares([order]).length > 0
+      ? tHtml(
+          'This order, or a gift card that has paid it, is from before <a>a restore</a>. Check the card’s balance, and record what the order lacks. Until you release it, it gets no email, invoice or refund. An order placed since the restore then gets its emails and its invoice by itself.',
+          link,
+        )
+      : tHtml(
+          'This order is from before <a>a restore</a>, so it may be out of date. Record the payments, shipments and refunds that it lacks. Until you release it, it does not expire, and gets no email, invoice or refund.',
+          link,
+        )
+  const form = html`<form method="post" action="${orderHref(order.id)}/release">
     ${releaseCheckboxes()} <button>${t('Release order')}</button>
   </form>`
   return section(t('In review'), [paragraph(text), isWriter ? form : ''])

@@ -11,7 +11,7 @@ import type { Release } from '#node/shop/orders/changes/order-change.ts'
 import { completeErasure } from '#node/shop/orders/changes/pending-erasure.ts'
 import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
 import { publishEntry } from '#node/shop/orders/changes/store-change.ts'
-import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
+import { isCardPurchase, listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview, withHold } from '#node/shop/orders/ledger/holds.ts'
 import { issueDocuments, listDocuments, listDueDocuments } from '#node/shop/orders/ledger/invoicing.ts'
@@ -57,7 +57,8 @@ function publishSince(tables: OrderRows, order: OrderRecord, revision: number): 
 
 /**
  * Releases an order from the review. If its withheld documents are not issued now, a later release can still
- * issue them.
+ * issue them. A new order that was held only for its gift cards always gets its documents and events, because
+ * its customer can't have them already.
  */
 export function applyRelease(
   tables: OrderRows,
@@ -68,7 +69,8 @@ export function applyRelease(
   const before = tables.orders.get(id)
   if (before === null) return failed('not-found', 'no such order')
   const { publishedRevision = 0, withheldDocuments, ...rest } = withHold(before, 'restored', false)
-  const due = release.issueDocuments ? (withheldDocuments ?? []) : []
+  const isNew = listCardShares([before]).length > 0 && tables.orders.review.isNew(id)
+  const due = isNew || release.issueDocuments ? (withheldDocuments ?? []) : []
   const { seller } = tables.pricing.settings().value
   if (due.length > 0 && seller === null && listDocuments(tables, before).length === 0)
     return failed('conflict', 'the checkout settings name no seller for the invoice', {
@@ -78,7 +80,7 @@ export function applyRelease(
   const after = isInReview(before) ? restartDeadline(tables, kept, atMs) : kept
   if (isInReview(before)) {
     tables.orders.update(after, index, 'released')
-    if (release.notify) publishSince(tables, after, publishedRevision)
+    if (isNew || release.notify) publishSince(tables, after, publishedRevision)
   } else if (due.length > 0) tables.orders.rewrite(after, index)
   issueDocuments(tables, after, due, seller, formatInstant(atMs))
   if (isCardPurchase(after)) tables.orders.giftCards?.followPurchase(after, position)

@@ -55,6 +55,12 @@ export class ReviewTable {
     this.#connection.run('INSERT OR IGNORE INTO restored_intents ("order") VALUES (?)', order)
   }
 
+  /** Returns whether an order was submitted after the restore, so that the lost data had nothing about it. */
+  isNew(order: OrderId): boolean {
+    const sql = 'SELECT 1 FROM orders WHERE id = ? AND log_index > ?'
+    return !this.hasIntent(order) && this.#connection.exists(sql, order, this.throughIndex())
+  }
+
   hasIntent(order: OrderId): boolean {
     return this.#connection.exists('SELECT 1 FROM restored_intents WHERE "order" = ?', order)
   }

@@ -5,6 +5,7 @@ import { digestCode, revealCode } from '#features/gift-cards/codes.ts'
 import { giftCardsModule } from '#features/gift-cards/node/module.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
+import { invoicingSettings } from '#test/fixtures/invoices.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { Customer, newCustomer } from '#test/node/shop/orders/customer.ts'
 import { dayMs } from '#util/durations.ts'
@@ -85,6 +86,26 @@ test('after a restore, orders that an older card pays are held until the review 
   const later = await orderLamp(cluster, { price: 420 })
   expect(later.status).toBe('paid')
   expect(later).not.toHaveProperty('holds')
+})
+
+test('a release gives a new order that an older card has paid its events and its invoice, unlike an older order', async () => {
+  const original = await stockedCluster(1)
+  await issue(original, 5_000)
+  const older = await orderLamp(original)
+  const cluster = await restoredCluster(await original.run(takeBackup(original.primary!)), { nodes: 1 })
+  const { api, stores } = cluster.primary!
+  const { value, revision } = api.quotes.settings()
+  await cluster.run(api.quotes.configure({ ...value, seller: invoicingSettings.seller }, revision))
+  await cluster.run(api.orders.change(older.id, { to: 'shipped' }))
+  const newer = await orderLamp(cluster)
+  await cluster.run(api.review.finish({ issueDocuments: false, notify: false }))
+  const events = stores.shop.events.after(0, 1_000)
+  const listEvents = (id: string) => events.flatMap(({ subject, type }) => (subject === id ? type : []))
+  expect(listEvents(newer.id)).toContain('order.placed')
+  expect(stores.shop.orders.get(newer.id)).not.toHaveProperty('withheldDocuments')
+  expect(events.filter(({ type }) => type === 'invoice.issued')).toHaveLength(1)
+  expect(listEvents(older.id)).not.toContain('order.shipped')
+  expect(stores.shop.orders.get(older.id)).toMatchObject({ withheldDocuments: [0] })
 })
 
 test('a code is the same at each call, is in no row, outlasts the cluster secret, and is forgotten', async () => {

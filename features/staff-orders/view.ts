@@ -24,7 +24,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressFields } from '#http/shop/addresses/address.ts'
 import { billingInput } from '#http/shop/addresses/billing.ts'
 import { describeField, listFields } from '#http/shop/carts/fields.ts'
-import { nameOrder, orderHref } from '#http/shop/orders/admin/components.ts'
+import { getAdminFormats, nameOrder, orderHref } from '#http/shop/orders/admin/components.ts'
 import { packingNotice } from '#http/shop/orders/admin/holds.ts'
 import { restockChoice } from '#http/shop/orders/admin/returns.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
@@ -334,13 +334,8 @@ function describeOutcome({ shop, form, task: { kind, order } }: DraftPage): {
 
 function summaryHtml(page: DraftPage): Html {
   const { shop, preview, obstacle } = page
-  const { admin } = shop.branding
   const { warning, action } = describeOutcome(page)
-  const formats = {
-    t: admin.t.bind(admin),
-    money: shop.i18n.money.bind(shop.i18n),
-    percent: admin.percent.bind(admin),
-  }
+  const formats = getAdminFormats(shop)
   const totals = html`${shippingHtml(page)} ${totalsHtml(formats, preview.current, page.currency.code)}
   ${balanceHtml(page)}`
   const confirm = html`${finePrint(warning)}

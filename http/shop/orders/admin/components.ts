@@ -390,3 +390,8 @@ export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
   const text = t('The cluster has no reachable primary right now, so this information may be out of date.')
   return stale ? notice(text) : ''
 }
+
+/** Returns texts in the admin's language, with numbers in the shop's locale like the rest of an order's page. */
+export function getAdminFormats({ i18n, branding: { admin } }: AppContext) {
+  return { t: admin.t.bind(admin), money: i18n.money.bind(i18n), percent: i18n.percent.bind(i18n) }
+}

@@ -65,6 +65,7 @@ import { getBuyerExemption } from '#node/shop/quotes/quote.ts'
 import type { OrderId } from '#util/ids.ts'
 import { addressLink } from './address.ts'
 import {
+  getAdminFormats,
   actionMenu,
   addressHtml,
   describeFailure,
@@ -133,15 +134,9 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
     ]
   })
   const none = paragraph(branding.admin.t('order.noItems'))
-  // Format the totals with labels in the admin's language, but with numbers in the shop's locale.
-  const mixed = {
-    t: branding.admin.t.bind(branding.admin),
-    money: i18n.money.bind(i18n),
-    percent: i18n.percent.bind(i18n),
-  }
   return html`<section class="box">
     ${rows.length === 0 ? none : table('list amounts lines order-lines', [], rows)}
-    <div class="order-totals">${totalsHtml(mixed, quote, currency)}</div>
+    <div class="order-totals">${totalsHtml(getAdminFormats(shop), quote, currency)}</div>
   </section>`
 }
 

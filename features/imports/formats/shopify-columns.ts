@@ -52,7 +52,7 @@ export const shopifyTitles = {
   /** A column that only Souk has. It holds a variant's title if that differs from its option values. */
   variantTitle: ['Variant Title'],
   /** A column that only Souk has. */
-  taxClass: ['Variant Tax Class'],
+  taxClass: ['Variant Tax Class', 'Tax class'],
   /** The three columns of a scheduled sale, which only Souk has. */
   salePrice: ['Scheduled Sale Price'],
   saleStart: ['Scheduled Sale Start'],

@@ -28,6 +28,12 @@ test('a new product is a draft that the import names, and importing the file aga
   expect(product('tea').status).toBe('draft')
 })
 
+test('a list of one’s own may title the column as the product form does', async () => {
+  const { load, product } = await startTaxedShop([standard, taxRate('DE', '7', { taxClass: 'Reduced' })])
+  await load('Title,SKU,Price,Tax class\nBook,BOOK,10,Reduced\n')
+  expect(product('book')).toMatchObject({ variants: [{ taxClass: 'Reduced' }] })
+})
+
 test('an update takes no product off sale', async () => {
   const { load, product } = await startTaxedShop()
   await load(book.replace('zero-rate', ''))

@@ -127,10 +127,4 @@ export class GiftCardTable {
     const sql = `SELECT id FROM gift_cards WHERE json ->> '$.emailKey' = ? AND id > ? ORDER BY id LIMIT ?`
     return this.#connection.column(sql, emailKey, afterId, limit)
   }
-
-  /** Deletes a card's recipient, and ignores an unknown id. */
-  erase(id: OrderId): void {
-    const card = this.get(id)
-    if (card !== null) this.put({ ...card, recipient: undefined })
-  }
 }

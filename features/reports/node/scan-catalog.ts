@@ -2,13 +2,15 @@
 
 import { readCached } from '#node/core/state/reports/cache.ts'
 import type { Reader, Steps } from '#node/core/state/reports/report.ts'
-import { parseTitleAndVariants, titleAndVariants } from '#node/shop/catalog/canonical.ts'
+import { isNoGiftCard, parseTitleAndVariants, titleAndVariants } from '#node/shop/catalog/canonical.ts'
 import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import type { VariantSales } from './sales.ts'
 
 /** A block of products is read in one step, and is cached until one of them changes. */
 const block = 'products WHERE handle > ? ORDER BY handle LIMIT 200'
-const productsSql = `SELECT handle, vendor, category, status, ${titleAndVariants} AS json FROM ${block}`
+/** Leaves out gift cards, because their orders are no sales. */
+const productsSql = `SELECT handle, vendor, category, status, ${titleAndVariants} AS json
+  FROM (SELECT * FROM ${block}) WHERE ${isNoGiftCard}`
 const stampSql = `SELECT max(handle) AS last, group_concat(row_hash) AS stamp
   FROM (SELECT handle, row_hash FROM ${block})`
 /** Selects the tracked variants of a list, each with its position in the list as `key`. */

@@ -144,6 +144,9 @@ export function haveSameContent(a: string, b: string): boolean {
  */
 export const needsNoShipping = `instr(json, '"requiresShipping":false') > 0`
 
+/** The SQL condition for a product that is not a gift card. */
+export const isNoGiftCard = `instr(json, '"isGiftCard":true') = 0`
+
 /** The SQL for a product's title and variants. It leaves out the description, which is most of the JSON. */
 export const titleAndVariants = `json_extract(json, '$.title', '$.variants')`
 

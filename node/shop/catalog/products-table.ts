@@ -3,7 +3,7 @@ import type { Connection } from '#node/core/sqlite/connection.ts'
 import { readPages } from '#node/core/sqlite/cursor.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle } from '#util/ids.ts'
-import { encodeProduct, parseProduct, needsNoShipping } from './canonical.ts'
+import { encodeProduct, parseProduct, isNoGiftCard, needsNoShipping } from './canonical.ts'
 import { titleKey } from './normalize.ts'
 import type { Product } from './product.ts'
 import type { VariantTable } from './variants-table.ts'
@@ -68,9 +68,10 @@ export class ProductTable {
     return this.#connection.exists('SELECT id FROM products WHERE handle = ?', handle)
   }
 
-  /** Returns whether an active product has a variant that needs no shipping. */
+  /** Returns whether an active product has a variant that needs no shipping. Gift cards don't count. */
   hasItemWithoutShipping(): boolean {
-    const sql = `SELECT id FROM products WHERE status = 'active' AND ${needsNoShipping} LIMIT 1`
+    const sql = `SELECT id FROM products WHERE status = 'active' AND ${needsNoShipping}
+      AND ${isNoGiftCard} LIMIT 1`
     return this.#connection.exists(sql)
   }
 

@@ -2,12 +2,13 @@
 
 import { describe, expect, test } from 'vitest'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
-import { asAdmin, fetchFrom, type TestNode, followLink } from '#test/fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, type TestNode, followLink } from '#test/fixtures/shop.ts'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
 import {
   callAdmin,
+  contact,
   euros,
   issue,
   order,
@@ -240,6 +241,29 @@ test('month-end’s debt equals the balances, and a card’s purchase is in no s
   expect((await callAdmin(app, 'customers')).json['items']).toMatchObject([{ spent: euros(1_890) }])
   const report = await callAdmin(app, 'reports/sales')
   expect(report.json['totals']).toMatchObject({ orders: 1, grossSales: euros(1_890) })
+  const titles = (report.json['items'] as unknown as { title: string }[]).map(({ title }) => title)
+  expect(titles.toSorted()).toEqual(['book', 'jacket', 'mug', 'sock'])
+})
+
+test('a gift card, which has no tax, needs no tax rate for every country', async () => {
+  const { app } = await startCardShop()
+  expect(app.node.quotes.sellsWithoutShipping()).toBe(false)
+})
+
+test('erasing a recipient also removes the address and the message from the buyer’s order', async () => {
+  const { app } = await startCardShop()
+  const { token } = await guest(app)
+  for (const name of ['bo', 'cy']) {
+    const metadata = { 'giftCard.to': `${name}@example.org`, 'giftCard.message': `Enjoy, ${name}` }
+    await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'CARD', quantity: 1, metadata } })
+  }
+  const request = { token, headers: { 'idempotency-key': 'key' }, json: { hash: '*', contact } }
+  const id = String((await fetchFrom(app, '/api/orders', request)).json['id'])
+  await pay(app, id, 10_000)
+  await app.node.erasures.erase('bo@example.org')
+  const { text } = await callAdmin(app, `orders/${id}`)
+  expect(text).not.toMatch(/bo@example.org|Enjoy, bo/)
+  for (const kept of ['cy@example.org', 'Enjoy, cy', contact.email]) expect(text).toContain(kept)
 })
 
 describe('imports', () => {

@@ -40,7 +40,7 @@ export class StaffOrderService {
   constructor(context: Core<OrderRows>) {
     const { log, stores, clusterTime } = context
     this.#log = log
-    this.#withDay = (draft) => ({ ...draft, ...findCommandDay(context, draft) })
+    this.#withDay = (draft) => ({ ...draft, ...findCommandDay(context) })
     log.handleQuery(previewQuery, (draft) => {
       const subject = loadSubject(stores.shop, draft)
       if (subject === null) return null

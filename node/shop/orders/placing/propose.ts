@@ -54,12 +54,7 @@ export async function proposeOrder(
   const { tags, ...order } =
     refusal ??
     (await log
-      .propose(
-        placeOrder,
-        `order:${intent.id}` as CommandId,
-        { intent, ...findCommandDay(context, intent) },
-        options,
-      )
+      .propose(placeOrder, `order:${intent.id}` as CommandId, { intent, ...findCommandDay(context) }, options)
       .catch(refuseFailed))
   return { order, tags }
 }

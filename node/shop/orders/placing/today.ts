@@ -2,10 +2,9 @@
 
 import type { Core } from '#node/core/core.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import type { VariantId } from '#util/ids.ts'
 import { Temporal } from '#util/temporal.ts'
 
-type Context = Pick<Core<OrderRows>, 'shop' | 'clusterTime'>
+type Context = Pick<Core<OrderRows>, 'shop' | 'clusterTime' | 'log'>
 
 const quarterHourMs = 900_000
 /** The latest result of `readToday`. In every time zone, a day begins at a full quarter of an hour. */
@@ -24,14 +23,9 @@ export function readToday({ shop, clusterTime }: Context): string {
 }
 
 /**
- * Returns the field `today` for a command that adds lines to an order, if one of them has a release date. The
- * field needs feature level 4, as a release date does.
+ * Returns the field `today` for a command that adds lines to an order. Only the command knows all those lines,
+ * because it adds the gifts. The field needs feature level 4, as a release date does.
  */
-export function findCommandDay(
-  context: Context,
-  { lines }: { readonly lines: readonly { variant: VariantId }[] },
-) {
-  return (
-    lines.some(({ variant }) => context.shop.pricing.releaseDate(variant)) && { today: readToday(context) }
-  )
+export function findCommandDay(context: Context) {
+  return context.log.supports({ level: 4 }) && { today: readToday(context) }
 }

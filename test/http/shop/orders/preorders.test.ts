@@ -1,7 +1,7 @@
 /** A variant with a release date is sold as a pre-order. */
 
 import { expect, test, vi } from 'vitest'
-import { allowBackorders, configure, setStock } from '#test/fixtures/checkout.ts'
+import { allowBackorders, configure, putCode, setStock } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, guest } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
@@ -99,6 +99,18 @@ test.for([
     )
     expect(created.lines[0]!.releaseDate).toBe(releaseDate)
   }
+})
+
+test('the shop’s day also decides if only a promotion’s gift has a release date', async () => {
+  const { app, release } = await start('LAMP')
+  await configure(app.node, { timeZone: 'America/Los_Angeles' })
+  await release('2026-01-02')
+  const variant = app.node.catalog.variantsBySku('LAMP' as Sku, 1)[0]!.id
+  await putCode(app.node, 'GIFT', { isAutomatic: true, value: { type: 'gift', variant } })
+  vi.spyOn(app.node.clusterTime, 'calendarMs').mockReturnValue(Date.parse('2026-01-02T08:00:00Z'))
+  const { lines } = await order(app)
+  expect(lines.map(({ isGift }) => isGift)).toEqual([undefined, true])
+  expect(lines[1]!.releaseDate).toBeUndefined()
 })
 
 test('neither the list nor a scan ships a pre-order whose release has moved past the promised day', async () => {

@@ -23,7 +23,9 @@ import {
   type Transfer,
 } from '#node/shop/orders/ledger/events.ts'
 import { findOffsetRecipient } from '#node/shop/orders/ledger/exchanges.ts'
+import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import {
+  listPayments,
   getAmountDue,
   getCashLedger,
   getExpectedLedger,
@@ -244,7 +246,8 @@ function voidForm(
 
 /**
  * Renders a form for each credit, write-off and settled return that can be voided. A credit that was made
- * together with a refund is offered only while the order has a refund due.
+ * together with a refund is offered only while the order has a refund due. A credit on a paid purchase of
+ * gift cards is not offered, because it was taken off those cards.
  */
 function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | ''): Html[] {
   return listEvents(order).flatMap((event) => {
@@ -253,6 +256,7 @@ function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | '')
     if ((isWithRefund && order.payment !== 'refund-due') || 'problem' in planEntryVoid(index, order))
       return []
     const credit = getCredit(event)
+    if (credit && isCardPurchase(order) && listPayments(order).length > 0) return []
     const values = {
       amount: shop.i18n.money(credit?.total ?? getAmount(event) ?? 0, order.currency),
       time: shop.branding.admin.time(at),

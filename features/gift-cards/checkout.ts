@@ -124,6 +124,7 @@ export const giftCardTender = giftCardTenders.fill({
   findHash: async (request, user, code) => (await findByCode(request, user, code)).hash,
   findAdminHref: (shop, code) =>
     requireCard(shop, code).then(({ card }) => cardHref(card.id), ignoreNotFound),
+  previewRefund: (shop, order, amount) => giftCardsOf(shop).previewRefund(order, amount),
   async planEntered(request, cart, total, { code, step }) {
     const kept = readCookie(request).filter((card) => toRemovalStep(card) !== step)
     const cards = await refresh(request.shop, kept)

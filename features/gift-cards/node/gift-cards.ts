@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
+import { cardShareSchema } from '#node/shop/orders/order.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { requireFound, rethrowUnless } from '#util/errors.ts'
@@ -40,7 +41,7 @@ import {
 import type { GiftCardRows } from './gift-cards-table.ts'
 import { attendCards } from './job.ts'
 import { monthReport } from './month-report.ts'
-import { payOrder, type PayBody } from './payments.ts'
+import { payOrder, planRefund, type PayBody } from './payments.ts'
 
 /** How long a lookup of a code waits for a primary, before it accepts what one voter knows. */
 const lookupTimeoutMs = 1_000
@@ -69,6 +70,11 @@ const sumsQuery = query('gift-card-sums', {
   level: 4,
   request: z.object({ from: boundedText(40), to: boundedText(40) }),
   response: z.array(movementSumSchema),
+})
+const refundQuery = query('gift-card-refund', {
+  level: 4,
+  request: z.object({ order: orderIdSchema, amount: z.int() }),
+  response: z.array(cardShareSchema),
 })
 const previewQuery = query('gift-card-preview', {
   level: 4,
@@ -102,6 +108,7 @@ export class GiftCardService {
     log.handleQuery(movementsQuery, (request) => giftCards.pageMovements(request))
     log.handleQuery(sumsQuery, (period) => reports.run(monthReport, period))
     log.handleQuery(previewQuery, ({ cards }) => cards.map((card) => checkNew(shop, card)))
+    log.handleQuery(refundQuery, ({ order, amount }) => planRefund(shop, shop.orders.read(order), amount))
     log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) =>
       giftCards.listIdsByEmail(emailKey, afterId, batchMax),
     )
@@ -137,6 +144,11 @@ export class GiftCardService {
       rethrowUnless(error, 'no-primary')
       return log.query(cardQuery, { hash }, { isLinearizable: false })
     })
+  }
+
+  /** Returns what cards would get of a refund of a stored order. */
+  async previewRefund(order: OrderId, amount: number) {
+    return await this.#context.log.query(refundQuery, { order, amount })
   }
 
   /** Returns a page of cards, newest first. */

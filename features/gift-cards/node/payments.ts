@@ -14,6 +14,7 @@ import { resultByReference } from '#node/shop/orders/commands.ts'
 import type { GiftCardHooks } from '#node/shop/orders/gift-card-hooks.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
+import { listRelated, splitRefund } from '#node/shop/orders/ledger/exchanges.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { putInReview } from '#node/shop/orders/ledger/holds.ts'
@@ -41,39 +42,43 @@ function isInReview({ giftCards, orders, timelines }: GiftCardRows, shares: read
 }
 
 /**
- * Returns how much of a refund goes back onto the card that has paid. A closed card takes only what its buyer
- * owes. `gift-card.attend` then settles that debt, because one command must not change the orders of two
- * customers.
+ * Returns what cards get of a refund, under their current codes. A closed card takes only what its buyer owes,
+ * and the rest of its share becomes store credit. `gift-card.attend` then settles that debt, because one command
+ * must not change the orders of two customers.
  */
-function countReturnable(
-  rows: GiftCardRows,
-  { isClosed, origin, order }: StoredCard,
-  amount: number,
-): number {
-  if (!isClosed) return amount
-  const debt = origin === 'sold' && order !== undefined ? sumDebt(rows, rows.orders.read(order)) : 0
-  return Math.max(0, Math.min(amount, debt))
+export function planRefund(rows: GiftCardRows, order: OrderRecord, total: number): CardShare[] {
+  const { read } = rows.orders
+  const debts = new Map<StoredCard['order'], number>()
+  return splitRefund(listRelated(read, order), total).flatMap(({ id, amount }) => {
+    const { isClosed, origin, order: purchase, last4 } = rows.giftCards.get(id)!
+    if (!isClosed) return { id, last4, amount }
+    const debt = debts.get(purchase) ?? (origin === 'sold' && purchase ? sumDebt(rows, read(purchase)) : 0)
+    debts.set(purchase, debt - amount)
+    const settled = Math.max(0, Math.min(amount, debt))
+    const newId = toCardId(order.id, getRevision(order), id)
+    const credit = { id: newId, amount: amount - settled, isStoreCredit: true, replaces: id } as const
+    return [{ id, last4, amount: settled }, credit].filter((share) => share.amount > 0)
+  })
 }
 
 function book(rows: GiftCardRows, order: OrderRecord, { atMs, index }: EntryPosition): void {
   const { kind, name: by, giftCards: shares = [] } = findLatest(order, 'paid', 'refunded')!
   const { currency, locale, contact } = order
   const movement = { at: formatInstant(atMs), by, order: order.id }
+  const recipient = contact?.email ? { email: contact.email } : undefined
   for (const { id, amount } of shares) {
     const card = rows.giftCards.get(id)
-    if (kind === 'paid') {
-      spend(rows, card!, { ...movement, amount: -amount })
-      continue
-    }
-    const returned = card === null ? 0 : countReturnable(rows, card, amount)
-    if (card !== null) rows.giftCards.move(card, { ...movement, amount: returned, reason: 'returned' })
-    rows.currency.markOwed(currency, index)
-    if (returned === amount) continue
-    const recipient = contact?.email ? { email: contact.email } : undefined
-    const credit = { origin: 'credited', order: order.id, currency, locale, recipient } as const
-    const newId = card === null ? id : toCardId(order.id, getRevision(order), id)
-    issue(rows, { ...credit, id: newId, amount: amount - returned }, movement, index)
+    if (card === null)
+      issue(
+        rows,
+        { id, amount, origin: 'credited', order: order.id, currency, locale, recipient },
+        movement,
+        index,
+      )
+    else if (kind === 'paid') spend(rows, card, { ...movement, amount: -amount })
+    else rows.giftCards.move(card, { ...movement, amount, reason: 'returned' })
   }
+  if (kind === 'refunded') rows.currency.markOwed(currency, index)
 }
 
 /** Returns the hooks through which orders reach the cards. */
@@ -82,6 +87,7 @@ export function createHooks(rows: GiftCardRows): GiftCardHooks {
     checkPayment: (payments, currency) => checkPayment(rows, payments, currency),
     isInReview: (shares) => isInReview(rows, shares),
     nameStoreCredit: (order) => toCardId(order.id, getRevision(order)),
+    planRefund: (order, amount) => planRefund(rows, order, amount),
     book: (order, position) => book(rows, order, position),
     checkPurchase: (order, plan) => checkPurchase(rows, order, plan),
     followPurchase: (order, position) => followPurchase(rows, order, position),

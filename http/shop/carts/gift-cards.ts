@@ -8,7 +8,8 @@ import { strongText } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
-import type { UserId } from '#util/ids.ts'
+import type { CardShare } from '#node/shop/orders/order.ts'
+import type { OrderId, UserId } from '#util/ids.ts'
 import { sumBy } from '#util/lists.ts'
 
 /** A gift card's code in a request, as it was typed. */
@@ -59,6 +60,7 @@ type Tender = {
   readonly findHash: (request: AppRequest, user: UserId, code: string) => Promise<string | undefined>
   /** Returns the admin's page of the card with this code. It is for staff, so it does not limit guessing. */
   readonly findAdminHref: (shop: AppContext, code: string) => Promise<string | null>
+  readonly previewRefund: (shop: AppContext, order: OrderId, amount: number) => Promise<CardShare[]>
   /** Returns the Set-Cookie values that remove the entered cards. */
   readonly forget: (request: AppRequest) => string[]
 }

@@ -38,6 +38,18 @@ import { orderFilterQuery } from './filters.ts'
 /** The query of a shopper's order list. */
 export const ordersQuery = pageQuery.extend({ status: orderStatusSchema.optional() })
 
+/** The gift cards' shares of a payment or a refund. */
+export const cardSharesResponse = z
+  .array(
+    z.object({
+      id: z.string(),
+      last4: z.string().optional(),
+      amount: moneyResponse,
+      isStoreCredit: z.literal(true).optional(),
+      replaces: z.string().optional().describe('The closed card whose share this store credit is'),
+    }),
+  )
+  .optional()
 const isGiftField = optionalTrue.describe('A promotion has added the line for free')
 
 const contactBody = requestObject('Contact', {
@@ -372,17 +384,9 @@ export const orderResponse = responseObject('Order', {
         .describe(
           'For `paid`, `refunded`, `refund-requested`, `refund-failed`, `payment-voided` and `written-off`',
         ),
-      giftCards: z
-        .array(
-          z.object({
-            id: z.string(),
-            last4: z.string().optional(),
-            amount: moneyResponse,
-            isStoreCredit: optionalTrue,
-          }),
-        )
-        .optional()
-        .describe('For `paid` and `refunded`: the parts of `amount` that are gift cards, and not money'),
+      giftCards: cardSharesResponse.describe(
+        'For `paid` and `refunded`: the parts of `amount` that are gift cards, and not money',
+      ),
       isChargeback: optionalTrue.describe('A bank took the money back, or has reversed that'),
       credit: creditResponse.optional(),
       voids: z.int().optional().describe('The index of the entry whose credit or write-off no longer counts'),

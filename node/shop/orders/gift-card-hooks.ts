@@ -15,6 +15,8 @@ export type GiftCardHooks = {
   isInReview(shares: readonly CardShare[]): boolean
   /** Returns the id of the card that the order's next history entry issues as store credit. */
   nameStoreCredit(order: OrderRecord): OrderId
+  /** Returns what cards would get of a refund of an order. Changes nothing. */
+  planRefund(order: OrderRecord, amount: number): CardShare[]
   /** Moves the balances of the cards in the order's latest history entry. */
   book(order: OrderRecord, position: EntryPosition): void
   /** Returns why an order that buys cards can't have a planned change, or null. */

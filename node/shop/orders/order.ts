@@ -155,13 +155,16 @@ const unitsSchema = z.array(z.object({ line: z.int(), quantity: z.int() }))
 /** The most gift cards that pay for one checkout. */
 export const cardPaymentsMax = 5
 
-const cardShareSchema = z.object({
+/** The schema of a {@link CardShare}. */
+export const cardShareSchema = z.object({
   id: orderIdSchema,
   /** The last characters of the card's code. New store credit has no code yet. */
   last4: text().optional(),
   amount: z.int(),
   /** Set if the refund issues this card, instead of paying money back. */
   isStoreCredit: optionalTrue,
+  /** The closed card whose share this store credit is. */
+  replaces: orderIdSchema.optional(),
 })
 /** What one gift card gives of a payment, or gets of a refund. */
 export type CardShare = z.infer<typeof cardShareSchema>

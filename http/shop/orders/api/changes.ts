@@ -12,6 +12,7 @@ import { invalidAddress, readContactFields } from '#http/shop/addresses/api-inpu
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
 import {
+  cardSharesResponse,
   pathOrder,
   orderBody,
   creditResponse,
@@ -161,10 +162,9 @@ const entryVoidBody = requestObject('EntryVoid', {
 
 const previewResponse = responseObject('RefundPreview', {
   amount: moneyResponse.describe('All that goes back'),
-  giftCards: z
-    .array(z.object({ id: z.string(), last4: z.string().optional(), amount: moneyResponse }))
-    .optional()
-    .describe('The parts of `amount` that return to gift cards. Send only the rest yourself'),
+  giftCards: cardSharesResponse.describe(
+    'The parts of `amount` that return to gift cards. Send only the rest yourself',
+  ),
   credit: z.union([creditResponse, z.null()]).describe('What the refund takes off the order'),
   refundable: moneyResponse.describe('What was paid and not yet refunded'),
 })

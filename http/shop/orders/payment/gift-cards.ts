@@ -3,7 +3,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { findTender, giftCardTenders } from '#http/shop/carts/gift-cards.ts'
-import { listExchanges, listRelated, splitRefund } from '#node/shop/orders/ledger/exchanges.ts'
+import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import { isCardPurchase, listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
@@ -25,19 +25,11 @@ export function withCardRemark(i18n: I18n, order: OrderRecord, promise: string):
 
 /**
  * Returns what gift cards would get of a refund.
- * @throws `no-primary` if an exchange of the order can't be read
+ * @throws `no-primary` if the order has a card or an exchange
  */
 export async function previewCardRefund(shop: AppContext, order: OrderRecord, amount: number) {
-  if (amount <= 0 || findTender(shop) === undefined) return []
-  const orders = new Map([[order.id, order]])
-  // The loop also visits the orders that it adds.
-  for (const one of orders.values())
-    for (const { order: id } of [one.exchangeFor ?? [], listExchanges(one)].flat())
-      if (!orders.has(id)) orders.set(id, (await shop.node.orders.get(id)).order)
-  return splitRefund(
-    listRelated((id) => orders.get(id)!, order),
-    amount,
-  )
+  const mayHaveCards = order.exchangeFor ?? listExchanges(order)[0] ?? listCardShares([order])[0]
+  return (amount > 0 && mayHaveCards && (await findTender(shop)?.previewRefund(shop, order.id, amount))) || []
 }
 
 /** Returns whether staff may refund an order as store credit. */

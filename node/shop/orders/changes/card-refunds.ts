@@ -1,4 +1,3 @@
-import { listRelated, splitRefund } from '#node/shop/orders/ledger/exchanges.ts'
 import { isCardPurchase, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -25,7 +24,7 @@ export function withCards(
     return { problem: 'this order can’t be refunded as store credit', path: 'isStoreCredit' }
   if (isCardPurchase(order)) return hooks?.checkPurchase(order, plan) ?? plan
   if (to !== 'refunded') return plan
-  const giftCards = splitRefund(listRelated(tables.orders.read, order), plan.amount!)
+  const giftCards = hooks?.planRefund(order, plan.amount!) ?? []
   const amount = plan.amount! - sumCards({ giftCards })
   if (isStoreCredit && amount > 0)
     giftCards.push({ id: hooks!.nameStoreCredit(order), amount, isStoreCredit })

@@ -1,13 +1,7 @@
 /** Stores a change together with what it does to the order's exchanges: their offsets and their prices. */
 
 import type { EntryPosition } from '#node/core/log/commands.ts'
-import {
-  listExchanges,
-  listRelated,
-  planOffsets,
-  splitRefund,
-  withVersions,
-} from '#node/shop/orders/ledger/exchanges.ts'
+import { listExchanges, planOffsets, withVersions } from '#node/shop/orders/ledger/exchanges.ts'
 import { isCardPurchase, sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { pickItems, withItems, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
@@ -117,7 +111,7 @@ export function settle(tables: OrderRows, stored: OrderRecord, position: EntryPo
   if (isCardPurchase(stored)) giftCards?.followPurchase(stored, position)
   if (stored.status !== 'cancelled' || sumCardPayments(stored) === 0) return
   const order = read(stored.id)
-  const shares = splitRefund(listRelated(read, order), -getExpectedLedger(order).balance)
+  const shares = giftCards!.planRefund(order, -getExpectedLedger(order).balance)
   returnToCards(tables, order.id, shares, position)
 }
 

@@ -28,12 +28,10 @@ export function sumCardPayments(order: HasHistory): number {
 
 /** Returns what each card has paid for these orders and not got back, the card that paid last first. */
 export function listCardShares(orders: readonly HasHistory[]): CardShare[] {
-  const shares = new Map<string, CardShare>()
+  const amounts = new Map<CardShare['id'], number>()
   const events = orders.flatMap((order) => listEventsOf(order, 'paid', 'refunded'))
   for (const { kind, giftCards = [] } of events)
-    for (const share of giftCards) {
-      const amount = (shares.get(share.id)?.amount ?? 0) + (kind === 'paid' ? share.amount : -share.amount)
-      if (!share.isStoreCredit) shares.set(share.id, { ...share, amount })
-    }
-  return [...shares.values()].reverse()
+    for (const { id, amount, isStoreCredit, replaces: payer = isStoreCredit ? null : id } of giftCards)
+      if (payer) amounts.set(payer, (amounts.get(payer) ?? 0) + (kind === 'paid' ? amount : -amount))
+  return Array.from(amounts, ([id, amount]) => ({ id, amount })).reverse()
 }

@@ -193,6 +193,27 @@ describe('a refund', () => {
     expect(shop.card(card)).toMatchObject({ status: 'closed', balance: 0 })
     expect(shop.listCards(id)).toMatchObject([{ origin: 'credited', balance: 2_690 }])
   })
+
+  test('to a closed card names the new card, and counts as the closed card’s share', () => {
+    const shop = new CardShop()
+    const [open, closed] = [shop.issue(), shop.issue()]
+    const { id } = shop.spend({ book: 1 }, [open, 1_690], [closed, 1_000])
+    shop.run({ kind: 'gift-card.close', id: closed })
+    shop.change(id, { to: 'refunded', amount: 600 }, 'cancelled')
+    const credits = shop.listCards(id)
+    const toCredit = (amount: number) => ({
+      id: credits.find(({ balance }) => balance === amount)!.id,
+      amount,
+      isStoreCredit: true,
+      replaces: closed,
+    })
+    expect(
+      shop
+        .get(id)
+        .history.flatMap(({ giftCards }) => giftCards ?? [])
+        .slice(2),
+    ).toEqual([toCredit(600), toCredit(400), expect.objectContaining({ id: open, amount: 1_690 })])
+  })
 })
 
 test('a card’s payment or refund can’t be voided or charged back', () => {

@@ -226,6 +226,21 @@ describe('a payment that is in doubt', () => {
     },
   )
 
+  test('two charged-back cards of one purchase settle its debt only once', () => {
+    const shop = new CardShop()
+    const purchase = shop.change(shop.orderCards(2), 'paid')
+    const [one, other] = shop.listCards(purchase).map(({ id }) => {
+      shop.run({ kind: 'gift-card.add-code', id, seed: 'seed', hash: toHash(id), last4: id.slice(-4) })
+      return id
+    })
+    const parked = shop.spend({ jacket: 1 }, [one!, 5_000], [other!, 5_000]).id
+    shop.change(purchase, 'charged-back', { to: 'paid', amount: 4_000 })
+    shop.change(parked, 'cancelled')
+    expect(shop.listCards(parked)).toMatchObject([{ balance: 4_000 }])
+    shop.attend()
+    expect(shop.balance(purchase)).toBe(0)
+  })
+
   test('money that returns to a charged-back card settles the debt, and only the rest becomes a new card', () => {
     const shop = new CardShop()
     const { card, purchase } = shop.buyCard()

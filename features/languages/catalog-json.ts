@@ -66,15 +66,16 @@ export function translateJson(shop: SharedContext, json: string, path: string): 
   }
   const translate = (value: unknown, key: string, parent: Fields, outer: Position): unknown => {
     if (Array.isArray(value)) return value.map((one) => translate(one, key, parent, outer))
+    if (typeof value === 'number' || typeof value === 'boolean' || value === null) return value
     const option = key === 'values' ? String(parent['name']) : outer.option
     const { handle = outer.handle } = context === 'product' ? (parent as { handle?: string }) : {}
     const position = { field: findNameContext(key) || key === 'vendor' ? key : outer.field, option, handle }
     // Skip the `options` of a variant. Their keys are the merchant's option names, so a key such as `title`
     // is no text field. The product's own `options` lists the same names and values.
-    if (typeof value === 'object' && value !== null && !(key === 'options' && 'sku' in parent))
-      return Object.fromEntries(
-        Object.entries(value).map(([name, one]) => [name, translate(one, name, value as Fields, position)]),
-      )
+    if (typeof value === 'object' && !(key === 'options' && 'sku' in parent)) {
+      const fields = value as { [name: string]: unknown }
+      for (const name of Object.keys(fields)) fields[name] = translate(fields[name], name, fields, position)
+    }
     if (typeof value !== 'string') return value
     const kind = kindsByKey.get(key)
     if (kind === 'name') addLabel(value, position)

@@ -24,6 +24,11 @@ const pageLength = 1_000
 
 const everything = [0, Number.MAX_SAFE_INTEGER] as const
 
+/** Returns the id of the general entry that applies in place of an entry. A product's own entry has none. */
+function toFallbackId(id: string): string {
+  return toSharedId(id) === id ? toGeneralId(id) : id
+}
+
 /** The dictionaries of all languages, and the edits. */
 export class DictionaryTable {
   /** Increases when a snapshot replaces the table. Revisions can then go back. */
@@ -77,7 +82,7 @@ export class DictionaryTable {
    */
   findId(locale: string, id: string): string | undefined {
     const sql = 'SELECT 1 FROM records WHERE kind = ? AND id = ?'
-    return (toSharedId(id) === id ? [id, toGeneralId(id)] : [id]).find(
+    return [id, toFallbackId(id)].find(
       (one) => this.#connection.numbers(sql, toKindName(locale), one).length > 0,
     )
   }
@@ -86,8 +91,12 @@ export class DictionaryTable {
   listHaving(locales: readonly string[], id: string): string[] {
     const sql =
       'SELECT DISTINCT kind FROM records WHERE kind IN (SELECT value FROM json_each(?)) AND id IN (?, ?)'
-    const generalId = toSharedId(id) === id ? toGeneralId(id) : id
-    const kinds = this.#connection.column<string>(sql, JSON.stringify(locales.map(toKindName)), id, generalId)
+    const kinds = this.#connection.column<string>(
+      sql,
+      JSON.stringify(locales.map(toKindName)),
+      id,
+      toFallbackId(id),
+    )
     return kinds.map((kind) => kind.slice(kindPrefix.length))
   }
 
@@ -147,9 +156,14 @@ export class DictionaryTable {
   }
 
   #matchId(locale: string, source: string, id: string): Match | null {
-    const own = this.getEntry(locale, this.findId(locale, id))
+    // One query reads both the entry and the edit, because a product's page can look up 20,000 texts.
+    const sql = `SELECT ifnull((SELECT details FROM records WHERE kind = ? AND id = ?),
+      (SELECT details FROM records WHERE kind = ? AND id = ?)), (SELECT json FROM records WHERE kind = ? AND id = ?)`
+    const kind = toKindName(locale)
+    const [details, json] = this.#connection.values(sql, kind, id, kind, toFallbackId(id), editsKind, id)!
+    const own = JSON.parse((details as string | null) || 'null') as Entry | null
     if (own !== null) return own.isDeleted ? null : { ...own, isOutdated: false, isShown: true }
-    const edit = this.getEdit(id)
+    const edit = JSON.parse((json as string | null) ?? 'null') as Edit | null
     const earlierId = edit?.earlier.find((one) => this.findId(locale, one))
     const entry = this.getEntry(locale, earlierId && this.findId(locale, earlierId))
     if (entry === null || entry.isDeleted) return null

@@ -17,7 +17,7 @@ import type { DictionaryTable } from './dictionary-table.ts'
 import { editsKind, type Edit } from './entries.ts'
 import { hashText, isMessageContext } from './entry-ids.ts'
 import { listProductTexts } from './product-texts.ts'
-import { findReplaced, listRemoved, subtract } from './replacements.ts'
+import { compareTexts, findReplaced } from './replacements.ts'
 import { isSameText } from './same-text.ts'
 import {
   listCheckoutTexts,
@@ -173,11 +173,9 @@ export class EditRecorder {
         .filter((edit) => edit.product === oldHandle)
     // The dashboard finds the text of an edit through the product's handle, so the edit follows a new handle.
     for (const edit of oldHandle === product ? [] : listEdits(after)) this.#edits.push({ ...edit, product })
-    const removed = listRemoved(before, after)
-    const added = subtract(after, before)
+    const { added, gone, removed } = compareTexts(before, after)
     // Keep an edit of the formatting or of another product, because other products may have the same wording.
-    for (const { id, corrected } of listEdits(subtract(removed, after)))
-      if (corrected.length === 0) ended.push(id)
+    for (const { id, corrected } of listEdits(gone)) if (corrected.length === 0) ended.push(id)
     // All wordings of a message share one entry, so its edit names the translated wordings by their hashes.
     // A message without any entry gets an edit too, because Souk has translated its built-in wording.
     const wordings = new Map(removed.map(({ context, source }) => [context, source]))

@@ -13,23 +13,37 @@ function toKey({ context, source }: Original): string {
   return `${context}\0${source}`
 }
 
-/** Returns the texts of `texts` that `others` lacks. */
-export function subtract(texts: readonly Original[], others: readonly Original[]): Original[] {
-  const known = new Set(others.map(toKey))
-  return texts.filter((text) => !known.has(toKey(text)))
+/**
+ * The most added and removed texts of one product or record that a command looks at. A product can have 20,000
+ * texts, which would take too long. The others are listed as untranslated.
+ */
+const comparedMax = 4_000
+
+/** Returns the texts of the groups that `others` lacks. */
+function subtract(groups: Map<string, Original[]>, others: Map<string, Original[]>): Original[] {
+  const lacking = groups.entries().flatMap(([key, texts]) => (others.has(key) ? [] : texts))
+  return lacking.take(comparedMax).toArray()
 }
 
 /**
- * Returns the texts that have left their place, other than by moving to another place. A title that was
- * edited is among them, even if the text of a photo still has the same wording.
+ * Compares the texts before and after a change:
+ * - `added` texts have a new wording, and `gone` texts have a wording that no text has any more.
+ * - `removed` texts have left their place, other than by moving to another place. A title that was edited is
+ *   among them, even if the text of a photo still has the same wording.
  */
-export function listRemoved(before: readonly Original[], after: readonly Original[]): Original[] {
-  const kept = Map.groupBy(after, toKey)
-  return [...Map.groupBy(before, toKey)].flatMap(([key, texts]) => {
+export function compareTexts(before: readonly Original[], after: readonly Original[]) {
+  const [old, kept] = [Map.groupBy(before, toKey), Map.groupBy(after, toKey)]
+  const removed = old.entries().flatMap(([key, texts]) => {
     const places = kept.get(key)?.map(({ place }) => place) ?? []
+    if (places.length >= texts.length) return []
     const held = new Set(places)
-    return places.length < texts.length ? texts.filter(({ place }) => !held.has(place)) : []
+    return texts.filter(({ place }) => !held.has(place))
   })
+  return {
+    added: subtract(kept, old),
+    gone: subtract(old, kept),
+    removed: removed.take(comparedMax).toArray(),
+  }
 }
 
 /** The rules that pair two texts, in order. A rule pairs texts that have the same key, other than false. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { listProductTexts } from '#features/languages/node/product-texts.ts'
-import { findReplaced, listRemoved, subtract } from '#features/languages/node/replacements.ts'
+import { compareTexts, findReplaced } from '#features/languages/node/replacements.ts'
 import type { Original } from '#features/languages/node/texts.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 
@@ -11,7 +11,8 @@ function toTexts(fields: Partial<Product>): Original[] {
 
 /** Returns the replaced wordings by the new wordings. */
 function pair(before: Original[], after: Original[]) {
-  const replaced = findReplaced(subtract(after, before), listRemoved(before, after))
+  const { added, removed } = compareTexts(before, after)
+  const replaced = findReplaced(added, removed)
   return Object.fromEntries([...replaced].map(([text, old]) => [text.source, old.source]))
 }
 
@@ -47,4 +48,10 @@ test('renaming all values of a product takes linear work', () => {
     return reads
   }
   expect(countReads(400)).toBeLessThanOrEqual(4 * countReads(100))
+})
+
+test('only the first 4,000 of a product’s changed texts are paired', () => {
+  const list = (word: string) => warn(...Array.from({ length: 5_000 }, (_, at) => `${word} ${at}`))
+  const pairs = Object.entries(pair(list('Old'), list('New')))
+  expect(pairs).toEqual(Array.from({ length: 4_000 }, (_, at) => [`New ${at}`, `Old ${at}`]))
 })

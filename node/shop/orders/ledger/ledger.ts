@@ -176,8 +176,7 @@ function post(sums: Record<Sum, number>, event: HistoryEvent, wasPending: boolea
   if (kind === 'refunded' && wasPending) sums.refunding -= amount
 }
 
-/** Returns the state of an order after each entry of its history. */
-export function replay(order: LedgerOrder): Step[] {
+function computeSteps(order: LedgerOrder): Step[] {
   const { history } = order
   const events = listEvents(order)
   const versions = [...history.flatMap(({ previous }) => previous ?? []), order]
@@ -219,6 +218,14 @@ export function replay(order: LedgerOrder): Step[] {
     money.writtenOff = writtenOff
     return { ...step, status, writtenOff, balance: balance - writtenOff }
   })
+}
+
+/** The steps of each order that is still in memory. A change copies an order, and never mutates it. */
+const replayed = new WeakMap<LedgerOrder, readonly Step[]>()
+
+/** Returns the state of an order after each entry of its history. */
+export function replay(order: LedgerOrder): readonly Step[] {
+  return replayed.getOrInsertComputed(order, computeSteps)
 }
 
 /** Replays the history, and returns the steps since the last edit that replaced the order's lines. */

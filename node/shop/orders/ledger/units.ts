@@ -24,8 +24,10 @@ function replayCredited(order: LedgerOrder) {
     const isEnd = isAborted(before, status)
     if (!isEnd && entry.credit === undefined) continue
     const shipped = countShipped(order, index)
-    for (const [line, named] of sumByLine(order, entry.credit?.lines ?? []).entries()) {
+    const units = sumByLine(order, entry.credit?.lines ?? [])
+    for (let line = 0; line < counts.length; line += 1) {
       const count = counts[line]!
+      const named = units[line]!
       const left =
         (items.lines[line]?.quantity ?? 0) - Math.max(count.credited, count.removed + shipped[line]!)
       const unshipped = isOpenStatus(before) ? left : 0

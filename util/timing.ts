@@ -82,6 +82,16 @@ export function yieldToEventLoop(clock: Clock): Promise<void> {
 }
 
 /**
+ * Like `yieldToEventLoop`, but lets the due timers fire too, such as that of the heartbeats. Await it between
+ * two steps that may each take 100 ms.
+ */
+export async function yieldToTimers(clock: Clock): Promise<void> {
+  // The first wait may end in the same iteration of the event loop, whose timers have already run.
+  await yieldToEventLoop(clock)
+  await yieldToEventLoop(clock)
+}
+
+/**
  * Splits a long loop into slices, between which it yields to the event loop. A slice ends after 10 ms or
  * after `stepsMax` steps. Counting steps is not enough, because a row that is read from disk takes hundreds
  * of times as long as a cached row. Measuring time is not enough either, because work takes no time in the

@@ -134,7 +134,13 @@ export type SharedContext = Pick<
     readonly currency: Omit<NodeApi['currency'], 'put' | 'delete'>
     readonly search: Pick<
       NodeApi['search'],
-      'products' | 'facets' | 'variantFacets' | 'related' | 'categories' | 'preparingLists'
+      | 'products'
+      | 'facets'
+      | 'variantFacets'
+      | 'related'
+      | 'categories'
+      | 'preparingLists'
+      | 'preparingRelated'
     >
     readonly stock: Pick<
       NodeApi['stock'],

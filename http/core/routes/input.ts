@@ -2,6 +2,7 @@
 
 import { hash } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
+import { setTimeout } from 'node:timers/promises'
 import type { Context } from 'hono'
 import { z } from 'zod'
 import {
@@ -367,6 +368,9 @@ type JsonOptions = {
   readonly isOptional: boolean
 }
 
+/** Parsing and checking a JSON body of this size takes about 10 ms. */
+const yieldingSizeBytes = 256 * 1024
+
 /**
  * Reads a JSON body, and passes it to `validate`.
  * @throws `unsupported-type`, `too-large` or `invalid-request`.
@@ -382,7 +386,10 @@ export async function readJson<Body>(
     requireType(context, types)
   }
   const bytes = await readBody(context)
-  return validate(parseJson(decodeText(bytes, 'the body'), 'the body'))
+  const body = await validate(parseJson(decodeText(bytes, 'the body'), 'the body'))
+  // The handler of a large body is slow too, so let heartbeats pass first.
+  if (bytes.length > yieldingSizeBytes) await setTimeout(1)
+  return body
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '#util/clock.ts'
-import { yieldToEventLoop } from '#util/timing.ts'
+import { yieldToEventLoop, yieldToTimers } from '#util/timing.ts'
 import type { StructureCache } from './cache/cache.ts'
 import type { TextIndex } from './index/text-index.ts'
 import type { ProductLists } from './lists.ts'
@@ -14,16 +14,28 @@ const indexWaitMs = 1_000
  */
 const listsStepMsMax = 20
 
-/** Runs `step` at most once per event loop tick, until `step` returns false. */
+/** A step that takes longer has loaded a very large product. */
+const longStepMs = 50
+
+/**
+ * Runs `step` at most once per event loop tick, until `step` returns false. A long step is never the last,
+ * so that those who wait for the task don't add their own work to its tick.
+ */
 class SteppedTask {
   readonly #clock: Clock
   readonly #step: () => boolean
+  #wasLong = false
   /** Resolves when the steps have ended. Null while none are running. */
   running: Promise<void> | null = null
 
   constructor(clock: Clock, step: () => boolean) {
     this.#clock = clock
-    this.#step = step
+    this.#step = () => {
+      const startMs = clock.monotonicMs()
+      const hasMore = step()
+      this.#wasLong = clock.monotonicMs() - startMs > longStepMs
+      return hasMore || this.#wasLong
+    }
   }
 
   /** Performs the first step at once, unless the task is running. Returns `running`. */
@@ -34,7 +46,7 @@ class SteppedTask {
   }
 
   async #finish(): Promise<void> {
-    do await yieldToEventLoop(this.#clock)
+    do await (this.#wasLong ? yieldToTimers : yieldToEventLoop)(this.#clock)
     while (this.#step())
     this.running = null
   }

@@ -4,7 +4,7 @@ import { attributeSetting } from '#node/shop/catalog/attribute-setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import { trackReads } from '#util/read-set.ts'
-import { every, repeatingTask } from '#util/timing.ts'
+import { every, repeatingTask, yieldToTimers } from '#util/timing.ts'
 import { cachedRowsMin, StructureCache } from './cache/cache.ts'
 import type { CacheStorage } from './cache/file.ts'
 import type { Cacheable } from './cache/parts.ts'
@@ -221,6 +221,14 @@ export class SearchService {
     if (this.#isUnloaded) this.#loadAll()
     if (q.trim() === '') return this.#loader.loadingLists()
     return nearest ? this.#loader.loadBriefly() : this.#loader.load()
+  }
+
+  /**
+   * Starts loading the changed products, as `related` would. Unless that is done quickly, it returns a promise
+   * for a later tick of the event loop.
+   */
+  preparingRelated(): Promise<void> | null {
+    return this.#loader.startLists() && yieldToTimers(this.#core.clock)
   }
 
   products(query: ProductQuery): ProductPage {

@@ -292,7 +292,9 @@ export function browse(visit: SharedVisit, tagHandles: string[] = []): View {
 /** The product list and the page of a product. */
 export const catalogPages = [
   sharedPage('/products', { cost: costs.search, search: 'nearest' }, browse),
-  sharedPage('/products/:handle', { cost: costs.local }, (visit) =>
-    productPage(visit, requirePathProduct(visit.shop, visit.params)),
+  sharedPage(
+    '/products/:handle',
+    { cost: costs.local, prepare: ({ shop }) => shop.node.search.preparingRelated() },
+    (visit) => productPage(visit, requirePathProduct(visit.shop, visit.params)),
   ),
 ]

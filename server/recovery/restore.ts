@@ -2,10 +2,12 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { clockToleranceMs } from '#node/core/log/calendar.ts'
+import { formatInstant } from '#node/core/log/outcome.ts'
 import { formatMinute } from '#node/core/log/outcome.ts'
 import type { Listing } from '#node/ops/backup/bucket/keys.ts'
 import { listBucket } from '#node/ops/backup/bucket/listing.ts'
 import type { Bucket } from '#node/ops/backup/bucket/port.ts'
+import { findSpan } from '#node/ops/backup/bucket/retention.ts'
 import { hashBucketUrl } from '#node/ops/backup/bucket/status.ts'
 import { verifyBackup, type Summary } from '#node/ops/backup/file.ts'
 import { fenceShop, type TakeoverPorts } from '#node/ops/backup/history/takeover.ts'
@@ -194,6 +196,12 @@ async function restoreBucket(
   // is older than every one that still exists.
   const isThorough = choice.toMs !== null || choice.allowIncomplete
   let listing = await listBucket(bucket, { withDeleted: true, isThorough })
+  // A cluster whose clock was early has dated its changes in the future, and those times can be restored.
+  const latestMs = Math.max(ports.nowMs, ...listing.timelines.map((timeline) => findSpan(timeline).endMs))
+  if (choice.toMs !== null && choice.toMs > latestMs + clockToleranceMs)
+    throw new UsageError(
+      `--to: that time is in the future; this host’s clock says ${formatInstant(ports.nowMs)}`,
+    )
   for (let attempt = 1; ; attempt += 1)
     try {
       const report = await restoreListed(bucket, listing, choice, ports)
@@ -235,8 +243,6 @@ export async function restoreFrom(
       )
     return (await restoreFile(opened.path, flags.data, ports, opened.key)).facts
   }
-  if (flags.to !== null && flags.to > ports.nowMs + clockToleranceMs)
-    throw new UsageError('--to: that time is in the future')
   const { facts } = await restoreBucket(opened.bucket, { ...flags, toMs: flags.to, checksAll: false }, ports)
   const note = 'deleted objects were not looked for, because the key or the server does not list versions'
   return opened.lacksVersions() ? facts.toSpliced(1, 0, note) : facts

@@ -14,7 +14,7 @@ import {
 } from './keys.ts'
 import { decodeObject, entrySchema } from './objects.ts'
 import { ignoreRefused, type Bucket } from './port.ts'
-import { findSpan } from './retention.ts'
+import { findSpan, isAbandoned } from './retention.ts'
 
 /** How many segments are downloaded at once. An hour has up to 1,800. */
 const readAhead = 8
@@ -83,12 +83,12 @@ export async function* readSegments(reader: BucketReader, segments: readonly Sto
 type DatedHistory = History & ReturnType<typeof findSpan> & { readonly isDeleted: boolean }
 
 /**
- * Returns whether a signed record says that cluster `one` has replaced `other`, and the newest object of
- * `other` is not newer than that of `one`.
+ * Returns whether a signed record says that cluster `one` has replaced `other`, and `other` has not outlived
+ * it. That is certain if `one` accounts for all changes of `other`. Otherwise the clusters' clocks decide.
  */
 function hasReplaced(one: DatedHistory, other: DatedHistory, records: readonly FencingRecord[]): boolean {
   return (
-    other.endMs <= one.endMs &&
+    (other.endMs <= one.endMs || !isAbandoned(other, one.replaces)) &&
     records.some((record) => record.cluster === one.cluster && record.replaces.includes(other.cluster))
   )
 }
@@ -159,7 +159,8 @@ function selectNamed<One extends History>(histories: readonly One[], start: stri
  * that was being written at `toMs`, and `head` is the one with the shop's newest state.
  * @throws `not-found` if there is no backup, or none of `cluster`.
  * @throws `conflict` if two clusters wrote at the same time, unless the one that wrote last had replaced the
- * other. Only the operator knows which was production.
+ * other. Only the operator knows which was production. It also throws if both claim the time `toMs`, as they
+ * can after a recovery with a late clock.
  */
 export function chooseHistory(
   histories: readonly History[],
@@ -172,22 +173,23 @@ export function chooseHistory(
   // Look for the `--cluster` name among the histories that the operator has not deleted. If none matches,
   // also consider the deleted ones, which a bucket with versioning still has.
   const named = selectNamed(selectNamed(kept, cluster).length > 0 ? kept : all, cluster)
-  // A cluster that was recovered from a snapshot can date its first backup too early, because its clock lags.
-  // The cluster that it has replaced then seems to be the newer one, and must not be chosen.
-  const candidates = named.filter(
-    (one) => !named.some((other) => other.startMs < one.startMs && hasReplaced(other, one, records)),
-  )
-  const head = requireFound(candidates.at(-1), `${url} holds no cluster ${cluster}; it has these:${choices}`)
-  const target = candidates.findLast(({ startMs }) => startMs <= toMs) ?? candidates[0]!
+  // A cluster whose clock is late seems older than the cluster that it has replaced. So go by the records of
+  // replacement first, and only then by time.
+  const findNewest = (some: readonly DatedHistory[]): DatedHistory | undefined =>
+    some.findLast((one) => !some.some((other) => hasReplaced(other, one, records))) ?? some.at(-1)
+  const head = requireFound(findNewest(named), `${url} holds no cluster ${cluster}; it has these:${choices}`)
+  const target = findNewest(named.filter(({ startMs }) => startMs <= toMs)) ?? named[0]!
   const hasStopped = (other: DatedHistory): boolean =>
     other.endMs <= target.startMs || hasReplaced(target, other, records)
   const isRival = (other: DatedHistory): boolean =>
     other.origin !== target.origin ||
     other.cluster === target.cluster ||
     (other.startMs <= target.startMs && !hasStopped(other))
-  if (named.some((other) => other !== target && isRival(other)))
+  const claimsTime = (other: DatedHistory): boolean => other.startMs <= toMs && toMs < other.endMs
+  if (named.some((other) => other !== target && (isRival(other) || claimsTime(other))))
     throw conflict(
-      `several clusters have written to ${url} side by side; choose one with --cluster ID:${choices}`,
+      `by their clocks, several clusters have written to ${url} side by side; ` +
+        `choose one with --cluster ID:${choices}`,
     )
   return { target, head, kept, others: all.filter((history) => history !== target) }
 }

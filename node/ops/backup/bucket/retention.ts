@@ -52,14 +52,13 @@ export function findReach({ log }: Pick<StoredTimeline, 'log'>, backup: Position
 
 /** Returns the times of a timeline's oldest and newest object, which are infinite if it has none. */
 export function findSpan({ full, part, log }: StoredTimeline): { startMs: number; endMs: number } {
+  // Date a full backup no earlier than its last change. The date in its key and in those of its parts can be
+  // too early, because the cluster's clock may lag the real time just after a start.
+  const backups = full.map(({ atMs, changedAtMs }) => ({ atMs: Math.max(atMs, changedAtMs) }))
   const span = { startMs: Infinity, endMs: -Infinity }
-  for (const { atMs } of [...full, ...part, ...log]) {
+  for (const { atMs } of [...backups, ...log, ...(full.length === 0 ? part : [])])
     span.startMs = Math.min(span.startMs, atMs)
-    span.endMs = Math.max(span.endMs, atMs)
-  }
-  // Also consider the time of the last change in each backup. A backup's own date (`atMs`) can be too early,
-  // because the cluster's clock may lag the real time just after a start.
-  for (const { changedAtMs } of full) span.endMs = Math.max(span.endMs, changedAtMs)
+  for (const { atMs } of [...backups, ...log, ...part]) span.endMs = Math.max(span.endMs, atMs)
   return span
 }
 

@@ -45,6 +45,8 @@ const recordSchema = z.object({
     .array(z.object({ id: generationIdSchema }))
     .max(historiesMax)
     .readonly(),
+  /** The cluster's `Timeline.replaces`, from feature level 4 on. It orders clusters without their clocks. */
+  replaces: z.record(z.string(), z.int()).optional(),
 })
 /**
  * The content of a history record, an object in the bucket that lists the generations (the random ids of the

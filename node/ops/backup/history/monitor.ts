@@ -194,7 +194,8 @@ export class HistoryMonitor {
     // Tasks that run at the same time may each upload a record. The extra copies are harmless.
     const fields = { index, startedAtMs: Math.max(0, clock.wallMs()) }
     const stem = formatStem({ ...this.#getId(), writtenBy: generations }, 'history', fields)
-    const bytes = encodeObject([encodeBlock([{ generations, rivals: shop.otherHistories.list() }])])
+    const replaces = shop.supports({ level: 4 }) ? shop.timelines.current()?.replaces : undefined
+    const bytes = encodeObject([encodeBlock([{ generations, rivals: shop.otherHistories.list(), replaces }])])
     await this.#bucket.put(createKey(stem, bytes, random, signer), bytes)
     this.#publishedIndex = index
   }

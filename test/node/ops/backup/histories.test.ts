@@ -73,7 +73,7 @@ test('a restore requires --cluster if the bucket has two diverging logs of the s
 /** Chooses between the clusters `old` and `new`, given the times of their backups. `new` has replaced `old`. */
 function chooseCluster(timesMs: { old: number[]; new: number[] }) {
   const histories = Object.entries(timesMs).map(([cluster, times]) => {
-    const full = times.map((atMs) => ({ atMs, changedAtMs: atMs }))
+    const full = times.map((atMs) => ({ atMs, changedAtMs: atMs, changedIndex: 1 }))
     return { origin: 'old', cluster, name: cluster, full, part: [], log: [], carts: [], history: [] }
   })
   const records = [{ cluster: 'new', replaces: ['old'] }]

@@ -42,9 +42,10 @@ export class CartActivation {
     this.#fetch = fetch
   }
 
+  /** Returns whether the cart is active, and its last read reached the quorum at the current epoch. */
   isComplete(user: UserId): boolean {
     const active = this.#active.peek(user)
-    return active === undefined || (active.complete && active.epoch === this.#epoch(user))
+    return active?.complete === true && active.epoch === this.#epoch(user)
   }
 
   #epoch(user: UserId): number | null {

@@ -213,8 +213,7 @@ export class CartService {
     const merged = this.#merged.read(user, isShown)
     // Load the cart first. If it turns out to be corrupt, it is not complete.
     const document = this.peek(user)
-    const complete = this.isComplete(user) && !this.#isBehindOwnLog()
-    return buildCartView(this.#context, user, document, { complete, merged })
+    return buildCartView(this.#context, user, document, { complete: this.isComplete(user), merged })
   }
 
   /**
@@ -231,19 +230,21 @@ export class CartService {
 
   /**
    * Returns a view of the local replica, even if this node is not the home server, or null if there is none.
+   * A replica that this node does not serve counts as complete.
    */
   localView(user: UserId): CartView | null {
     const document = this.peek(user)
     if (document === null) return null
-    return buildCartView(this.#context, user, document, { complete: this.isComplete(user) })
+    const complete = !this.#activation.isActive(user) || this.isComplete(user)
+    return buildCartView(this.#context, user, document, { complete })
   }
 
   /**
-   * Returns whether this cart was read from a quorum of replicas and is not waiting for a guest's cart to
-   * merge.
+   * Returns whether this cart was read from a quorum of replicas, and waits neither for a guest's cart to
+   * merge nor for this node to apply its own log.
    */
   isComplete(user: UserId): boolean {
-    return this.#activation.isComplete(user) && !this.#guests.isAwaited(user)
+    return this.#activation.isComplete(user) && !this.#guests.isAwaited(user) && !this.#isBehindOwnLog()
   }
 
   /**
@@ -306,12 +307,22 @@ export class CartService {
   }
 
   /**
-   * Reads the cart from a quorum again, which also reveals whether there is a newer home server. Call it,
-   * without holding the cart's lock, before an irreversible decision that depends on the cart being current,
-   * such as refusing an order.
+   * Reads the cart again from all replicas that this node is in contact with, which also reveals whether there
+   * is a newer home server. Call it, without holding the cart's lock, before an irreversible decision that
+   * depends on the cart being current, such as refusing an order.
+   *
+   * The cart is incomplete afterwards if one of those replicas did not respond. A quorum is not enough: two
+   * replicas that have just restarted form one, and lack the changes that only the third has stored meanwhile.
    */
-  refresh(user: UserId): Promise<void> {
-    return this.#activation.refresh(user)
+  async refresh(user: UserId): Promise<void> {
+    const { failureDetector, homes, transport } = this.#context
+    const connected = new Set(transport.connected().map(({ id }) => id))
+    const pulls = homes
+      .serverSet(user)
+      .filter((member) => connected.has(member) && failureDetector.alive(member))
+      .map((member) => this.#replication.replicator.pullFrom(user, member, pullWaitMs))
+    const [responses] = await Promise.all([Promise.all(pulls), this.#activation.refresh(user)])
+    if (responses.includes(false)) this.#activation.markIncomplete(user)
   }
 
   /**

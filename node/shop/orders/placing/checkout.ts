@@ -138,7 +138,8 @@ function priceAsShown(lines: readonly CartLine[], input: CheckoutInput): PricedC
   return { cartHash: seenHash, lines: sortBySku(priced), matchesShown }
 }
 
-function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapshot {
+/** Returns null if the shopper agreed to this cart, but the order was checked against an outdated copy of it. */
+function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
   const whole = document.checkout()
   const isCard = (variant: VariantId): boolean => input.catalog.pricing.isGiftCard(variant)
   // Gift cards are ordered first, and on their own. The other entries stay in the cart.
@@ -148,8 +149,9 @@ function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapsho
   const { matchesShown, ...seen } = priceAsShown(lines, input)
   const { hash, checkedLines } = input.request
   const isChecked = checkedLines === undefined || checkedLines === hashContents(lines)
-  if (isChecked && (matchesShown || (lines.length > 0 && hash === '*')))
-    return { ...seen, tags, dots, verdict: 'agreed' }
+  const isAgreed = matchesShown || (lines.length > 0 && hash === '*')
+  if (isAgreed && isChecked) return { ...seen, tags, dots, verdict: 'agreed' }
+  if (matchesShown || (isAgreed && checkedLines === hashContents([]))) return null
   return { ...seen, tags: [], dots: [], verdict: lines.length === 0 ? 'empty-cart' : 'cart-changed' }
 }
 
@@ -194,12 +196,14 @@ function toTerms({ request, isFromHold }: CheckoutInput, subtotal: number): Orde
 
 /**
  * Creates the order request (intent) for a cart. Returns null if the cart differs from what the shopper saw
- * while this node's copy of the cart is incomplete. The missing entries could explain the difference.
+ * while this node's copy of the cart is incomplete. The missing entries could explain the difference. Also
+ * returns null like `snapshotCart`.
  * @throws `too-large` if the cart exceeds an order's limits
  */
 export function createIntent(document: CartDocument, input: CheckoutInput): Proposal | null {
   const { user, id, request, catalog, currency, nowMs } = input
   const now = snapshotCart(document, input)
+  if (now === null) return null
   const sold = now.verdict === 'agreed' ? null : findSoldCart(document, input)
   if (now.verdict !== 'agreed' && sold === null && !input.complete) return null
   const { cartHash: seenHash, lines, tags, dots, verdict } = sold ?? now

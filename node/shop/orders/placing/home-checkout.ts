@@ -52,7 +52,7 @@ export class HomeCheckout {
 
   /**
    * Turns the cart into an order. Returns the order as `pending` if it does not commit within `--order-wait`.
-   * `isRefreshed` is true if the cart was already read from a quorum of its replicas for this request.
+   * `isRefreshed` is true if the cart was already read from its replicas for this request.
    */
   async checkOut(user: UserId, request: RoutedOrderRequest, isRefreshed = false): Promise<OrderRecord> {
     const { clock, homes, nodeConfig } = this.#context
@@ -85,7 +85,7 @@ export class HomeCheckout {
       if (committed !== null) return committed
       if (proposal === null)
         throw noHome('not all of the cart is known at this node yet; nothing was ordered')
-      // Before refusing the order, read the cart from a quorum and start over. A refusal is final, and this
+      // Before refusing the order, read the cart's replicas and start over. A refusal is final, and this
       // node's copy may be outdated if another member has served the cart meanwhile.
       if (proposal.isRefusal && !isRefreshed) {
         await this.#carts.refresh(user)

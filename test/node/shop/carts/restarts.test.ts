@@ -5,6 +5,7 @@ import { startupWaitMaxMs } from '#node/core/homes/startup-barrier.ts'
 import { stockedCluster, type SimulatedCluster } from '#test/fixtures/simulated-cluster.ts'
 import { replace, variant, variantId } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { ignoreExpected } from '#util/errors.ts'
 import type { UserId } from '#util/ids.ts'
 
 /** Longer than rollback detection, a quorum read and a write wait for a peer together. */
@@ -95,6 +96,68 @@ test.for(['empty', 'outdated'])(
     expect(await order(cluster, user, former, hash)).toMatchObject({ status: 'placed', total })
   },
 )
+
+/**
+ * Fills a cart while two of its three replicas are down, and restarts them. They then form a read quorum that
+ * lacks the items. The third replica, `holder`, responds after `delayMs` each way.
+ */
+async function restartQuorum(delayMs: number) {
+  const cluster = await stockedCluster(5, { nodeConfig: { cartSyncIntervalMs: 10_000 } })
+  await cluster.waitForVoters()
+  await cluster.makePrimary(cluster.host('n1'))
+  const user = cluster.findGuestWithServerSet('n3', 'n4', 'n5')
+  const home = await cluster.findHome(user, cluster.host('n3'))
+  const [other, holder] = cluster.serverSet(user).filter((host) => host !== home) as [Host, Host]
+  for (const host of [home, other]) host.kill()
+  expect(await cluster.add(user, holder, 2)).toEqual({ home: holder, acks: 1 })
+  const { hash } = await cluster.run(holder.api.carts.view(user))
+  for (const host of [home, other]) host.start()
+  await cluster.waitFor('both are ready', () => [home, other].every(({ api }) => api.cluster.ready().ready))
+  cluster.network.distanceMs = (from, to) => ([from, to].includes(holder.id) ? delayMs : 0)
+  expect(cluster.quantities(user).filter((quantity) => quantity === 2)).toHaveLength(1)
+  return { cluster, place: () => order(cluster, user, home, hash) }
+}
+
+test('a restarted home server waits for a slow replica that alone has the items, instead of refusing the order as empty', async () => {
+  const { place } = await restartQuorum(150)
+  expect(await place()).toMatchObject({ status: 'placed', total: 2_000 })
+})
+
+test('an order is not refused as empty while a running replica does not respond in time, so its key can be used again', async () => {
+  const { cluster, place } = await restartQuorum(600)
+  await place().catch(ignoreExpected)
+  cluster.network.distanceMs = () => 0
+  await cluster.runFor(2_000)
+  expect(await place()).toMatchObject({ status: 'placed', total: 2_000 })
+})
+
+test('an empty cart is refused while a replica is down, even by a node that has not heard from it since its own start', async () => {
+  const { cluster, second } = await stopOne()
+  const user = await createGuest(cluster, second)
+  await cluster.run(second.stop())
+  second.start()
+  await cluster.waitFor('there is a primary', () => cluster.primary !== null)
+  expect(await order(cluster, user, second)).toMatchObject({ status: 'refused', reason: 'empty-cart' })
+})
+
+test('a cart that lacks its read quorum stays incomplete if its node forgets that read while a request waits for the cart', async () => {
+  const cluster = await stockedCluster(3)
+  const [first, second, home] = cluster.hosts as [Host, Host, Host]
+  const user = await createGuest(cluster, home)
+  await cluster.run(home.api.carts.view(user))
+  await cluster.run(home.stop())
+  await cluster.add(user, first)
+  for (const host of [first, second]) host.kill()
+  home.start()
+  expect(await cluster.run(home.api.carts.view(user))).toMatchObject({ items: [], complete: false })
+  const lock = await cluster.run(home.parts.carts.lock(user))
+  const view = home.api.carts.view(user)
+  await cluster.runFor(10)
+  // A restarted node does this when it installs a snapshot, or skips old orders.
+  home.parts.carts.sold.invalidate()
+  lock.release()
+  expect(await cluster.run(view)).toMatchObject({ items: [], complete: false })
+})
 
 test('a home server that learns it was replaced, but can’t reach a read quorum, fails an order with a retryable error instead of refusing it', async () => {
   const cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 1 } })

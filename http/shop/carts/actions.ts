@@ -5,6 +5,7 @@ import { getCurrency } from '#http/core/currencies.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
 import type { CartChange, CartView } from '#node/shop/carts/cart.ts'
 import { convertCart } from '#node/shop/carts/pricing.ts'
+import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { Sku, UserId, VariantId } from '#util/ids.ts'
 
@@ -41,6 +42,15 @@ export async function readCart(shop: AppContext, user: UserId): Promise<CartView
 /** Like `readCart`, with only the items that the next order takes. Gift cards come before other items. */
 export async function readNextOrder(shop: AppContext, user: UserId): Promise<CartView> {
   return shop.node.quotes.selectNextOrder(await readCart(shop, user))
+}
+
+/**
+ * Checks that a cart does not merely look empty, as it can while its home server is catching up.
+ * @throws `no-home`
+ */
+export function requireKnown({ items, complete }: CartView): void {
+  if (items.length === 0 && !complete)
+    throw new SoukError('no-home', 'the cart is not known at this node yet')
 }
 
 /** Changes a user's cart, once per `key`, and returns it in the currency of the context. */

@@ -96,9 +96,8 @@ export async function placeOrder(
   const isExtended = isCheckoutExtended(shop)
   const cart = known ?? (isExtended ? await readNextOrder(shop, user) : undefined)
   const extended = isExtended && (await consultExtensions(attempt, body, cart!))
-  const defaultPaymentMethod = await requireOfferedMethod(attempt, body, cart)
   const defaults = omitUndefined({
-    defaultPaymentMethod,
+    ...(await requireOfferedMethod(attempt, body, cart)),
     locale: getLocaleToStore(shop),
     currency: shop.currencyCode,
   })

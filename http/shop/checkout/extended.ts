@@ -22,6 +22,9 @@ import { SoukError } from '#util/errors.ts'
 
 const slots = [quoteHooks, declaredFields.checkout]
 
+/** The field of an order request whose cart was not checked. It can only repeat an order, and places none. */
+export const onlyRetry = { checkedLines: hashContents([]) }
+
 /**
  * Returns whether the shop has a quote hook or custom fields. Only then must the cart be read
  * before the order is placed.
@@ -47,7 +50,6 @@ export async function consultExtensions(
   cart: CartView,
 ): Promise<Pick<OrderRequest, 'offer' | 'checkedLines'>> {
   const { shop } = attempt
-  const onlyRetry = { checkedLines: hashContents([]) }
   if (cart.items.length === 0) return onlyRetry
   try {
     requireFields(checkFields(shop, 'checkout', body.metadata, listCheckoutFields(shop, cart)))

@@ -18,7 +18,7 @@ import { hasErrors } from '#http/core/ui/forms/fields.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { withProblemStatus, type ErrorMessages } from '#http/core/ui/problem-view.ts'
 import { savedAddresses } from '#http/shop/accounts/storefront/prefill.ts'
-import { changeCart, quantityChange, readCart } from '#http/shop/carts/actions.ts'
+import { changeCart, quantityChange, readCart, requireKnown } from '#http/shop/carts/actions.ts'
 import { checkLine } from '#http/shop/carts/fields.ts'
 import { findTender, planEnteredCards, type CardPayment } from '#http/shop/carts/gift-cards.ts'
 import { saveDelivery } from '#http/shop/carts/saved-delivery.ts'
@@ -327,6 +327,7 @@ async function update(checkout: Checkout): Promise<View | Response> {
   const { shop, context, cart, key, typed } = checkout
   if (cart.items.length === 0) {
     const order = await bestEffort(findOrderByKey({ shop, user: cart.user, key }))
+    if (order === null) requireKnown(cart)
     return seeOther(shop, order === null ? '/cart' : `/orders/${order.id}`)
   }
   const priced = await priceCheckout(restoreWantedMethod(checkout))

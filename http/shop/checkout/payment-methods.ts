@@ -11,9 +11,11 @@ import { askHooks } from '#http/shop/quotes/hooks.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { readShownTotal } from '#node/shop/carts/pricing.ts'
 import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.ts'
+import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import type { QuoteChoices } from '#node/shop/quotes/quote.ts'
 import { isSoukError } from '#util/errors.ts'
 import { type FieldError, invalidField } from '#util/field-errors.ts'
+import { onlyRetry } from './extended.ts'
 import { quoteCart } from './quote.ts'
 
 /**
@@ -55,13 +57,13 @@ async function findTotal({ shop, context }: AppRequest, cart: CartView, body: Or
 /**
  * Returns the properties of an order that determine its payment methods: total, currency, need for
  * shipping, and country. Returns only the currency if the requested payment method doesn't depend on the
- * rest, which avoids reading the cart.
+ * rest, which avoids reading the cart. Returns null if the cart is empty.
  */
 async function readPurchase(
   attempt: Attempt & AppRequest,
   body: OrderBody,
   known?: CartView,
-): Promise<Purchase> {
+): Promise<Purchase | null> {
   const { shop, user } = attempt
   const { payments, gateways } = shop.node
   const currency = getCurrency(shop).code
@@ -78,9 +80,7 @@ async function readPurchase(
     (wanted === undefined && !payments.isPayable({ currency }))
   if (!needsCart) return { currency }
   const cart = known ?? (await readNextOrder(shop, user))
-  // Don't restrict the payment methods for an empty cart. Placing the order reports `empty-cart`, which is
-  // the more useful error.
-  if (cart.items.length === 0) return {}
+  if (cart.items.length === 0) return null
   const { offer } = await askHooks(attempt, cart, body)
   const choices = { destination: body.contact, shippingMethod: body.shippingMethod, offer }
   const whole = await findTotal(attempt, cart, body)
@@ -100,20 +100,27 @@ function explainRefusal({ node }: AppContext, method: PaymentMethod | undefined,
 
 /**
  * Checks that the order's payment method is available for the user's cart or, if the order names none, that
- * some method is. Returns the default method. If an order already exists for the idempotency key, the request
- * is a retry, and passes even if the method is no longer available.
+ * some method is. Returns the fields to add to the order request. If an order already exists for the
+ * idempotency key, the request is a retry, and passes even if the method is no longer available.
  * @param cart The user's cart, if the caller has read it.
  * @throws `invalid-request`, `no-primary`
  */
-export async function requireOfferedMethod(attempt: Attempt & AppRequest, body: OrderBody, cart?: CartView) {
+export async function requireOfferedMethod(
+  attempt: Attempt & AppRequest,
+  body: OrderBody,
+  cart?: CartView,
+): Promise<Pick<OrderRequest, 'defaultPaymentMethod' | 'checkedLines'>> {
   const { shop } = attempt
   const { paymentMethod: method } = body
   const purchase = await readPurchase(attempt, body, cart)
+  // Skip the check for an empty cart. Placing the order reports `empty-cart`, which is the more useful error.
+  // But place no items that reach the cart meanwhile, because the method may not be offered for them.
+  if (purchase === null) return onlyRetry
   // Skip the check for an order that is free, or that gift cards pay. It is placed without a payment method.
-  if (purchase.total === 0) return undefined
+  if (purchase.total === 0) return {}
   const methods = shop.node.payments.listMethods(purchase)
   const isOffered = method === undefined ? shop.node.payments.isPayable(purchase) : methods.includes(method)
-  if (isOffered || (await findOrderByKey(attempt)) !== null) return methods[0]
+  if (isOffered || (await findOrderByKey(attempt)) !== null) return { defaultPaymentMethod: methods[0] }
   throw invalidField('paymentMethod', explainRefusal(shop, method, purchase))
 }
 

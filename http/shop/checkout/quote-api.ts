@@ -6,7 +6,7 @@ import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { invalidAddress } from '#http/shop/addresses/api-input.ts'
 import { isVatIdSuspect } from '#http/shop/addresses/vat-id.ts'
-import { readNextOrder } from '#http/shop/carts/actions.ts'
+import { readNextOrder, requireKnown } from '#http/shop/carts/actions.ts'
 import { cardRefusalSchema, findTender, getRest } from '#http/shop/carts/gift-cards.ts'
 import { listGifts } from '#http/shop/carts/promotions.ts'
 import { listShortages } from '#http/shop/carts/shortages.ts'
@@ -101,6 +101,7 @@ export const quoteRoutes = [
       const { address: contact, errors } = readContact(shop, body.contact ?? {}, { isForQuote: true })
       if (errors.length > 0) throw invalidAddress(errors)
       const cart = await readNextOrder(shop, user)
+      requireKnown(cart)
       const quoted = await quoteCart(shop, context, cart, { ...body, contact })
       const choices = { destination: contact, shippingMethod: body.shippingMethod, offer: quoted.offer }
       const { total } = quoted.quote

@@ -203,8 +203,9 @@ function notices(shop: AppContext, cart: CartView): Html {
   })}`
 }
 
-function emptyCart(i18n: I18n): Html {
-  return html`<p>${i18n.t('cart.empty')}</p>
+/** An incomplete cart may only look empty, so the page does not call it empty. */
+function emptyCart(i18n: I18n, isComplete = true): Html {
+  return html`${isComplete ? html`<p>${i18n.t('cart.empty')}</p>` : ''}
     <p>${buttonLink('/', i18n.t('cart.look'))}</p>`
 }
 
@@ -255,7 +256,7 @@ function cartView(shop: AppContext, cart: CartView, estimate: Estimate, messages
     <div class="cart-status breakable" role="status">${done}</div>
     ${alert(error ?? null)} ${notices(shop, cart)}
     <form method="post">${cartNotices.render(shop, cart)}</form>
-    ${cart.items.length === 0 ? emptyCart(i18n) : cartList(shop, cart, estimate, messages)}
+    ${cart.items.length === 0 ? emptyCart(i18n, cart.complete) : cartList(shop, cart, estimate, messages)}
   </section>`
   return { title: i18n.t('cart.title'), body, cookies: estimate.cookies }
 }

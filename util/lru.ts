@@ -63,6 +63,13 @@ export class LruMap<Key, Value> {
     }
   }
 
+  /** Returns the value of `key`. If there is none, it stores the result of `compute`, with the weight 1. */
+  getOrInsertComputed(key: Key, compute: () => Value): Value {
+    let value = this.get(key)
+    if (value === undefined) this.set(key, (value = compute()))
+    return value
+  }
+
   #moveToEnd(key: Key, value: Value, weight: number): void {
     this.delete(key)
     this.#size += weight

@@ -9,7 +9,7 @@ import type { PasswordLinks } from './auth/password-links.ts'
 import { StaffTokens } from './auth/staff-tokens.ts'
 import { SessionTokens, type TokenSigner } from './auth/tokens.ts'
 import { combineEventFormats } from './events.ts'
-import { defaultTimeouts, type Timeouts } from './limits.ts'
+import { defaultTimeouts, monotonicNowMs, type Timeouts } from './limits.ts'
 import type { Audience, PublicAccess } from './routes/audience.ts'
 import { ChannelRegistry, StreamRegistry } from './routes/event-streams.ts'
 import type { ServedRoute } from './routes/options.ts'
@@ -221,7 +221,7 @@ export function createServices(
   { assets, fills }: Filled & { readonly assets: readonly AssetSource[] },
 ) {
   const { node, signer, logger, version, publicUrl, trustedProxies } = options
-  const { timeouts = defaultTimeouts, monotonicMs = () => performance.now() } = options
+  const { timeouts = defaultTimeouts, monotonicMs = monotonicNowMs } = options
   const metrics = new RequestMetrics(node)
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
@@ -259,7 +259,7 @@ export function createServices(
     assets: new Assets(branding, assets),
     passwordLinks: options.passwordLinks,
     streams: new StreamRegistry(limits),
-    channels: new ChannelRegistry(() => performance.now()),
+    channels: new ChannelRegistry(),
     connections: new ConnectionLimiter({ clientIps, logger }, limits.connections, timeouts, monotonicMs),
     bodies: new BodyBuffer({ node, metrics, clientIps, logger }, limits.bodies, timeouts, monotonicMs),
     attempts: new AttemptLimiter(limits),

@@ -1,3 +1,6 @@
+import type { Logger } from '#util/clock.ts'
+import { ThrottledLog } from '#util/throttled-log.ts'
+
 /** The default size limit of a request body. A cart change or an order takes a few kB. */
 export const jsonSizeBytesMax = 64 * 1024
 /**
@@ -61,3 +64,11 @@ export const defaultTimeouts = {
 export type Timeouts = Readonly<typeof defaultTimeouts>
 /** The minimum interval between repeats of a warning that clients can trigger. */
 export const throttledLogIntervalMs = 10_000
+
+/** Reads the monotonic clock, on which the timeouts and rate limits run. */
+export const monotonicNowMs = (): number => performance.now()
+
+/** Creates a log that writes a repeated message at most once in `throttledLogIntervalMs`. */
+export function createThrottledLog(logger: Logger, nowMs = monotonicNowMs): ThrottledLog {
+  return new ThrottledLog(logger, throttledLogIntervalMs, nowMs)
+}

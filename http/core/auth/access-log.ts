@@ -1,5 +1,5 @@
 import type { Context } from 'hono'
-import { throttledLogIntervalMs } from '#http/core/limits.ts'
+import { createThrottledLog } from '#http/core/limits.ts'
 import type { ClientIpResolver } from '#http/core/server/client-ip.ts'
 import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
 import type { NodeApi } from '#node/api.ts'
@@ -7,7 +7,7 @@ import type { Logger } from '#util/clock.ts'
 import { dayMs, minuteMs } from '#util/durations.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
-import { ThrottledLog } from '#util/throttled-log.ts'
+import type { ThrottledLog } from '#util/throttled-log.ts'
 import { actingAs } from './actor.ts'
 import type { Staff } from './roles.ts'
 
@@ -56,7 +56,7 @@ export class AccessLog {
 
   constructor(deps: Dependencies) {
     this.#deps = deps
-    this.#log = new ThrottledLog(deps.logger, throttledLogIntervalMs, () => performance.now())
+    this.#log = createThrottledLog(deps.logger)
   }
 
   /**

@@ -1,22 +1,21 @@
 import { hash, timingSafeEqual } from 'node:crypto'
 import type { Context } from 'hono'
 import type { CookieOptions } from 'hono/utils/cookie'
-import { throttledLogIntervalMs } from '#http/core/limits.ts'
+import { createThrottledLog } from '#http/core/limits.ts'
 import { getIncoming } from '#http/core/routes/input.ts'
-import type { ClientIpResolver } from '#http/core/server/client-ip.ts'
 import type { Hosts } from '#http/core/server/hosts.ts'
 import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
-import type { NodeApi, ApiKey, ApiKeys, People } from '#node/api.ts'
+import type { ApiKey } from '#node/api.ts'
 import type { Logger } from '#util/clock.ts'
 import { SoukError, forbidden, rethrowUnexpected } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { ThrottledLog } from '#util/throttled-log.ts'
+import type { UserId } from '#util/ids.ts'
+import type { ThrottledLog } from '#util/throttled-log.ts'
 import { AccessLog } from './access-log.ts'
 import type { Cookies } from './cookies.ts'
 import { parseStaffName, toTokenStaff, roles, type Role, type Staff } from './roles.ts'
-import { requireCurrent, StaffSessions, toKeyStaff } from './staff-sessions.ts'
-import type { StaffTokens } from './staff-tokens.ts'
-import { isSessionToken, type SessionClaims, type SessionTokens, type TokenSigner } from './tokens.ts'
+import { requireCurrent, StaffSessions, toKeyStaff, type SessionDependencies } from './staff-sessions.ts'
+import { isSessionToken, type SessionClaims, type SessionTokens } from './tokens.ts'
 
 /** The limit of wrong admin tokens and API keys per IP address in `adminGuessWindowMs`. */
 export const adminGuessesMax = 30
@@ -95,14 +94,8 @@ function sha256(text: string): Buffer {
   return hash('sha256', text, 'buffer')
 }
 
-type Dependencies = {
-  readonly node: NodeApi
+type Dependencies = SessionDependencies & {
   readonly tokens: SessionTokens
-  readonly signer: TokenSigner
-  readonly staffTokens: StaffTokens
-  readonly people: People
-  readonly apiKeys: ApiKeys
-  readonly clientIps: ClientIpResolver
   readonly publicUrl: string | null
   readonly hosts: Hosts
   readonly cookies: Cookies
@@ -125,7 +118,7 @@ export class Authenticator {
     this.#adminHash = sha256(adminToken)
     this.staffSessions = new StaffSessions(deps, () => this.#adminHash.toString('hex'))
     this.#publicHost = deps.publicUrl === null ? null : new URL(deps.publicUrl).host
-    this.#log = new ThrottledLog(deps.logger, throttledLogIntervalMs, () => performance.now())
+    this.#log = createThrottledLog(deps.logger)
   }
 
   /** Replaces the admin token. The previous token and its sessions stop working immediately. */
@@ -241,6 +234,12 @@ export class Authenticator {
     }
   }
 
+  /** Returns the shopper whose valid session the request has, if any. */
+  findUser(context: Context): UserId | undefined {
+    const credentials = this.tryAuthenticate(context)
+    return credentials.kind === 'session' ? credentials.claims.user : undefined
+  }
+
   #authenticateSession(token: string, byCookie: boolean): Credentials {
     const claims = this.#deps.tokens.read(token)
     if (claims === null || !this.isSessionValid(claims)) return { kind: 'invalid' }
@@ -352,12 +351,7 @@ export class Authenticator {
    * Returns the Set-Cookie value for a session, which expires with it. A null `shopper` deletes the cookie.
    */
   createSessionCookie(context: Context, shopper: Shopper | null): string {
-    return this.#deps.cookies.create(
-      context,
-      sessionCookie,
-      shopper?.token ?? '',
-      this.#getSessionOptions(shopper),
-    )
+    return this.createShopperCookie(context, shopper, sessionCookie, shopper?.token ?? '')
   }
 
   /**
@@ -386,7 +380,7 @@ export class Authenticator {
    * Returns the Set-Cookie value of a cookie that only the server reads, and that expires with the shopper's
    * session.
    */
-  createShopperCookie(context: Context, shopper: Shopper, name: string, value: string): string {
+  createShopperCookie(context: Context, shopper: Shopper | null, name: string, value: string): string {
     return this.#deps.cookies.create(context, name, value, this.#getSessionOptions(shopper))
   }
 

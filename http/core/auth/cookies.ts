@@ -53,3 +53,9 @@ export class Cookies {
     return this.#clientIps.isSecure(getIncoming(context)) ? hostPrefix : ''
   }
 }
+
+/** Adds a `Set-Cookie` header for each of the `cookies`, and returns the response. */
+export function withCookies(response: Response, cookies: readonly string[] = []): Response {
+  for (const cookie of cookies) response.headers.append('Set-Cookie', cookie)
+  return response
+}

@@ -76,7 +76,8 @@ export type ListedSession = StaffSession & {
   readonly browser: string
 }
 
-type Dependencies = {
+/** The services on which staff sessions depend. */
+export type SessionDependencies = {
   readonly clientIps: ClientIpResolver
   readonly node: NodeApi
   readonly signer: TokenSigner
@@ -111,10 +112,10 @@ export function requireCurrent({ records, isOnHold }: NodeApi): void {
  * request looks up whether that person or key still exists, and its current role.
  */
 export class StaffSessions {
-  readonly #deps: Dependencies
+  readonly #deps: SessionDependencies
   readonly #getAdminHash: () => string
 
-  constructor(deps: Dependencies, getAdminHash: () => string) {
+  constructor(deps: SessionDependencies, getAdminHash: () => string) {
     this.#deps = deps
     this.#getAdminHash = getAdminHash
   }

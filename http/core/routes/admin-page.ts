@@ -3,22 +3,22 @@
 import type { Context } from 'hono'
 import { html } from 'hono/html'
 import { adminCookie } from '#http/core/auth/auth.ts'
+import { withCookies } from '#http/core/auth/cookies.ts'
 import { hasPermission, type Staff, type Permission } from '#http/core/auth/roles.ts'
 import type { StaffSession } from '#http/core/auth/staff-sessions.ts'
-import type { AppContext } from '#http/core/context.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { defineSlot } from '#http/core/slots.ts'
-import { buttonLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { findLandingPath, adminLayout } from '#http/core/ui/layouts/admin-layout.ts'
 import { render, type View } from '#http/core/ui/layouts/layout.ts'
-import { staffProblemView } from '#http/core/ui/problem-view.ts'
+import { staffProblemView, adminProblemView } from '#http/core/ui/problem-view.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import { inAdminLanguage } from './admin-language.ts'
 import { runAudited } from './audited.ts'
 import { reportError } from './error-responses.ts'
-import { findConfirmationCookie, withFreshLogin, withUploadNotice } from './fresh-login.ts'
+import { withFreshLogin, withUploadNotice, listConfirmationCookies } from './fresh-login.ts'
 import type { RouteOptions } from './options.ts'
 import {
   createPageBuilder,
@@ -44,7 +44,7 @@ const versionCookie = 'souk_admin_version'
 const versionMaxAgeSeconds = 10
 
 /** A request to an admin page by an authenticated staff member. */
-export type AdminVisit = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
+export type AdminVisit = AppRequest & { readonly staff: Staff }
 
 /** A slot for a notice about the side effects of a form, above the page to which that form redirects. */
 export const savedNotices = defineSlot<{
@@ -117,18 +117,15 @@ export function adminPage(permission: Permission) {
         q: view.q ?? '',
         refused: describeRefused(context, view),
       })
-      return render({ shop, context }, withUploadNotice({ shop, context }, view), layout)
+      return render(visit, withUploadNotice(visit, view), layout)
     }
     const response = result instanceof Response ? result : await show(result)
-    const confirmation = findConfirmationCookie(context)
-    if (confirmation !== undefined) response.headers.append('Set-Cookie', confirmation)
-    for (const cookie of forgetSecret({ shop, context })) response.headers.append('Set-Cookie', cookie)
     const version = String(shop.node.catalog.version())
-    response.headers.append(
-      'Set-Cookie',
+    return withCookies(response, [
+      ...listConfirmationCookies(context),
+      ...forgetSecret(visit),
       shop.auth.createAdminCookie(context, versionCookie, version, versionMaxAgeSeconds),
-    )
-    return response
+    ])
   }
   return createPageBuilder<AdminVisit, [RouteOptions] | []>(
     (shop, context, handler) => inAdminLanguage({ shop, context }, () => serve(shop, context, handler)),
@@ -175,13 +172,8 @@ function describeRefused(context: Context, { status = 200 }: View): string {
 }
 
 function forbiddenView(): View {
-  const title = t('Access denied')
-  const body = html`<article class="problem">
-    <h1>${title}</h1>
-    <p>${t('Your role doesn’t allow this. Ask an owner of the shop if you need it.')}</p>
-    <p>${buttonLink('/admin', t('Back to admin'), 'secondary')}</p>
-  </article>`
-  return { title, body, status: 403 }
+  const text = t('Your role doesn’t allow this. Ask an owner of the shop if you need it.')
+  return { ...adminProblemView(t('Access denied'), text), status: 403 }
 }
 
 /**
@@ -217,10 +209,10 @@ function redirectToLogin(shop: AppContext, context: Context, hadSession: boolean
   const { method, path } = context.req
   if (context.req.header('souk-keeps-form') !== undefined)
     return shop.responses.empty(401, { 'Souk-Session-Ended': 'true', 'Cache-Control': 'no-store' })
-  const next = method === 'GET' && path !== '/admin' ? { next: path } : {}
-  const over = method === 'POST' ? { over: 'form' } : hadSession ? { over: 'true' } : {}
+  const next = method === 'GET' && path !== '/admin' ? path : ''
+  const over = method === 'POST' ? 'form' : hadSession ? 'true' : ''
   const cookies = shop.auth.deleteAdminCookie(context, adminCookie)
-  return seeOther(shop, `/admin/login${toQueryString({ ...next, ...over })}`, ...cookies)
+  return seeOther(shop, `/admin/login${toQueryString({ next, over })}`, ...cookies)
 }
 
 /** Returns the request's non-empty query parameters. */

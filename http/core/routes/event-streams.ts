@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto'
+import { monotonicNowMs } from '#http/core/limits.ts'
 import { ConcurrencyLimiter } from '#http/core/server/concurrency-limiter.ts'
 import { SoukError } from '#util/errors.ts'
+import { mapValues } from '#util/objects.ts'
 
 /**
  * The keep-alive interval of event streams. It prevents idle timeouts in proxies and detects dead clients.
@@ -138,12 +140,7 @@ const tooManyPerUser = new SoukError(
  */
 export class StreamRegistry {
   readonly #open = new Map<EventStream, StreamClient>()
-  readonly #kinds = {
-    guest: new ConcurrencyLimiter(streamsMax.guest),
-    account: new ConcurrencyLimiter(streamsMax.account),
-    visitor: new ConcurrencyLimiter(streamsMax.visitor),
-    administrator: new ConcurrencyLimiter(streamsMax.administrator),
-  }
+  readonly #kinds = mapValues(streamsMax, (max) => new ConcurrencyLimiter(max))
   readonly #shoppers: ConcurrencyLimiter
   readonly #visitors: ConcurrencyLimiter
   readonly #users = new ConcurrencyLimiter(streamsPerUserMax)
@@ -209,7 +206,7 @@ export class StreamRegistry {
   }
 
   #listSlots({ kind, address, subject }: StreamClient): Slot[] {
-    const perKind = { limiter: this.#kinds[kind], key: kind, error: tooMany }
+    const perKind = { limiter: this.#kinds[kind]!, key: kind, error: tooMany }
     const perIp = { key: address, error: tooManyPerIp }
     if (kind === 'administrator') return [perKind]
     if (kind === 'visitor') return [{ limiter: this.#visitors, ...perIp }, perKind]
@@ -303,7 +300,7 @@ export class ChannelRegistry {
   readonly #channels = new Map<string, { channel: Channel; stop: () => void; idleSinceMs: number | null }>()
   readonly #now: () => number
 
-  constructor(now: () => number) {
+  constructor(now = monotonicNowMs) {
     this.#now = now
   }
 

@@ -74,7 +74,7 @@ export const loginConfirmation = defineSlot<{
  * `requireFreshLogin`.
  */
 const stale = new WeakMap<Context, { isNeeded: boolean }>()
-const issuedCookies = new WeakMap<Context, string>()
+const issuedCookies = new WeakMap<Context, string[]>()
 
 /**
  * Requires a recent login for this request, as the option `isSensitive` does for a whole route. Use it where
@@ -97,8 +97,8 @@ export function requireFreshLogin(
 }
 
 /** Returns the Set-Cookie value that proves a re-authentication, if this request has performed one. */
-export function findConfirmationCookie(context: Context): string | undefined {
-  return issuedCookies.get(context)
+export function listConfirmationCookies(context: Context): string[] {
+  return issuedCookies.get(context) ?? []
 }
 
 /**
@@ -171,10 +171,9 @@ async function confirm(request: SessionRequest, run: () => PageResult): Promise<
   )
   if (refusal) return refusal
   const token = shop.auth.staffSessions.issueConfirmation(session)
-  issuedCookies.set(
-    context,
+  issuedCookies.set(context, [
     shop.auth.createAdminCookie(context, confirmationCookie, token, freshLoginMs / 1_000),
-  )
+  ])
   if (held === null) {
     const cookie = shop.auth.createAdminCookie(context, uploadCookie, 'true', uploadCookieMaxAgeSeconds)
     return seeOther(shop, context.req.path, cookie)

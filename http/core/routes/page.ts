@@ -5,6 +5,7 @@ import { MIMEType } from 'node:util'
 import type { Context } from 'hono'
 import { html } from 'hono/html'
 import type { Shopper } from '#http/core/auth/auth.ts'
+import { withCookies } from '#http/core/auth/cookies.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { inVisitorCurrency } from '#http/core/currencies.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -16,6 +17,7 @@ import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
 import { shopperProblemView, staffProblemView } from '#http/core/ui/problem-view.ts'
 import { ignoreExpected, SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { isCleanText, isGuest } from '#util/ids.ts'
 import { isForOperators } from './audience.ts'
 import { reportError } from './error-responses.ts'
@@ -153,10 +155,7 @@ const nameWaitMs = 150
 
 /** Returns an account's name and e-mail address, as pages show them. */
 export function toProfile({ name, email }: Profile): Profile {
-  return {
-    ...(name === undefined ? {} : { name }),
-    ...(email === undefined ? {} : { email: formatEmail(email) }),
-  }
+  return omitUndefined({ name, email: email && formatEmail(email) })
 }
 
 /** Returns the label of an account in the page header: its name, its e-mail address, or a generic title. */
@@ -246,11 +245,14 @@ async function toShopperView(shop: AppContext, context: Context, problem: Proble
 export async function problemPage(base: AppContext, context: Context, problem: Problem): Promise<Response> {
   const { shop } = inVisitorCurrency(base, context)
   const isForStaff = shop.audience === 'everybody' && isForOperators(context.req.path)
-  const response = isForStaff
-    ? await render({ shop, context }, staffProblemView(problem), adminLayout(shop))
-    : await render({ shop, context }, await toShopperView(shop, context, problem), storefrontLayout(shop))
-  const credentials = shop.auth.tryAuthenticate(context)
-  if (credentials.kind === 'session') withHomeHeader(shop, credentials.claims.user, response)
+  const view = isForStaff ? staffProblemView(problem) : await toShopperView(shop, context, problem)
+  const response = await render(
+    { shop, context },
+    view,
+    isForStaff ? adminLayout(shop) : storefrontLayout(shop),
+  )
+  const user = shop.auth.findUser(context)
+  if (user !== undefined) withHomeHeader(shop, user, response)
   return withSecurityHeaders(context, response)
 }
 
@@ -273,9 +275,7 @@ export function asPage(respond: Page['respond']): Page['respond'] {
 
 /** Returns a 303 redirect that sets the given cookies. */
 export function seeOther(shop: AppContext, location: string, ...cookies: string[]): Response {
-  const response = shop.responses.empty(303, { Location: location, 'Cache-Control': 'no-store' })
-  for (const cookie of cookies) response.headers.append('Set-Cookie', cookie)
-  return response
+  return withCookies(shop.responses.empty(303, { Location: location, 'Cache-Control': 'no-store' }), cookies)
 }
 
 /**

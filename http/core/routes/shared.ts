@@ -6,6 +6,7 @@
 
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
+import { withCookies } from '#http/core/auth/cookies.ts'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { inVisitorCurrency } from '#http/core/currencies.ts'
 import { languageProviders } from '#http/core/languages.ts'
@@ -19,7 +20,7 @@ import { hasErrorCode, assert, notFound } from '#util/errors.ts'
 import type { ByName } from '#util/objects.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
 import type { PublicRouteOptions } from './options.ts'
-import { getPageHref, type Page, remoteImageHeaders, withErrorPage } from './page.ts'
+import { getPageHref, remoteImageHeaders, withErrorPage, publicFile, type Page } from './page.ts'
 import type { HeaderList } from './responses.ts'
 
 type Parameters = ByName<string>
@@ -89,7 +90,8 @@ export function sharedPage(path: string, options: SharedPageOptions, handler: Sh
       const { shop, headers } = inVisitorCurrency(base, context)
       if (shop.oldUrls?.isOld(shop, context) === true) throw notFound('there is no such page')
       const result = handler(toVisit(shop, context))
-      if ('type' in result) return withHeaders({ ...remoteImageHeaders, ...headers }, result)
+      if ('type' in result)
+        return { ...result, headers: { ...remoteImageHeaders, ...headers, ...result.headers } }
       const view = sharedViews
         .list(shop)
         .reduce((extended, { extend }) => ({ ...extended, ...extend(shop, extended) }), result)
@@ -125,8 +127,7 @@ function respondWithoutName(shop: AppContext, context: Context, { type, body, he
     'Content-Type': type,
     'Cache-Control': 'no-store',
   })
-  response.headers.append('Set-Cookie', shop.auth.createNameCookie(context, null, null))
-  return response
+  return withCookies(response, [shop.auth.createNameCookie(context, null, null)])
 }
 
 /**
@@ -146,10 +147,6 @@ function orRedirect(respond: Page['respond']): Page['respond'] {
   }
 }
 
-function withHeaders(defaults: Readonly<HeaderList>, representation: Representation): Representation {
-  return { ...representation, headers: { ...defaults, ...representation.headers } }
-}
-
 /**
  * Defines a cached file route. `encoding` is the best compression that the client accepts. The cache tracks
  * only the reads before the handler's first `await`, so anything loaded after that must be immutable.
@@ -159,9 +156,9 @@ export function sharedFile(
   options: PublicRouteOptions,
   handler: (shop: AppContext, params: Parameters, encoding: Encoding | null) => Promise<Representation>,
 ): Page {
-  const respond: Page['respond'] = (shop, context) =>
-    shop.cache.respond(context, (encoding) => handler(shop, context.req.param(), encoding))
-  return { method: 'get', path, ...options, respond }
+  return publicFile(path, options, (shop, context) =>
+    shop.cache.respond(context, (encoding) => handler(shop, context.req.param(), encoding)),
+  )
 }
 
 /**

@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { throttledLogIntervalMs, type Timeouts } from '#http/core/limits.ts'
+import { createThrottledLog, type Timeouts } from '#http/core/limits.ts'
 import type { Logger } from '#util/clock.ts'
 import { SoukError } from '#util/errors.ts'
-import { ThrottledLog } from '#util/throttled-log.ts'
+import type { ThrottledLog } from '#util/throttled-log.ts'
 import type { ClientIpResolver } from './client-ip.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import { StaticError, type StaticErrorContext } from './static-errors.ts'
@@ -73,7 +73,7 @@ export class BodyBuffer {
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
     this.#monotonicMs = monotonicMs
-    this.#log = new ThrottledLog(context.logger, throttledLogIntervalMs, monotonicMs)
+    this.#log = createThrottledLog(context.logger, monotonicMs)
   }
 
   get size(): number {

@@ -102,13 +102,10 @@ export class ClientIpResolver {
 
   isProxy(address: string | undefined): boolean {
     if (address === undefined) return false
-    let isTrusted = this.#verdicts.get(address)
-    if (isTrusted === undefined) {
+    return this.#verdicts.getOrInsertComputed(address, () => {
       const known = canonicalize(address)
-      isTrusted = known !== null && this.#options.trustedProxies.check(known, isIPv4(known) ? 'ipv4' : 'ipv6')
-      this.#verdicts.set(address, isTrusted)
-    }
-    return isTrusted
+      return known !== null && this.#options.trustedProxies.check(known, isIPv4(known) ? 'ipv4' : 'ipv6')
+    })
   }
 
   /**

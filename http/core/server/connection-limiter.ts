@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
-import { throttledLogIntervalMs, type Timeouts } from '#http/core/limits.ts'
+import { createThrottledLog, type Timeouts } from '#http/core/limits.ts'
 import type { Logger } from '#util/clock.ts'
-import { ThrottledLog } from '#util/throttled-log.ts'
+import type { ThrottledLog } from '#util/throttled-log.ts'
 import type { ClientIpResolver } from './client-ip.ts'
 
 /** The limit of open HTTP connections per node. Each takes about 10 kB of memory. */
@@ -61,7 +61,7 @@ export class ConnectionLimiter {
     this.#perAddressMax = perAddressMax
     this.#timeouts = timeouts
     this.#monotonicMs = monotonicMs
-    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, monotonicMs)
+    this.#log = createThrottledLog(logger, monotonicMs)
   }
 
   get size(): number {

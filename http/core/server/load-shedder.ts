@@ -1,10 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Context } from 'hono'
-import { throttledLogIntervalMs } from '#http/core/limits.ts'
+import { monotonicNowMs, createThrottledLog } from '#http/core/limits.ts'
 import { getIncoming } from '#http/core/routes/input.ts'
 import type { Logger } from '#util/clock.ts'
 import { SoukError } from '#util/errors.ts'
-import { ThrottledLog } from '#util/throttled-log.ts'
+import type { ThrottledLog } from '#util/throttled-log.ts'
 import { type ClientIpResolver, toSite } from './client-ip.ts'
 import { RenderQueue } from './render-queue.ts'
 import { StaticError, type StaticErrorContext } from './static-errors.ts'
@@ -55,10 +55,10 @@ export class LoadShedder {
   #inFlight = 0
 
   /** @param nowMs A monotonic clock, in milliseconds. */
-  constructor(deps: Dependencies, nowMs = () => performance.now()) {
+  constructor(deps: Dependencies, nowMs = monotonicNowMs) {
     this.#deps = deps
     this.#renders = new RenderQueue(nowMs)
-    this.#log = new ThrottledLog(deps.logger, throttledLogIntervalMs, nowMs)
+    this.#log = createThrottledLog(deps.logger, nowMs)
     this.#nowMs = nowMs
   }
 

@@ -6,11 +6,11 @@ import { createServer as createHttpsServer, type Server as HttpsServer } from 'n
 import type { Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
 import type { AppContext } from '#http/core/context.ts'
-import { throttledLogIntervalMs } from '#http/core/limits.ts'
+import { createThrottledLog } from '#http/core/limits.ts'
 import type { PublicAccess } from '#http/core/routes/audience.ts'
 import { unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
-import { ThrottledLog } from '#util/throttled-log.ts'
+import type { ThrottledLog } from '#util/throttled-log.ts'
 import type { Trouble } from '#util/troubles.ts'
 import { toName } from './hosts.ts'
 import { checkBindable, createHttpServer, createRequestListener, rejectAll, type Fence } from './server.ts'
@@ -156,7 +156,7 @@ export class PublicPorts {
   constructor(shop: AppContext, addresses: PublicAddresses) {
     this.#shop = shop
     this.#addresses = addresses
-    this.#log = new ThrottledLog(shop.logger, throttledLogIntervalMs, () => performance.now())
+    this.#log = createThrottledLog(shop.logger)
   }
 
   /**

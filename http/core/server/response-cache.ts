@@ -15,6 +15,7 @@ import { LruMap } from '#util/lru.ts'
 import { ReadSet } from '#util/read-set.ts'
 import type { ClientIpResolver } from './client-ip.ts'
 import { type Encoding, compressFast, isWorthCompressing, negotiateEncoding } from './compression.ts'
+import { addNodeHeaders } from './node-headers.ts'
 import type { RateLimiter } from './rate-limits/rate-limiter.ts'
 
 /** The size limit of the cached texts, and separately of the cached files. A page takes about 10 kB. */
@@ -223,11 +224,9 @@ export class ResponseCache {
   }
 
   #toReply(entry: Entry, ifNoneMatch: string | undefined) {
-    const { node } = this.#deps
     const isUnchanged = matchesEtag(ifNoneMatch, entry.headers['ETag'])
     const headers = isUnchanged ? { ...entry.headers } : { ...entry.headers, ...entry.contentHeaders }
-    headers['Souk-Node'] = node.self.node
-    headers['Souk-Catalog-Version'] = String(node.catalog.version())
+    addNodeHeaders(this.#deps.node, headers)
     return isUnchanged
       ? { status: 304, headers, body: undefined }
       : { status: 200, headers, body: entry.body }

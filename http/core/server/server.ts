@@ -20,6 +20,7 @@ import { invalidRequest } from '#util/field-errors.ts'
 import { hasBody } from './body-buffer.ts'
 import { commonHeaderLines, withCommonHeaders } from './common-headers.ts'
 import { GracefulShutdown, createResponseClass } from './graceful-shutdown.ts'
+import { addNodeHeaders } from './node-headers.ts'
 import { createFetchHandler, serveCached } from './requests.ts'
 import { SharedPort, type Address } from './shared-port.ts'
 import { StaticError } from './static-errors.ts'
@@ -219,12 +220,7 @@ export function rejectAll(
   { error, isSafeToKill }: Fence,
 ): void {
   const problem = toProblem(error)
-  const common = {
-    'Souk-Node': node.self.node,
-    'Souk-Catalog-Version': node.catalog.version(),
-    'Cache-Control': 'no-store',
-    Connection: 'close',
-  }
+  const common = addNodeHeaders(node, { 'Cache-Control': 'no-store', Connection: 'close' })
   server.removeAllListeners('request').on('request', ({ url }: IncomingMessage, response: ServerResponse) => {
     const isAlive = url === '/healthz' && !isSafeToKill()
     const { status, body, headers } = isAlive ? { status: 200, body: { status: 'ok' }, headers: {} } : problem

@@ -4,6 +4,7 @@ import type { HeaderList } from '#http/core/routes/responses.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { SoukError } from '#util/errors.ts'
 import type { RequestMetrics } from './metrics.ts'
+import { addNodeHeaders } from './node-headers.ts'
 
 /** What `StaticError.send` needs for its headers and metrics. */
 export type StaticErrorContext = { readonly node: NodeApi; readonly metrics: RequestMetrics }
@@ -53,7 +54,6 @@ export class StaticError {
   #report({ node, metrics }: StaticErrorContext, accept: string | undefined): Representation {
     metrics.countProblem(this.#code)
     const { text, headers } = accept?.includes('text/html') === true ? this.#page : this.#problem
-    const own = { 'Souk-Node': node.self.node, 'Souk-Catalog-Version': String(node.catalog.version()) }
-    return { text, headers: { ...headers, ...own } }
+    return { text, headers: addNodeHeaders(node, { ...headers }) }
   }
 }

@@ -3,10 +3,10 @@ import { problemKinds, toProblem, type Problem } from '#http/core/routes/problem
 import type { ErrorCode, SoukError } from '#util/errors.ts'
 import type { FieldError } from '#util/field-errors.ts'
 import { toLabeledSentence } from './admin-components.ts'
-import { buttonLink, finePrint } from './components.ts'
+import { buttonLink, finePrint, narrowView } from './components.ts'
 import { getAdminLanguage, t } from './i18n/admin.ts'
 import { getBuiltInMessages, type I18n, type MessageKey } from './i18n/messages.ts'
-import type { View } from './layouts/layout.ts'
+import type { View, Html } from './layouts/layout.ts'
 
 const kinds = {
   400: 'input',
@@ -43,13 +43,10 @@ export function shopperProblemView({ status, headers, body }: Problem, i18n: I18
   const { requestId } = body
   const reference =
     typeof requestId === 'string' ? finePrint(i18n.t('problem.number', { number: requestId })) : ''
-  const view = html`<article class="problem narrow">
-    <h1>${title}</h1>
-    <p>${i18n.t(`problem.${kind}Text`)}</p>
+  const content = html`<p>${i18n.t(`problem.${kind}Text`)}</p>
     ${reference}
-    <p>${buttonLink('/', i18n.t('problem.back'))}</p>
-  </article>`
-  return { title, body: view, status, headers: { ...headers } }
+    <p>${buttonLink('/', i18n.t('problem.back'))}</p>`
+  return { ...narrowView(title, content, 'problem narrow'), status, headers: { ...headers } }
 }
 
 /** Renders an error page for staff, with the problem's detail. */
@@ -62,11 +59,17 @@ export function staffProblemView({ code, status, headers, message, body: details
     language === 'en' ? problemKinds[code].title : getBuiltInMessages(language)[`problem.${kinds[status]}`]
   const reference =
     typeof requestId === 'string' ? finePrint(t('Request ID: {requestId}', { requestId })) : ''
-  const body = html`<article class="problem">
-    <h1>${title}</h1>
-    <p>${toLabeledSentence(message, errors as FieldError[])}</p>
+  return {
+    ...adminProblemView(title, toLabeledSentence(message, errors as FieldError[]), reference),
+    status,
+    headers: { ...headers },
+  }
+}
+
+/** Returns an error page of the admin, which links back to its start. */
+export function adminProblemView(title: string, text: string, reference: Html | '' = ''): View {
+  const content = html`<p>${text}</p>
     ${reference}
-    <p>${buttonLink('/admin', t('Back to admin'), 'secondary')}</p>
-  </article>`
-  return { title, body, status, headers: { ...headers } }
+    <p>${buttonLink('/admin', t('Back to admin'), 'secondary')}</p>`
+  return narrowView(title, content, 'problem')
 }

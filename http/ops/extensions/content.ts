@@ -86,11 +86,8 @@ export function findForm(text: Text, locale: string): string | undefined {
 export function translate(text: Text, locale: string, values?: Record<string, string | number>): string {
   const form = findForm(text, locale) ?? toSource(text)
   if (values === undefined) return form
-  const key = `${locale} ${form}`
-  const format =
-    formats.get(key) ?? new IntlMessageFormat(form, [locale, 'en'], undefined, { ignoreTag: true })
-  formats.set(key, format)
-  return format.format(values) as string
+  const create = () => new IntlMessageFormat(form, [locale, 'en'], undefined, { ignoreTag: true })
+  return formats.getOrInsertComputed(`${locale} ${form}`, create).format(values) as string
 }
 
 /**

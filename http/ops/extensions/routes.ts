@@ -198,8 +198,7 @@ function toDownload({ responses }: AppContext, reply: unknown): Response {
 function findUser({ auth }: AppContext, context: Context) {
   const token = context.req.header('authorization')?.replace(/^Bearer +/i, '')
   if (token !== undefined && !isSessionToken(token)) return undefined
-  const credentials = auth.tryAuthenticate(context)
-  return credentials.kind === 'session' ? credentials.claims.user : undefined
+  return auth.findUser(context)
 }
 
 function toRequest(shop: AppContext, context: Context, signal: AbortSignal): Parameters<Handler>[1] {

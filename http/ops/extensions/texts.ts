@@ -15,9 +15,7 @@ const keys = new LruMap<string, string>(1_000)
 
 /** Returns the key under which the brand stores the merchant's wording of a text. */
 function toKey(source: string): string {
-  const key = keys.get(source) ?? `extension.${hash('sha256', source).slice(0, 16)}`
-  keys.set(source, key)
-  return key
+  return keys.getOrInsertComputed(source, () => `extension.${hash('sha256', source).slice(0, 16)}`)
 }
 
 /** Returns the fill that lists `texts` for the merchant. */

@@ -56,10 +56,7 @@ function toLines(markup: string, shopUrl: string): string {
 const converted = new LruMap<string, string>(32)
 
 function toLinesOnce(markup: string, shopUrl: string): string {
-  const key = `${shopUrl} ${markup}`
-  const text = converted.get(key) ?? toLines(markup, shopUrl)
-  converted.set(key, text)
-  return text
+  return converted.getOrInsertComputed(`${shopUrl} ${markup}`, () => toLines(markup, shopUrl))
 }
 
 /**

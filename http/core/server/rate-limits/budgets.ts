@@ -68,8 +68,9 @@ export function computeBudgets(shoppers: number): Budgets {
     burst: factor * burst,
   })
   // Limits on event loop time never drop below those for 1,000 shoppers: one page load needs that burst size.
+  const growth = Math.max(1, shoppers / 1_000)
   const time = (perSecond: number, burst: number): Rates => ({
-    address: scale(Math.max(1, shoppers / 1_000), perSecond, burst),
+    address: scale(growth, perSecond, burst),
     slowRequests: { perSecond, burst },
   })
   const factor = Math.max(0.1, shoppers / 1_000)
@@ -99,11 +100,11 @@ export function computeBudgets(shoppers: number): Budgets {
     // Rendering a PDF takes a few tenths of a second on a worker thread. Document links work without a
     // session, so the `shopper` rate applies per order.
     documents: {
-      address: scale(Math.max(1, shoppers / 1_000), 0.5, 30),
+      address: scale(growth, 0.5, 30),
       shopper: { perSecond: 1 / 30, burst: 10 },
     },
     // A TLS handshake takes about a millisecond, and a browser opens up to six connections.
-    handshakes: { address: scale(Math.max(1, shoppers / 1_000), 200, 6_000) },
+    handshakes: { address: scale(growth, 200, 6_000) },
     passwords: { address: scale(factor, 1, 200) },
   }
 }

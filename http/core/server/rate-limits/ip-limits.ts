@@ -1,28 +1,5 @@
 /** Limits per client IP address. Offices and mobile carriers put many shoppers behind one address (NAT). */
-export type IpLimits = {
-  /** Concurrent connections. */
-  readonly connections: number
-  /** Requests whose body is still arriving. */
-  readonly bodies: number
-  /** Concurrent event streams of shoppers. `visitorStreams` limits anonymous streams of cluster events. */
-  readonly streams: number
-  readonly visitorStreams: number
-  /** Failed logins in five minutes, across all accounts. */
-  readonly loginFailures: number
-  /** Failed order lookups by number and email. */
-  readonly orderNumbersPerHour: number
-  /** Password reset requests. Each commits a log entry and may trigger an email to a third party. */
-  readonly passwordLinksPerHour: number
-  /**
-   * Submitted withdrawals from a purchase (the consumer's legal right to cancel). Each is stored, and needs
-   * no session.
-   */
-  readonly withdrawalsPerHour: number
-  /** Requests to join the mailing list. Each is stored, and may trigger an email to a third party. */
-  readonly subscriptionsPerHour: number
-  readonly registrationsPerHour: number
-  readonly guestsPerHour: number
-}
+export type IpLimits = Readonly<ReturnType<typeof computeIpLimits>>
 
 /**
  * Returns the limits for `shoppers` behind one IP address (--shoppers-per-address). The estimates for 1,000
@@ -40,16 +17,27 @@ export type IpLimits = {
  * - All register in the hour in which the shop opens: 1,000, doubled for headroom.
  * - All visit once per hour without cookies: 1,000 guests, times ten for scripts.
  */
-export function computeIpLimits(shoppers: number): IpLimits {
+export function computeIpLimits(shoppers: number) {
   return {
+    /** Concurrent connections. */
     connections: shoppers,
+    /** Requests whose body is still arriving. */
     bodies: Math.ceil(shoppers / 2),
+    /** Concurrent event streams of shoppers. `visitorStreams` limits anonymous streams of cluster events. */
     streams: Math.ceil(shoppers / 5),
     visitorStreams: Math.ceil(shoppers / 50),
+    /** Failed logins in five minutes, across all accounts. */
     loginFailures: Math.ceil(shoppers * 0.3),
+    /** Failed order lookups by number and email. */
     orderNumbersPerHour: Math.ceil(shoppers / 50),
+    /** Password reset requests. Each commits a log entry and may trigger an email to a third party. */
     passwordLinksPerHour: Math.ceil(shoppers / 25),
+    /**
+     * Submitted withdrawals from a purchase (the consumer's legal right to cancel). Each is stored, and needs
+     * no session.
+     */
     withdrawalsPerHour: Math.max(20, Math.ceil(shoppers / 10)),
+    /** Requests to join the mailing list. Each is stored, and may trigger an email to a third party. */
     subscriptionsPerHour: Math.ceil(shoppers / 20),
     registrationsPerHour: 2 * shoppers,
     guestsPerHour: 10 * shoppers,

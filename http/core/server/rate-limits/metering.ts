@@ -19,8 +19,7 @@ export type Handler = (context: Context) => Response | Promise<Response>
 export function admit(shop: AppContext, context: Context, { budget, ms, counts }: Cost): Client {
   const { limiter, clientIps, auth } = shop
   // Authenticate only to find the shopper to charge. The route's handler reports invalid credentials.
-  const credentials = counts === undefined ? null : auth.tryAuthenticate(context)
-  const user = credentials?.kind === 'session' ? credentials.claims.user : undefined
+  const user = counts && auth.findUser(context)
   const client = { address: clientIps.of(context), user }
   const needed: Budget[] = counts === undefined ? [budget] : [budget, counts]
   const usedUp = needed.find((name) => limiter.waitMs(name, client) > 0)

@@ -1,8 +1,8 @@
-import { throttledLogIntervalMs } from '#http/core/limits.ts'
+import { monotonicNowMs, createThrottledLog } from '#http/core/limits.ts'
 import type { Logger } from '#util/clock.ts'
 import { SoukError } from '#util/errors.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
-import { ThrottledLog } from '#util/throttled-log.ts'
+import type { ThrottledLog } from '#util/throttled-log.ts'
 import { fastRequestMs, type Budget, type Budgets, type TimeBudget } from './budgets.ts'
 import { TokenBuckets } from './token-buckets.ts'
 
@@ -31,7 +31,7 @@ export class RateLimiter {
   readonly #nowMs: () => number
 
   /** @param nowMs A monotonic clock, in milliseconds. */
-  constructor(budgets: Partial<Budgets>, logger: Logger, nowMs: () => number = () => performance.now()) {
+  constructor(budgets: Partial<Budgets>, logger: Logger, nowMs = monotonicNowMs) {
     this.#buckets = new Map(
       Object.entries(budgets).map(([name, { address, slowRequests, shopper }]) => [
         name,
@@ -42,7 +42,7 @@ export class RateLimiter {
         },
       ]),
     )
-    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, nowMs)
+    this.#log = createThrottledLog(logger, nowMs)
     this.#nowMs = nowMs
   }
 

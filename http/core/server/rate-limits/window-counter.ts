@@ -1,3 +1,4 @@
+import { monotonicNowMs } from '#http/core/limits.ts'
 import { SoukError } from '#util/errors.ts'
 
 /** The most keys that are counted, at about 100 bytes each. Beyond it, the oldest counter is evicted. */
@@ -13,7 +14,7 @@ export class WindowCounter {
   readonly #windows = new Map<string, Window>()
 
   /** @param nowMs A monotonic clock, in milliseconds. */
-  constructor(windowMs: number, nowMs: () => number = () => performance.now()) {
+  constructor(windowMs: number, nowMs = monotonicNowMs) {
     this.#windowMs = windowMs
     this.#nowMs = nowMs
   }

@@ -47,9 +47,7 @@ class Asset {
 
   /** Returns the compressed bytes, which are cached after the first request. */
   compress(encoding: Encoding): Promise<Uint8Array<ArrayBuffer>> {
-    const compressed = this.#compressed.get(encoding) ?? compressBest(this.bytes, encoding)
-    this.#compressed.set(encoding, compressed)
-    return compressed
+    return this.#compressed.getOrInsertComputed(encoding, () => compressBest(this.bytes, encoding))
   }
 }
 

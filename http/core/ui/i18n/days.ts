@@ -43,10 +43,7 @@ export function toLocalTimestamp(iso: string, timeZone: string): string {
  * its start in `timeZone`.
  */
 function toStoredInstant(dayOrTime: string, timeZone: string): string {
-  const ms = dayOrTime.includes('T')
-    ? Date.parse(dayOrTime)
-    : Temporal.PlainDate.from(dayOrTime).toZonedDateTime(timeZone).epochMilliseconds
-  return toIsoTime(ms)
+  return dayOrTime.includes('T') ? toIsoTime(dayOrTime) : toStartOfDay(dayOrTime, timeZone)
 }
 
 type Period = { readonly from?: string | undefined; readonly to?: string | undefined }

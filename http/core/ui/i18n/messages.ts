@@ -113,17 +113,16 @@ export class I18n implements Translator {
   /** Formats an amount in minor units. */
   money(amount: number, currency: string): string {
     const digits = this.#currencyDigits(currency)
-    const key = `${currency}/${digits}`
-    let format = this.#money.get(key)
-    if (format === undefined) {
-      format = new Intl.NumberFormat(this.locales, {
-        style: 'currency',
-        currency,
-        minimumFractionDigits: digits,
-        maximumFractionDigits: digits,
-      })
-      this.#money.set(key, format)
-    }
+    const format = this.#money.getOrInsertComputed(
+      `${currency}/${digits}`,
+      () =>
+        new Intl.NumberFormat(this.locales, {
+          style: 'currency',
+          currency,
+          minimumFractionDigits: digits,
+          maximumFractionDigits: digits,
+        }),
+    )
     // Pass a decimal string, because floating-point division would round large amounts.
     return format.format(formatPrice(amount, digits) as Intl.StringNumericLiteral)
   }
@@ -148,11 +147,9 @@ export class I18n implements Translator {
   }
 
   #format(name: MessageKey): IntlMessageFormat {
-    let format = this.#formats.get(name)
-    if (format === undefined) {
-      format = new IntlMessageFormat(this.#texts[name], this.locales, undefined, { ignoreTag: true })
-      this.#formats.set(name, format)
-    }
-    return format
+    return this.#formats.getOrInsertComputed(
+      name,
+      () => new IntlMessageFormat(this.#texts[name], this.locales, undefined, { ignoreTag: true }),
+    )
   }
 }

@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
-import { itemList } from '#http/core/ui/components.ts'
+import { itemList, paragraph, textLink } from '#http/core/ui/components.ts'
 import { findFontAsset, getColorScheme } from '#http/core/ui/theme/styles.ts'
 import type { Link } from '#node/shop/theme/schema/sections.ts'
 import { unique } from '#util/lists.ts'
@@ -49,7 +49,7 @@ function brand({ branding, assets }: SharedContext): Html {
 
 function link({ label, href }: Link, current?: string): Html {
   if (href === current) return html`<a href="${href}" aria-current="page">${label}</a>`
-  return html`<a href="${href}">${label}</a>`
+  return textLink(href, label)
 }
 
 function menu({ i18n }: SharedContext, items: readonly NavigationItem[], current?: string): Html {
@@ -95,7 +95,7 @@ function header(shop: SharedContext, view: Shown, accountName: AccountName, part
     announcement &&
     (announcement.href === null || isDead(parts, announcement.href)
       ? announcement.text
-      : link({ label: announcement.text, href: announcement.href }))
+      : textLink(announcement.href, announcement.text))
   const bar = announcement && html`<p class="announcement-bar">${announced}</p>`
   const items = parts.flatMap((part) => part.menu ?? [])
   const orders = menuLink('/orders', 'parcel', i18n.t('frame.orders'))
@@ -131,7 +131,7 @@ function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts
   const listed = new Set(columns.flatMap(({ links = [] }) => links.map(({ href }) => href)))
   const ownLinks = (own?.links ?? []).filter(({ href }) => !isDead(parts, href))
   const others = [...parts.flatMap(({ footerLinks = [] }) => footerLinks), ...ownLinks]
-  const paragraphs = (own?.text ?? '').split(/\n\s*\n/).filter((paragraph) => paragraph.trim() !== '')
+  const paragraphs = (own?.text ?? '').split(/\n\s*\n/).filter((text) => text.trim() !== '')
   const column = ({ label, links = [] }: NavigationItem): Html =>
     html`<div class="footer-column">
       <h2>${label}</h2>
@@ -146,7 +146,7 @@ function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts
       <div class="footer-columns">
         <div class="footer-brand">
           <strong>${name}</strong>
-          ${paragraphs.map((paragraph) => html`<p>${paragraph}</p>`)} ${socialLinks(view, parts)}
+          ${paragraphs.map((text) => paragraph(text))} ${socialLinks(view, parts)}
           ${view.isCheckout !== true && parts.map((part) => part.footerBlock)}
         </div>
         ${columns.map(column)}

@@ -111,12 +111,7 @@ export class Branding {
   /** Like `createI18n`, but returns a cached instance, which translates none of the merchant's texts. */
   getI18n({ locale, texts, timeZone }: Language): I18n {
     const key = JSON.stringify([locale, texts, timeZone])
-    let i18n = this.#languages.get(key)
-    if (i18n === undefined) {
-      i18n = this.createI18n({ locale, texts, timeZone })
-      this.#languages.set(key, i18n)
-    }
-    return i18n
+    return this.#languages.getOrInsertComputed(key, () => this.createI18n({ locale, texts, timeZone }))
   }
 
   /**

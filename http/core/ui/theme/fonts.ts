@@ -23,17 +23,24 @@ export type Font = {
   readonly files?: readonly [latin: AssetSource, extended: AssetSource]
 }
 
-function defineFiles(stem: string, resolve: (subset: string) => string): NonNullable<Font['files']> {
+/** Defines the two files of a font, for Latin and for extended Latin. `resolve` finds them in the font's package. */
+function defineFiles(stem: string, resolve = resolveVariable): NonNullable<Font['files']> {
   return [
-    defineAsset(`${stem}.woff2`, resolve('latin')),
-    defineAsset(`${stem}-more.woff2`, resolve('latin-ext')),
+    defineAsset(`${stem}.woff2`, resolve(stem, 'latin')),
+    defineAsset(`${stem}-more.woff2`, resolve(stem, 'latin-ext')),
   ]
 }
 
+function resolveVariable(stem: string, subset: string): string {
+  return import.meta.resolve(`@fontsource-variable/${stem}/files/${stem}-${subset}-wght-normal.woff2`)
+}
+
+function resolveStatic(stem: string, subset: string): string {
+  return import.meta.resolve(`@fontsource/${stem}/files/${stem}-${subset}-400-normal.woff2`)
+}
+
 /** The font of the admin, and the default of the storefront. */
-export const figtreeFiles = defineFiles('figtree', (subset) =>
-  import.meta.resolve(`@fontsource-variable/figtree/files/figtree-${subset}-wght-normal.woff2`),
-)
+export const figtreeFiles = defineFiles('figtree')
 
 /** The built-in fonts by name. The names are stored, so they never change. */
 export const builtInFonts = new Map<string, Font>(
@@ -42,41 +49,31 @@ export const builtInFonts = new Map<string, Font>(
     Jost: {
       fallback: sans,
       headingWeight: 500,
-      files: defineFiles('jost', (subset) =>
-        import.meta.resolve(`@fontsource-variable/jost/files/jost-${subset}-wght-normal.woff2`),
-      ),
+      files: defineFiles('jost'),
     },
     Lora: {
       fallback: serif,
       headingWeight: 500,
-      files: defineFiles('lora', (subset) =>
-        import.meta.resolve(`@fontsource-variable/lora/files/lora-${subset}-wght-normal.woff2`),
-      ),
+      files: defineFiles('lora'),
     },
     Faustina: {
       fallback: serif,
       headingWeight: 400,
       headingScale: 1.2,
-      files: defineFiles('faustina', (subset) =>
-        import.meta.resolve(`@fontsource-variable/faustina/files/faustina-${subset}-wght-normal.woff2`),
-      ),
+      files: defineFiles('faustina'),
     },
     'Instrument Serif': {
       fallback: serif,
       headingWeight: 400,
       headingScale: 1.3,
       isForHeadings: true,
-      files: defineFiles('instrument-serif', (subset) =>
-        import.meta.resolve(`@fontsource/instrument-serif/files/instrument-serif-${subset}-400-normal.woff2`),
-      ),
+      files: defineFiles('instrument-serif', resolveStatic),
     },
     'Archivo Black': {
       fallback: sans,
       headingWeight: 900,
       isForHeadings: true,
-      files: defineFiles('archivo-black', (subset) =>
-        import.meta.resolve(`@fontsource/archivo-black/files/archivo-black-${subset}-400-normal.woff2`),
-      ),
+      files: defineFiles('archivo-black', resolveStatic),
     },
     'sans-serif': { fallback: sans, headingWeight: 650 },
     serif: { fallback: serif, headingWeight: 500 },

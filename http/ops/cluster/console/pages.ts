@@ -13,6 +13,7 @@ import { manualView } from './manual.ts'
 
 /** How long the console waits for the visitor's home server. It must stay quick while nodes fail. */
 const locateTimeoutMs = 500
+const deferrable = { cost: costs.system, isDeferrable: true }
 
 function problemsView(): View {
   const rows = Object.entries(problemKinds).map(([name, { status, meaning }]) => [
@@ -45,16 +46,13 @@ function problemView(name: string): View {
 /** The operations console, the manual, the API reference and the documentation of the problem types. */
 export const clusterPages = [
   operators.get('/cluster', { cost: costs.system }, async ({ shop, context }) => {
-    const credentials = shop.auth.tryAuthenticate(context)
-    const user = credentials.kind === 'session' ? credentials.claims.user : null
-    return consoleView(shop, user && (await shop.node.locateUser(user, locateTimeoutMs)))
+    const user = shop.auth.findUser(context)
+    return consoleView(shop, user ? await shop.node.locateUser(user, locateTimeoutMs) : null)
   }),
-  operators.get(`${manualPath}/:page{.+}`, { cost: costs.system, isDeferrable: true }, ({ context }) =>
+  operators.get(`${manualPath}/:page{.+}`, deferrable, ({ context }) =>
     manualView(pathParameter(context, 'page')),
   ),
-  operators.get('/docs', { cost: costs.system, isDeferrable: true }, ({ shop }) => docsView(shop)),
-  operators.get('/problems', { cost: costs.system, isDeferrable: true }, problemsView),
-  operators.get('/problems/:name', { cost: costs.system, isDeferrable: true }, ({ context }) =>
-    problemView(pathParameter(context, 'name')),
-  ),
+  operators.get('/docs', deferrable, ({ shop }) => docsView(shop)),
+  operators.get('/problems', deferrable, problemsView),
+  operators.get('/problems/:name', deferrable, ({ context }) => problemView(pathParameter(context, 'name'))),
 ]

@@ -27,6 +27,7 @@ import { productSelectionForms } from '#http/shop/catalog/slots.ts'
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
+import { filterKeys, mapValues } from '#util/objects.ts'
 import { type BulkReport, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
 
 const actions = [
@@ -208,12 +209,12 @@ function describeAction(shop: AppContext, action: string, value: string): string
 }
 
 /** Returns the fields of a form that say which products to change: the filter, and the selected rows. */
-function listTargetFields(form: FormValues): [name: string, value: string][] {
-  return Object.entries(form).filter(([name]) => !Object.hasOwn(formSchema.shape, name))
+function readTargetFields(form: FormValues): FormValues {
+  return filterKeys(form, (name) => !Object.hasOwn(formSchema.shape, name))
 }
 
 function readFilter(form: FormValues): FormValues {
-  return Object.fromEntries(listTargetFields(form).filter(([name]) => !name.startsWith('pick.')))
+  return filterKeys(readTargetFields(form), (name) => !name.startsWith('pick.'))
 }
 
 /**
@@ -223,11 +224,10 @@ function readFilter(form: FormValues): FormValues {
 function parseBulkForm(shop: AppContext, form: FormValues) {
   const { scope, version, key, ...inputs } = check(formSchema, form, 'form')
   const handles = selectedIds(form)
-  const filter = readFilter(form)
   if (scope === 'ticked' && handles.length === 0) throw invalidRequest(t('select at least one product'))
-  const given = Object.entries(filter).map(([name, text]) => [name, filterParsers.get(name)?.(text) ?? text])
-  const selection = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }
-  const seen = version === undefined ? {} : { catalogVersion: Number(version) }
+  const filter = mapValues(readFilter(form), (text, name) => filterParsers.get(name)?.(text) ?? text)
+  const selection = scope === 'ticked' ? { handles } : { filter }
+  const seen = version && { catalogVersion: Number(version) }
   return {
     body: check(bulkBody, { ...selection, change: parseChange(shop, inputs), ...seen }, 'form'),
     label: describeAction(shop, inputs.action, inputs.value),
@@ -255,7 +255,7 @@ function describeCounts({ updated, unchanged, rejected }: BulkReport, isPreview:
     unchanged === 0 ? '' : t('{count} unchanged', { count: unchanged }),
     rejected.length === 0 ? '' : t('{count} skipped', { count: rejected.length }),
   ]
-  return counted.filter((text) => text !== '').join(', ')
+  return counted.filter(Boolean).join(', ')
 }
 
 /**
@@ -266,7 +266,7 @@ function correctionForm(shop: AppContext, form: FormValues): Html | '' {
   const { scope = 'all' } = form
   if (scope === 'ticked' && selectedIds(form).length === 0) return ''
   return html`<form method="post" action="/admin/bulk" class="correction">
-    ${hidden({ ...Object.fromEntries(listTargetFields(form)), scope })}
+    ${hidden({ ...readTargetFields(form), scope })}
     <div class="actions">${actionInputs(shop, form)}<button>${t('Update preview')}</button></div>
   </form>`
 }

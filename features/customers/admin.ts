@@ -13,7 +13,9 @@ import {
   buttonLink,
   factList,
   hidden,
+  mutedText,
   nextPageLink,
+  paragraph,
   textLink,
   toolbar,
   withDetail,
@@ -54,7 +56,8 @@ function formatCount({ orderCount: count, isComplete }: Customer): string {
 }
 
 /** Returns what pages call a customer. */
-function nameCustomer({ name, email }: Customer): string {
+/** Names a customer for staff, by the email address if there is no name. */
+export function nameCustomer({ name, email }: Customer): string {
   return name ?? (formatEmail(email) || t('No name'))
 }
 
@@ -101,10 +104,8 @@ function contactHtml({ branding }: AppContext, { email, account, addresses, cont
     html`<p class="breakable">
         ${email ? textLink(`mailto:${email}`, formatEmail(email)) : t('No email address')}
       </p>
-      ${contact?.phone && html`<p>${contact.phone}</p>`}
-      <p class="muted">
-        ${account === null ? t('Has no account.') : account.hasPassword ? status : imported}
-      </p>`,
+      ${contact?.phone && paragraph(contact.phone)}
+      ${mutedText(account === null ? t('Has no account.') : account.hasPassword ? status : imported)}`,
   )}
   ${places.length > 0 && section(t('Addresses'), places)}`
 }
@@ -118,7 +119,7 @@ function figuresHtml(shop: AppContext, customer: Customer): Html {
     amountDue > 0 && [t('The customer owes'), formatMoney(shop, amountDue)],
     refundDue > 0 && [t('Refund due'), formatMoney(shop, refundDue)],
   ])}
-  ${isComplete ? '' : html`<p class="muted">${partial}</p>`}`
+  ${isComplete ? '' : mutedText(partial)}`
 }
 
 /** Returns a page of a customer's orders, and the links to the other pages. */

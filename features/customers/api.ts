@@ -8,6 +8,7 @@ import { pathParameter } from '#http/core/routes/input.ts'
 import { encode, moneyResponse } from '#http/core/routes/money.ts'
 import { pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
+import { mapPage } from '#http/core/routes/responses.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { addressSchema } from '#util/postal-address.ts'
 import { examinedOrdersMax, type Customer } from './node/customer.ts'
@@ -108,10 +109,10 @@ export const customerRoutes = [
     query: customersQuery,
     response: createListSchema(customerResponse),
     problems: ['no-primary', 'overloaded'],
-    handler: async ({ shop, query }) => {
-      const { items, next } = await customersOf(shop).list(omitUndefined(query))
-      return { items: items.map((customer) => serializeCustomer(shop, customer)), next }
-    },
+    handler: async ({ shop, query }) =>
+      mapPage(await customersOf(shop).list(omitUndefined(query)), (customer) =>
+        serializeCustomer(shop, customer),
+      ),
   }),
   administrator('customers:read').get('/api/admin/customers/{id}', {
     summary: 'Get the customer of an order or an account. GET /api/admin/orders?email= lists the orders',

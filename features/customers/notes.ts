@@ -24,7 +24,6 @@ import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { orderCustomerCards } from '#http/shop/orders/slots.ts'
 import { notFound } from '#util/errors.ts'
 import { noteLengthMax, type Note } from './node/customer.ts'
-import { customersModule } from './node/module.ts'
 import { customersOf } from './service.ts'
 
 const kinds = {
@@ -152,10 +151,10 @@ export const noteRoutes = [
     summary: 'List the notes on an order, newest first',
     response: createItemsSchema(noteResponse),
     problems: ['not-found', 'no-primary'],
-    handler: async ({ shop: { node }, context }) => {
-      const { order } = await node.orders.get(pathOrder(context))
+    handler: async ({ shop, context }) => {
+      const { order } = await shop.node.orders.get(pathOrder(context))
       return {
-        items: (await node.servicesOf(customersModule).customers.listNotes(order.id)).map(serializeNote),
+        items: (await customersOf(shop).listNotes(order.id)).map(serializeNote),
       }
     },
   }),

@@ -7,6 +7,7 @@ import { computeCommandId, idempotencyKey, check } from '#http/core/routes/input
 import { createMoneyCodec, encode, moneyResponse, priceBody, inCurrency } from '#http/core/routes/money.ts'
 import { emailField, keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
+import { mapPage } from '#http/core/routes/responses.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { cardCodeField } from '#http/shop/carts/gift-cards.ts'
@@ -116,10 +117,8 @@ export const adminGiftCardRoutes = [
     }),
     response: createListSchema(cardResponse),
     problems: ['no-primary'],
-    handler: async ({ shop, query }) => {
-      const { items, next } = await giftCardsOf(shop).list(query)
-      return { items: items.map((card) => serializeCard(shop, card)), next }
-    },
+    handler: async ({ shop, query }) =>
+      mapPage(await giftCardsOf(shop).list(query), (card) => serializeCard(shop, card)),
   }),
   administrator('payments:write').post(path, {
     summary: 'Issue a gift card that was paid for elsewhere, such as at a till',
@@ -160,8 +159,9 @@ export const adminGiftCardRoutes = [
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, query }) => {
       const card = await giftCardsOf(shop).get(pathCard(context))
-      const { items, next } = await giftCardsOf(shop).listMovements({ ...query, card: card.id })
-      return { items: items.map((movement) => toJson(shop, movementResponse, movement)), next }
+      return mapPage(await giftCardsOf(shop).listMovements({ ...query, card: card.id }), (movement) =>
+        toJson(shop, movementResponse, movement),
+      )
     },
   }),
   administrator('payments:write').post(`${path}/{id}/debits`, {

@@ -7,9 +7,17 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
-import { emptyState, pageHead } from '#http/core/ui/admin-lists.ts'
-import { hidden, itemList, secondaryButton, select, textLink } from '#http/core/ui/components.ts'
-import { toQueryString } from '#http/core/ui/format.ts'
+import { csvLinks, emptyState, pageHead } from '#http/core/ui/admin-lists.ts'
+import {
+  hidden,
+  itemList,
+  mutedText,
+  secondaryButton,
+  select,
+  smallText,
+  textLink,
+} from '#http/core/ui/components.ts'
+import type { Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -17,6 +25,7 @@ import { barChart, figureHtml } from '#http/shop/dashboard/bars.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { addMonths } from '#node/shop/invoices/month.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
+import { Temporal } from '#util/temporal.ts'
 import { archivedDocumentsMax, downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
 import { archiveQuery, monthEndQuery, sumsExportQuery } from './schemas.ts'
@@ -48,14 +57,9 @@ function yearLinks(year: number): Html {
 }
 
 function exportHead(title: Html | string, query: Record<string, string>): Html {
-  const link = (decimalMark?: string) => linkTo(`${path}/export${toQueryString({ ...query, decimalMark })}`)
-  const links = tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', {
-    csv: link(),
-    comma: link('comma'),
-  })
   return html`<header class="page-head">
     <h2>${title}</h2>
-    <p>${links}</p>
+    ${csvLinks(path, query)}
   </header>`
 }
 
@@ -145,14 +149,16 @@ function figuresHtml(shop: AppContext, { total, documents }: MonthEnd): Html {
   </dl>`
 }
 
+function tableCard(summary: MonthEnd, title: string, table: string, content: Content): Html {
+  return html`<section class="box month-card">
+    ${exportHead(title, { ...toPeriodQuery(summary), table })} ${content}
+  </section>`
+}
+
 function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
   const { documents } = summary
   if (countDocuments(summary) === 0)
     return emptyState(t('No invoices or credit notes in {month}.', { month: formatPeriod(summary) }))
-  const card = (title: string, table: string, content: Html): Html =>
-    html`<section class="box month-card">
-      ${exportHead(title, { ...toPeriodQuery(summary), table })} ${content}
-    </section>`
   const reissues = t(
     'Reissues are the {count, plural, one {# document} other {# documents}} that withdrew an invoice and issued it anew. No money moved.',
     { count: documents.reissues },
@@ -162,30 +168,25 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
   )
   const sales = html`${salesTable(shop, summary)}
     <p class="muted"><small>${explanation} ${documents.reissues > 0 && reissues}</small></p>`
-  return html`${card(t('Sales by destination'), 'sales', sales)}
-  ${card(t('Tax by country'), 'taxes', taxesTable(shop, summary))}
-  ${summary.currencies && card(t('Sums by currency'), 'currencies', currenciesTable(shop, summary))}
-  ${summary.euSales.length > 0 && card(t('Sales to companies in the EU'), 'eu-sales', euSalesTable(shop, summary))}`
+  return html`${tableCard(summary, t('Sales by destination'), 'sales', sales)}
+  ${tableCard(summary, t('Tax by country'), 'taxes', taxesTable(shop, summary))}
+  ${summary.currencies && tableCard(summary, t('Sums by currency'), 'currencies', currenciesTable(shop, summary))}
+  ${summary.euSales.length > 0 && tableCard(summary, t('Sales to companies in the EU'), 'eu-sales', euSalesTable(shop, summary))}`
 }
 
 function giftCardsHtml(shop: AppContext, summary: MonthEnd): Html | '' {
   if (summary.giftCards.length === 0) return ''
-  return html`<section class="box month-card">
-    ${exportHead(t('Gift cards'), { ...toPeriodQuery(summary), table: 'gift-cards' })}
-    ${giftCardsTable(shop, summary.giftCards)}
-    <p class="muted">
-      <small
-        >${t('A gift card is a debt. Its invoice is among the documents, but not in the sales above.')}</small
-      >
-    </p>
-  </section>`
+  const note = mutedText(
+    smallText(t('A gift card is a debt. Its invoice is among the documents, but not in the sales above.')),
+  )
+  return tableCard(summary, t('Gift cards'), 'gift-cards', [giftCardsTable(shop, summary.giftCards), note])
 }
 
 function downloadHtml(summary: MonthEnd): Html | '' {
   const { month } = summary
   const count = countDocuments(summary)
   if (count === 0) return ''
-  const dayCount = new Date(Date.parse(addMonths(month, 1)) - 1).getUTCDate()
+  const dayCount = Temporal.PlainYearMonth.from(month).daysInMonth
   const days = Array.from(
     { length: dayCount },
     (_, index) => [`${index + 1}`, t('Day {day}', { day: index + 1 })] as const,
@@ -238,7 +239,7 @@ function balancesHtml(shop: AppContext, summary: MonthEnd): Html {
       ${figure(t('Refunds due'), refundsDue, 'status=&payment=refund-due')}
     </dl>
     ${summary.balances.currencies && html`<div class="box month-card">${owedTable(shop, summary.balances)}</div>`}
-    <p class="muted"><small>${t('An order is unpaid until its payment is recorded.')}</small></p>
+    ${mutedText(smallText(t('An order is unpaid until its payment is recorded.')))}
   </section>`
 }
 

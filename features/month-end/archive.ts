@@ -53,8 +53,7 @@ async function retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
     try {
       return await attempt()
     } catch (error) {
-      const isPassing = hasErrorCode(error, 'no-primary', 'overloaded')
-      if (!isPassing || retries === retriesMax) throw error
+      if (!hasErrorCode(error, 'no-primary', 'overloaded') || retries === retriesMax) throw error
       await sleep(retryDelayMs, undefined, { ref: false })
     }
   }
@@ -75,8 +74,8 @@ function toRange(date: string): { from: string; to: string } {
 /** Yields the first `limit` documents whose printed date is in a month or on a day. */
 async function* listDated({ node }: AppContext, date: string, limit: number): AsyncGenerator<Invoice> {
   const query = { ...toRange(date), oldest: true, limit: listLimitMax }
-  let cursor: string | undefined = undefined
-  let left: number = limit
+  let cursor: string | undefined
+  let left = limit
   while (left > 0) {
     const page: InvoiceQuery = { ...query, cursor }
     const { items, next } = await retry(() => node.invoices.list(page))

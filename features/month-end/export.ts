@@ -1,7 +1,7 @@
 import type { z } from '@hono/zod-openapi'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { formatHeader, formatRows, type Columns, type DecimalMark } from '#http/core/csv/report.ts'
-import { formatPages } from '#http/core/routes/responses.ts'
+import { formatCsvPages } from '#http/core/routes/responses.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import { toMoneyCell } from '#http/shop/invoices/export.ts'
@@ -109,8 +109,7 @@ async function formatBalances(shop: AppContext, asOf: string, before: string, de
     }),
   }
   const read = (after: number) => balances.list({ before, after })
-  const format = (open: Open): string => formatRows(columns, [open], decimalMark)
-  return formatPages(await read(0), read, ({ number }) => number, format, formatHeader(columns, decimalMark))
+  return formatCsvPages(await read(0), read, ({ number }) => number, columns, decimalMark)
 }
 
 /**

@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
-import { formatHeader, formatRows, type Columns } from '#http/core/csv/report.ts'
+import type { Columns } from '#http/core/csv/report.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
-import { formatPages } from '#http/core/routes/responses.ts'
+import { formatCsvPages } from '#http/core/routes/responses.ts'
 import { requireFound } from '#util/errors.ts'
 import { findLivePage, toLocalUrl } from './live-pages.ts'
 import { redirectsModule } from './node/module.ts'
@@ -56,8 +56,7 @@ const columns: Columns<Redirect> = {
 
 /** Responds with all redirects in Shopify's format. */
 export async function exportRedirects({ shop, context }: AppRequest): Promise<Response> {
-  const read = async (cursor?: string) => await redirectsOf(shop).list({ cursor, limit: exportPageSize })
-  const format = (redirect: Redirect): string => formatRows(columns, [redirect], 'point')
-  const texts = formatPages(await read(), read, ({ path }) => path, format, formatHeader(columns, 'point'))
+  const read = (cursor?: string) => redirectsOf(shop).list({ cursor, limit: exportPageSize })
+  const texts = formatCsvPages(await read(), read, ({ path }) => path, columns)
   return shop.responses.file(context, 'redirects', 'csv', texts)
 }

@@ -6,7 +6,15 @@ import { type AdminVisit, adminPage, nonEmptyQuery } from '#http/core/routes/adm
 import { checkQuery, pathParameter } from '#http/core/routes/input.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
 import { listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
-import { buttonLink, nextPageLink, notice, smallText, textLink, toolbar } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  mutedText,
+  nextPageLink,
+  notice,
+  smallText,
+  textLink,
+  toolbar,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
@@ -73,9 +81,8 @@ async function brokenLinksView(visit: AdminVisit): Promise<View> {
   const intro = t(
     'The URLs that visitors most often did not find, since each server last started. Files, scanners’ probes and URLs with personal data are left out.',
   )
-  const body = html`${head(brokenPath)}
-    <p class="muted">${intro}</p>
-    ${listTable('list', ['URL', t('Visitors'), t('Requests'), ''], rows, t('No broken links so far.'))}`
+  const body = html`${head(brokenPath)} ${mutedText(intro)}
+  ${listTable('list', ['URL', t('Visitors'), t('Requests'), ''], rows, t('No broken links so far.'))}`
   return { title: t('Broken links'), body }
 }
 
@@ -105,8 +112,7 @@ const formPages = editPages({
   // After saving, go to the list. But if the shop has a page at the redirect's path, stay on the form, which
   // warns that the redirect has no effect.
   next: ({ id, path }, { shop }) => `${listPath}${isShadowed(shop, path) ? `/${id}` : ''}?done=saved`,
-  remove: async (visit, revision) =>
-    await redirectsOf(visit.shop).delete({ id: requireRedirect(visit).id, revision }),
+  remove: (visit, revision) => redirectsOf(visit.shop).delete({ id: requireRedirect(visit).id, revision }),
   layout: (fields, { shop, stored }) => ({
     title: stored ? t('Edit redirect') : t('Create redirect'),
     listLabel: t('Redirects'),

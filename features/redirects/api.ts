@@ -5,8 +5,13 @@ import { administrator, JsonResult, textResponse } from '#http/core/routes/endpo
 import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { pageQuery, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
-import { createItemsSchema, createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
-import type { HeaderList } from '#http/core/routes/responses.ts'
+import {
+  createItemsSchema,
+  createListSchema,
+  pickFields,
+  responseObject,
+} from '#http/core/routes/response-schemas.ts'
+import { type HeaderList, mapPage } from '#http/core/routes/responses.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import { exportRedirects, listBrokenLinks, requireRedirect } from './actions.ts'
 import { parseRedirect } from './input.ts'
@@ -45,9 +50,7 @@ const brokenLinkResponse = responseObject('BrokenLink', {
   requests: z.int(),
 })
 
-function serializeRedirect({ id, path, target }: Redirect): z.output<typeof redirectResponse> {
-  return { id, path, target }
-}
+const serializeRedirect = (redirect: Redirect): object => pickFields(redirectResponse, redirect)
 
 function toResult(redirect: Redirect, headers: HeaderList = {}): JsonResult {
   return new JsonResult(serializeRedirect(redirect), { ...headers, ...toEtagHeader(redirect.revision) })
@@ -66,10 +69,7 @@ export const redirectRoutes = [
     summary: 'List the redirects, by path',
     query: redirectsQuery,
     response: createListSchema(redirectResponse),
-    handler: async ({ shop, query }) => {
-      const { items, next } = await redirectsOf(shop).list(query)
-      return { items: items.map(serializeRedirect), next }
-    },
+    handler: async ({ shop, query }) => mapPage(await redirectsOf(shop).list(query), serializeRedirect),
   }),
   administrator('catalog:write').post(listPath, {
     summary: 'Create a redirect. It applies while the shop has no page at its path',

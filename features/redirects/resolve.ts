@@ -146,10 +146,10 @@ export async function leadsToPage(shop: AppContext, href: string): Promise<boole
  */
 export async function findLocation(request: AppRequest, href: string): Promise<string | null> {
   const url = toLocalUrl(href)
-  const tracking = [...url.searchParams].filter(([name]) => isTrackingParameter(name))
-  url.search = new URLSearchParams(
-    [...url.searchParams].filter(([name]) => !isTrackingParameter(name)),
-  ).toString()
+  const { tracking = [], others = [] } = Object.groupBy(url.searchParams, ([name]) =>
+    isTrackingParameter(name) ? 'tracking' : 'others',
+  )
+  url.search = new URLSearchParams(others).toString()
   const resolution = new Resolution(request, url)
   const target = (await resolution.resolve(url)) ?? resolution.missingTarget
   if (target === null) return null

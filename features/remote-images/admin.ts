@@ -34,8 +34,7 @@ export function imageCopyProgress(): Html {
 
 /** Renders a "Refresh" link for browsers without JavaScript, which can't poll. */
 export function refreshLink(href: string): Html {
-  const link = textLink(href, t('Refresh'))
-  return html`<noscript><p>${link}</p></noscript>`
+  return html`<noscript><p>${textLink(href, t('Refresh'))}</p></noscript>`
 }
 
 function isRunning({ state }: CopyStatus): boolean {
@@ -85,8 +84,7 @@ function failureRow({ url, products, reason, willRetry }: CopyFailure): Html[] {
 
 function failuresHtml({ failures, next }: CopyStatus): Html | '' {
   if (failures.length === 0) return ''
-  const more =
-    next === null ? '' : paragraph(textLink(`${path}${toQueryString({ cursor: next })}`, t('More failures')))
+  const more = next && paragraph(textLink(path + toQueryString({ cursor: next }), t('More failures')))
   return html`<header class="page-head">
       <h2>${t('Failures')}</h2>
       ${buttonForm(`${path}/retry`, t('Retry now'), 'secondary outline')}

@@ -2,8 +2,8 @@
 
 import type { z } from '@hono/zod-openapi'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
-import { formatHeader, formatRows, type Cell, type Columns } from '#http/core/csv/report.ts'
-import { formatPages } from '#http/core/routes/responses.ts'
+import type { Cell, Columns } from '#http/core/csv/report.ts'
+import { formatCsvPages } from '#http/core/routes/responses.ts'
 import { toDay, toStartOfDay, toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { toMoneyCell } from '#http/shop/invoices/export.ts'
 import { invalidField, invalidRequest } from '#util/field-errors.ts'
@@ -145,8 +145,6 @@ export async function exportSales(
     choice = { ...choice, from: first.from, to: first.to, sort: 'title', direction: 'asc' }
     first = await read('0')
   }
-  const columns = listCsvColumns(shop, choice)
-  const format = (row: Row): string => formatRows(columns, [row], decimalMark)
-  const parts = formatPages(first, read, ({ title }) => title, format, formatHeader(columns, decimalMark))
+  const parts = formatCsvPages(first, read, ({ title }) => title, listCsvColumns(shop, choice), decimalMark)
   return shop.responses.file(context, `sales-by-${choice.by}-${first.from}-${first.to}`, 'csv', parts)
 }

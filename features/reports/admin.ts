@@ -5,8 +5,15 @@ import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
-import { dateRange, emptyState, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
-import { hidden, nextPageLink, secondaryButton, textLink } from '#http/core/ui/components.ts'
+import { csvLinks, dateRange, emptyState, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import {
+  hidden,
+  mutedText,
+  nextPageLink,
+  secondaryButton,
+  smallText,
+  textLink,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
@@ -140,8 +147,6 @@ async function reportView({ shop, context }: AdminVisit): Promise<View> {
     text: t(label),
     isCurrent: name === by,
   }))
-  const download = (decimalMark?: string) =>
-    linkTo(`${path}/export${toQueryString({ ...choice, decimalMark })}`)
   const explanation =
     by === 'discount'
       ? t('A row has the whole net sales of its orders. An order with two discounts is in both rows.')
@@ -150,22 +155,19 @@ async function reportView({ shop, context }: AdminVisit): Promise<View> {
   return toView(
     formatDays(end, days),
     html`${periodsHtml(shop, choice)} ${figuresHtml(shop, page)}
-      <p class="muted">
-        <small
-          >${t('Compared with {period}. With tax, the sales are {amount}.', {
+      ${mutedText(
+        smallText(
+          t('Compared with {period}. With tax, the sales are {amount}.', {
             period: formatDays(first, days),
             amount: formatMoney(shop, totals.grossSales),
-          })}</small
-        >
-      </p>
+          }),
+        ),
+      )}
       ${chartHtml(shop, page, days)}
       <section id="rows">
         ${tabs(t('Sales by'), groupings)}
         ${page.total === 0 ? emptyState(t('No results.')) : salesTable(shop, choice, page)}
-        ${nextPageLink(path, { ...choice, limit: String(query.limit) }, page.next)}
-        <p>
-          ${tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', { csv: download(), comma: download('comma') })}
-        </p>
+        ${nextPageLink(path, { ...choice, limit: String(query.limit) }, page.next)} ${csvLinks(path, choice)}
         <p class="muted">
           <small
             >${explanation}

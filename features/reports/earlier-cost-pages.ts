@@ -2,7 +2,6 @@
  * The admin page on which staff correct earlier costs, and the section of the product form that leads there.
  */
 
-import { hash } from 'node:crypto'
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -23,6 +22,7 @@ import { productSections } from '#http/shop/catalog/slots.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
+import { getRevision } from '#util/revisions.ts'
 import { listEarlierCosts } from './earlier-costs.ts'
 import { reportsModule } from './node/module.ts'
 import { earlierCostsQuery } from './schemas.ts'
@@ -55,8 +55,7 @@ async function loadPage({ shop, context }: AdminVisit) {
     rows.map(({ id, cost }) => [`cost-${id}`, cost]),
   )
   const changes = [...Map.groupBy(rows, ({ untilVersion }) => untilVersion)]
-  const revision = Number.parseInt(hash('sha256', JSON.stringify(value)).slice(0, 12), 16)
-  return { ...query, next, rows, changes, value, revision }
+  return { ...query, next, rows, changes, value, revision: getRevision(value) }
 }
 
 /** The page that lists and corrects earlier costs. */
@@ -127,9 +126,12 @@ async function sectionHtml({ shop, staff }: AdminVisit, { handle, variants }: Pr
   if (!hasPermission(staff, 'costs:read') || !variants.some(({ cost }) => cost)) return html``
   const page = await bestEffort(listEarlierCosts(shop, { handle, limit: sectionRowsMax }), sectionTimeoutMs)
   if (!page?.items.length) return html``
-  const items = page.items.map(
-    ({ title, cost, until }) =>
-      html`${t('{title}: {amount} for orders until {time}', { title, amount: formatMoney(shop, cost), time: formatUntil(shop, until) })}`,
+  const items = page.items.map(({ title, cost, until }) =>
+    t('{title}: {amount} for orders until {time}', {
+      title,
+      amount: formatMoney(shop, cost),
+      time: formatUntil(shop, until),
+    }),
   )
   const link = textLink(earlierCostsPath + toQueryString({ handle }), t('Correct earlier costs'))
   return section(t('Earlier costs'), [itemList(items), paragraph(link)])

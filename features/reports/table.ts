@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { table, tableRow, textLink } from '#http/core/ui/components.ts'
+import { smallText, table, tableRow, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -91,7 +91,7 @@ export function salesTable(shop: AppContext, choice: Choice, { items, totals }: 
           : ''
       const note = column === 'margin' ? marginNote : unknown
       const value = unknown && count === orders ? null : row[column]
-      return html`${formatValue(shop, column, value)}${note && html`<small>${note}</small>`}`
+      return html`${formatValue(shop, column, value)}${note && smallText(note)}`
     }),
   ]
   const foot = html`<tfoot>

@@ -2,8 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
-import { responseObject } from '#http/core/routes/response-schemas.ts'
-import { readChecklist, setSkipped, stepIds } from './checklist.ts'
+import { checklistResponse, readChecklist, setSkipped, stepIds } from './checklist.ts'
 import { confirmRecoveryFile } from './recovery.ts'
 import {
   keepSample,
@@ -11,33 +10,11 @@ import {
   partsExceptRates,
   removeSample,
   sampleParts,
-  settingParts,
+  selectionBody,
 } from './sample.ts'
-
-const checklistResponse = responseObject('Checklist', {
-  ready: z.boolean().describe('True if no step is open'),
-  steps: z.array(
-    z.object({
-      id: z.enum(stepIds),
-      title: z.string(),
-      path: z.string().describe('The admin page for this step'),
-      status: z.enum(['open', 'done', 'skipped']),
-      todo: z.string().nullable().describe('What is missing'),
-    }),
-  ),
-  sample: z.record(z.enum(sampleParts), z.int()).describe('The unedited items of the sample shop'),
-})
 
 const skipBody = requestObject('SkipStep', { step: z.enum(stepIds), skipped: z.boolean() })
 
-const names = (countMax: number) => z.array(z.string().min(1).max(255)).max(countMax).optional()
-const selectionBody = requestObject('SampleSelection', {
-  products: names(1_000).describe('Handles'),
-  discounts: names(10).describe('Codes'),
-  collections: names(50).describe('Handles'),
-  languages: names(10).describe('Locales'),
-  settings: z.array(z.enum(settingParts)).max(settingParts.length).optional(),
-})
 const parts = z.array(z.enum(sampleParts)).min(1).max(sampleParts.length)
 
 const response = checklistResponse

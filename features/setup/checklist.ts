@@ -5,6 +5,7 @@
 
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
+import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
 import { legalPageLabels } from '#http/shop/content/legal.ts'
 import { describeTaxGaps } from '#http/shop/quotes/tax-gaps.ts'
@@ -19,6 +20,7 @@ import {
   offersSamplePayment,
   partsExceptRates,
   type SampleCounts,
+  sampleParts,
 } from './sample.ts'
 
 /** The steps, in the order in which they are shown. */
@@ -40,21 +42,23 @@ export const stepIds = [
 export type StepId = (typeof stepIds)[number]
 
 /** A step with its state. `todo` says what is missing, and is null if nothing is. */
-export type Step = {
-  readonly id: StepId
-  readonly title: string
-  /** The admin page on which the step is done. */
-  readonly path: string
-  readonly status: 'open' | 'done' | 'skipped'
-  readonly todo: string | null
-}
+export type Step = Checklist['steps'][number]
 
-/** The state of the setup. The shop is ready if no step is open. */
-export type Checklist = {
-  readonly ready: boolean
-  readonly steps: readonly Step[]
-  readonly sample: SampleCounts
-}
+/** The steps with their states, and what is left of the sample shop. */
+export const checklistResponse = responseObject('Checklist', {
+  ready: z.boolean().describe('True if no step is open'),
+  steps: z.array(
+    z.object({
+      id: z.enum(stepIds),
+      title: z.string(),
+      path: z.string().describe('The admin page for this step'),
+      status: z.enum(['open', 'done', 'skipped']),
+      todo: z.string().nullable().describe('What is missing'),
+    }),
+  ),
+  sample: z.record(z.enum(sampleParts), z.int()).describe('The unedited items of the sample shop'),
+})
+export type Checklist = z.output<typeof checklistResponse>
 
 /** The steps of the checklist that the merchant has skipped. */
 export const skippedSetting: Setting<string[]> = {

@@ -10,6 +10,7 @@ import { languagesSetting } from '#features/languages/settings.ts'
 import { writeEntries } from '#features/languages/write.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { collectionPath } from '#http/core/paths.ts'
+import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { readWelcome, updateWelcome } from '#http/shop/theme/welcome.ts'
 import { catalogChangeItemsMax, type ProductChange } from '#node/shop/catalog/product.ts'
 import { collectionRecords, type Collection } from '#node/shop/collections/collection.ts'
@@ -17,7 +18,7 @@ import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { Seller } from '#node/shop/quotes/seller.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { ignoreExpected, isSoukError } from '#util/errors.ts'
+import { ignoreExpected, rethrowUnless } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
 import { filterKeys, fromKeys } from '#util/objects.ts'
 
@@ -69,7 +70,7 @@ const homeFields = ['heading', 'text', 'image', 'button'] as const
 const sellerFields = ['name', 'address', 'taxId', 'note'] as const
 const methods = ['bankTransfer', 'onDelivery'] as const
 
-const fingerprint = (item: unknown): string => hash('sha256', JSON.stringify(item)).slice(0, 16)
+const fingerprint = (item: unknown): string => hash('sha256', JSON.stringify(normalize(item))).slice(0, 16)
 
 /**
  * Only this many collections, from the start of the list, are checked for being sample content. A sample
@@ -113,7 +114,7 @@ function createTest({ node }: AppContext, part: ContentPart): (item: unknown) =>
   const marked = new Set(node.settings.read(sampleSetting).value[part])
   // Normalize line breaks before hashing. Browsers submit them as CRLF, so saving a form would otherwise make
   // an unedited sample text look edited.
-  return (item) => marked.size > 0 && marked.has(fingerprint(normalize(item)))
+  return (item) => marked.size > 0 && marked.has(fingerprint(item))
 }
 
 function normalize(item: unknown): unknown {
@@ -193,24 +194,25 @@ export async function countSample(shop: AppContext): Promise<SampleCounts> {
   }
 }
 
-/** Selects the items to record as sample content. */
-export type SampleSelection = {
-  readonly products?: readonly string[] | undefined
-  readonly discounts?: readonly string[] | undefined
-  readonly collections?: readonly string[] | undefined
-  readonly languages?: readonly string[] | undefined
-  readonly settings?: readonly (typeof settingParts)[number][] | undefined
-}
+/** A list of handles, codes or locales. */
+const names = (countMax: number) => z.array(z.string().min(1).max(255)).max(countMax).optional()
+
+/** The items to record as sample content. */
+export const selectionBody = requestObject('SampleSelection', {
+  products: names(1_000).describe('Handles'),
+  discounts: names(10).describe('Codes'),
+  collections: names(50).describe('Handles'),
+  languages: names(10).describe('Locales'),
+  settings: z.array(z.enum(settingParts)).max(settingParts.length).optional(),
+})
 
 /**
  * Marks the selected items, in their current state, as sample content. Parts that `selection` omits keep
  * their existing marks.
  * @throws the errors of writing a setting
  */
-export async function markSample(shop: AppContext, selection: SampleSelection): Promise<void> {
+export async function markSample(shop: AppContext, selection: z.output<typeof selectionBody>): Promise<void> {
   const { catalog, discounts, settings } = shop.node
-  const toFingerprints = (items: readonly unknown[]): string[] =>
-    items.map((item) => fingerprint(normalize(item)))
   const codes =
     selection.discounts && (await Promise.all(selection.discounts.map((code) => discounts.get(code))))
   const marks: SampleRecord = {
@@ -229,11 +231,11 @@ export async function markSample(shop: AppContext, selection: SampleSelection): 
       ]),
     }),
     ...(selection.collections && {
-      collections: toFingerprints(
-        selection.collections.flatMap((handle) => shop.node.collections.find(handle) ?? []),
-      ),
+      collections: selection.collections
+        .flatMap((handle) => shop.node.collections.find(handle) ?? [])
+        .map(fingerprint),
     }),
-    ...fromKeys(selection.settings ?? [], (part) => toFingerprints(listItems(shop, part))),
+    ...fromKeys(selection.settings ?? [], (part) => listItems(shop, part).map(fingerprint)),
   }
   await settings.update(sampleSetting, (record) => ({ ...record, ...marks }))
 }
@@ -295,8 +297,7 @@ async function removeProducts(shop: AppContext, by: string): Promise<void> {
 async function removeDiscounts(shop: AppContext): Promise<void> {
   for (const [code, revision] of await listDiscounts(shop))
     await shop.node.discounts.delete(code, revision).catch((error: unknown) => {
-      if (!isSoukError(error) || (error.code !== 'not-found' && error.code !== 'precondition-failed'))
-        throw error
+      rethrowUnless(error, 'not-found', 'precondition-failed')
     })
 }
 

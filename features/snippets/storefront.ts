@@ -5,10 +5,9 @@ import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { sharedPage, toHtmlRepresentation } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { appendTo, defineAsset } from '#http/core/ui/assets/sources.ts'
-import { textLink } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { StorefrontParts, ViewParts } from '#http/core/ui/layouts/parts.ts'
-import { contentPageHref } from '#http/shop/content/storefront.ts'
+import { legalPageLink } from '#http/shop/content/storefront.ts'
 import { findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
 import type { Arrival } from '#http/shop/orders/slots.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -71,8 +70,8 @@ function toRunnable({ placement, purpose, html: code }: Snippet) {
   return { placement, purpose, html: code }
 }
 
-function banner({ i18n, node }: SharedContext, asked: ReturnType<typeof listConsentPurposes>): Html {
-  const page = node.content.findLegalPage('privacy')
+function banner(shop: SharedContext, asked: ReturnType<typeof listConsentPurposes>): Html {
+  const { i18n } = shop
   const text = asked.length > 1 ? 'consent.text' : (`consent.${asked[0]!.name}Text` as const)
   const checkboxes = asked.map(
     ({ name }) => html`<label><input type="checkbox" name="${name}" /> ${i18n.t(`consent.${name}`)}</label>`,
@@ -91,7 +90,7 @@ function banner({ i18n, node }: SharedContext, asked: ReturnType<typeof listCons
   >
     <div>
       <h2 id="consent-title">${i18n.t('consent.title')}</h2>
-      <p>${i18n.t(text)} ${page && textLink(contentPageHref(page), i18n.translate(page.title, 'page'))}</p>
+      <p>${i18n.t(text)} ${legalPageLink(shop, 'privacy')}</p>
       ${asked.length > 1 && choices}
     </div>
     <div class="consent-actions">

@@ -10,7 +10,7 @@ import { conflict } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { Draft } from './node/draft.ts'
-import { staffOrdersModule } from './node/module.ts'
+import { staffOrdersOf } from './service.ts'
 
 /**
  * Returns the draft with a payment method. If staff chose none, it gets the first method that the shop offers
@@ -60,7 +60,7 @@ export async function changePaymentMethod(
   const { order } = await shop.node.orders.get(base.order)
   if (method !== order.paymentMethod && !listOfferedMethods(shop, order).includes(method))
     throw conflict('the shop does not offer this payment method for the order')
-  await shop.node.servicesOf(staffOrdersModule).staffOrders.setPaymentMethod(base, method, by)
+  await staffOrdersOf(shop).setPaymentMethod(base, method, by)
 }
 
 /**

@@ -58,7 +58,7 @@ import {
   requireDraftFields,
 } from './actions.ts'
 import { lineQuantityMax, type Draft } from './node/draft.ts'
-import { staffOrdersModule } from './node/module.ts'
+import { staffOrdersOf } from './service.ts'
 
 const lineFields = {
   variant: variantField.optional(),
@@ -173,17 +173,16 @@ function readBase({ shop, context }: AdminRequest) {
  * Responds to a dry run with the prices of a draft.
  * @throws `conflict` if saving the draft would be refused
  */
-async function preview({ node }: AppContext, draft: Draft): Promise<JsonResult> {
-  const { lines, quote, current, shippingOptions, credited, balance, rejection, conversion } = await node
-    .servicesOf(staffOrdersModule)
-    .staffOrders.preview(draft)
+async function preview(shop: AppContext, draft: Draft): Promise<JsonResult> {
+  const { lines, quote, current, shippingOptions, credited, balance, rejection, conversion } =
+    await staffOrdersOf(shop).preview(draft)
   if (rejection !== null)
     throw new SoukError(
       'conflict',
       rejection.problem,
       toErrorData({ ...omitUndefined(rejection) }, 'pending'),
     )
-  const currency = conversion ?? node.currency.own()
+  const currency = conversion ?? shop.node.currency.own()
   return new JsonResult(
     {
       ...serializeItems({ lines, total: quote.total }, currency),
@@ -211,7 +210,7 @@ async function create(request: AdminRequest, draft: Draft, isDryRun = false): Pr
   if (key === undefined) throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
   const personalKeys = listDeclaredKeys(shop, draft.metadata)
   const complete = { ...(await withPaymentMethod(shop, draft)), ...omitUndefined({ personalKeys }) }
-  const { id } = await shop.node.servicesOf(staffOrdersModule).staffOrders.create(complete, key, staff.name)
+  const { id } = await staffOrdersOf(shop).create(complete, key, staff.name)
   return await respond(shop, id, 201)
 }
 
@@ -259,9 +258,10 @@ export const staffOrderRoutes = [
       if (query.dryRun === true) return await preview(shop, { ...draft, edit: { order } })
       if (revision === undefined)
         throw invalidField('If-Match', 'missing', 'an edit needs the ETag of the order')
-      await shop.node
-        .servicesOf(staffOrdersModule)
-        .staffOrders.edit(await withPaymentMethod(shop, { ...draft, edit: { order, revision } }), staff.name)
+      await staffOrdersOf(shop).edit(
+        await withPaymentMethod(shop, { ...draft, edit: { order, revision } }),
+        staff.name,
+      )
       return await respond(shop, order, 200)
     },
   }),
@@ -296,9 +296,10 @@ export const staffOrderRoutes = [
     handler: async ({ shop, context }) => {
       const id = pathOrder(context)
       const key = idempotencyKey(context)
-      await shop.node
-        .servicesOf(staffOrdersModule)
-        .staffOrders.requestPayment(id, key === undefined ? key : computeCommandId('pay', [id, key]))
+      await staffOrdersOf(shop).requestPayment(
+        id,
+        key === undefined ? key : computeCommandId('pay', [id, key]),
+      )
     },
   }),
 ]

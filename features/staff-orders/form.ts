@@ -31,6 +31,7 @@ import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseVariantId, type VariantId } from '#util/ids.ts'
 import { mergeMetadata, metadataPatchSchema, type Metadata } from '#util/metadata.ts'
+import { filterKeys } from '#util/objects.ts'
 import { readCurrency, readLocale } from './actions.ts'
 import { lineQuantityMax, type Draft } from './node/draft.ts'
 import { countExchangeable } from './node/problems.ts'
@@ -116,8 +117,7 @@ const orderFieldPattern =
  * cleared.
  */
 export function withCustomer(shop: AppContext, typed: FormValues, customer: Prefill): FormValues {
-  const kept = Object.entries(typed).filter(([name]) => orderFieldPattern.test(name))
-  return { ...Object.fromEntries(kept), ...toCustomerValues(shop, customer) }
+  return { ...filterKeys(typed, (name) => orderFieldPattern.test(name)), ...toCustomerValues(shop, customer) }
 }
 
 /**
@@ -169,9 +169,7 @@ function prefillExchange({ node }: AppContext, order: OrderRecord, typed: FormVa
  */
 export function applyButton(shop: AppContext, task: Task, { add, remove, ...typed }: FormValues): FormValues {
   if (remove !== undefined)
-    return Object.fromEntries(
-      Object.entries(typed).filter(([name]) => !name.endsWith(`-${remove}`) || name.startsWith('returned-')),
-    )
+    return filterKeys(typed, (name) => !name.endsWith(`-${remove}`) || name.startsWith('returned-'))
   if (add === undefined) return typed
   const variant = parseVariantId(add)
   const rows = listRows(typed)
@@ -229,10 +227,10 @@ function readCustomer(shop: AppContext, typed: FormValues, email: string | undef
   const { admin } = shop.branding
   const { address, errors } = validateAddress(admin, typed)
   const billing = validateBilling(admin, typed, address.country)
-  const isNeeded = ([name]: [string, string]): boolean => name === 'name' || Boolean(typed[name]?.trim())
+  const isNeeded = (name: string): boolean => name === 'name' || Boolean(typed[name]?.trim())
   return {
     contact: { ...address, ...omitUndefined({ email }), ...billing.billing },
-    customerErrors: { ...Object.fromEntries(Object.entries(errors).filter(isNeeded)), ...billing.errors },
+    customerErrors: { ...filterKeys(errors, isNeeded), ...billing.errors },
     addressErrors: errors,
   }
 }

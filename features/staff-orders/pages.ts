@@ -1,7 +1,8 @@
 /** The admin pages that create, edit and exchange orders, and that ask for a payment. */
 
+import { randomUUID } from 'node:crypto'
 import type { Customer } from '#features/customers/node/customer.ts'
-import { customersModule } from '#features/customers/node/module.ts'
+import { customersOf } from '#features/customers/service.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
@@ -25,7 +26,7 @@ import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import type { StockItem } from '#node/shop/stock/stock.ts'
 import { SoukError, ignoreNotFound, isSoukError } from '#util/errors.ts'
-import { type OrderId, type Sku } from '#util/ids.ts'
+import type { OrderId, Sku } from '#util/ids.ts'
 import { descending } from '#util/lists.ts'
 import { changePaymentMethod, withPaymentMethod, requireDraftFields } from './actions.ts'
 import {
@@ -38,8 +39,8 @@ import {
   withCustomer,
 } from './form.ts'
 import type { Draft, Preview } from './node/draft.ts'
-import { staffOrdersModule } from './node/module.ts'
 import { findEditProblem, findExchangeProblem } from './node/problems.ts'
+import { staffOrdersOf } from './service.ts'
 import { draftView } from './view.ts'
 
 const resultsMax = 12
@@ -80,11 +81,9 @@ async function findVariants(
     .slice(0, resultsMax)
 }
 
-async function findCustomers({ node }: AppContext, typed: FormValues): Promise<readonly Customer[]> {
+async function findCustomers(shop: AppContext, typed: FormValues): Promise<readonly Customer[]> {
   const q = (typed['customerQuery'] ?? '').trim().slice(0, queryTextLengthMax)
-  return q === ''
-    ? []
-    : (await node.servicesOf(customersModule).customers.list({ q, limit: customersMax })).items
+  return q === '' ? [] : (await customersOf(shop).list({ q, limit: customersMax })).items
 }
 
 function explain({ rejection }: Preview): string | null {
@@ -99,11 +98,11 @@ async function show(
   isUnsaved = true,
 ): Promise<View> {
   const { draft, currency, rows, errors } = readDraftForm(shop, task, typed)
-  let preview = await shop.node.servicesOf(staffOrdersModule).staffOrders.preview(draft)
+  let preview = await staffOrdersOf(shop).preview(draft)
   // If the selected shipping method is refused, preview the first available method instead. Staff may have
   // entered an address since that the selected method doesn't serve.
   if (preview.rejection?.path === 'shippingMethod' && preview.shippingOptions.length > 0)
-    preview = await shop.node.servicesOf(staffOrdersModule).staffOrders.preview({
+    preview = await staffOrdersOf(shop).preview({
       ...draft,
       shippingMethod: preview.shippingOptions[0]!.name,
     })
@@ -127,12 +126,12 @@ async function show(
  * Returns the errors that prevent saving the form. A complete address is required only if the order is
  * delivered.
  */
-async function findErrors({ node }: AppContext, form: ReadForm): Promise<Errors> {
+async function findErrors(shop: AppContext, form: ReadForm): Promise<Errors> {
   const { draft, errors, customerErrors, addressErrors } = form
   if (!hasErrors(addressErrors)) return { ...errors, ...customerErrors }
-  const { quote } = await node.servicesOf(staffOrdersModule).staffOrders.preview(draft)
+  const { quote } = await staffOrdersOf(shop).preview(draft)
   const needsDelivery =
-    quote.shippingMethod?.pickup === undefined && node.quotes.requiresShipping({ items: draft.lines })
+    quote.shippingMethod?.pickup === undefined && shop.node.quotes.requiresShipping({ items: draft.lines })
   return { ...errors, ...customerErrors, ...(needsDelivery && addressErrors) }
 }
 
@@ -141,7 +140,7 @@ async function findErrors({ node }: AppContext, form: ReadForm): Promise<Errors>
  * save twice.
  */
 async function save({ shop, staff }: AdminVisit, given: Draft, typed: FormValues): Promise<OrderId> {
-  const { staffOrders } = shop.node.servicesOf(staffOrdersModule)
+  const staffOrders = staffOrdersOf(shop)
   const total = /^\d{1,15}$/.test(typed['confirm']!) ? Number(typed['confirm']) : 0
   const draft = await withPaymentMethod(shop, { ...given, total })
   requireDraftFields(shop, draft)
@@ -162,13 +161,12 @@ function describeFailure(error: SoukError): string {
   )
 }
 
-async function submit(visit: AdminVisit, task: Task): Promise<View | Response> {
+async function submit(visit: AdminVisit, kind: Task['kind']): Promise<View | Response> {
+  const task = await loadTask(visit, kind)
   const { shop, context } = visit
   const { customer, ...sent } = applyButton(shop, task, await readForm(context))
-  const isChoice = customer !== undefined && task.kind === 'create'
-  const typed = isChoice
-    ? withCustomer(shop, sent, await shop.node.servicesOf(customersModule).customers.get(customer))
-    : sent
+  const isChoice = customer !== undefined && kind === 'create'
+  const typed = isChoice ? withCustomer(shop, sent, await customersOf(shop).get(customer)) : sent
   const outdated = listOutdatedPrices(typed)
   if (outdated.length > 0) {
     const cleared = { ...typed, ...Object.fromEntries(outdated.map((name) => [name, ''])) }
@@ -177,7 +175,7 @@ async function submit(visit: AdminVisit, task: Task): Promise<View | Response> {
   }
   const form = readDraftForm(shop, task, typed)
   const startOver = async (): Promise<View> => {
-    const current = await loadTask(visit, task.kind)
+    const current = await loadTask(visit, kind)
     return await show(
       shop,
       current,
@@ -199,7 +197,7 @@ async function submit(visit: AdminVisit, task: Task): Promise<View | Response> {
   } catch (error) {
     if (!isSoukError(error) || error.code === 'internal') throw error
     if (error.code === 'precondition-failed') return await startOver()
-    const fresh = error.code === 'key-reused' ? { key: createValues(shop, task)['key']! } : {}
+    const fresh = error.code === 'key-reused' ? { key: randomUUID() } : {}
     const failure = { message: describeFailure(error), status: problemKinds[error.code].status }
     return await show(shop, task, { ...typed, ...fresh }, failure)
   }
@@ -211,15 +209,13 @@ async function loadTask({ shop, context }: AdminVisit, kind: Task['kind']): Prom
 }
 
 /** Shows a new form. `?from=ID` fills in the customer of that order or account. */
-async function start(visit: AdminVisit, task: Task): Promise<View> {
+async function start(visit: AdminVisit, kind: Task['kind']): Promise<View> {
+  const task = await loadTask(visit, kind)
   const { shop, context } = visit
-  const problem = task.order && (task.kind === 'edit' ? findEditProblem : findExchangeProblem)(task.order)
+  const problem = task.order && (kind === 'edit' ? findEditProblem : findExchangeProblem)(task.order)
   if (problem !== null) throw new SoukError('conflict', problem)
   const from = context.req.query('from')
-  const customer =
-    from === undefined
-      ? null
-      : await shop.node.servicesOf(customersModule).customers.get(from).catch(ignoreNotFound)
+  const customer = from === undefined ? null : await customersOf(shop).get(from).catch(ignoreNotFound)
   const prefill = task.kind === 'exchange' && readPrefill(visit, task.order)
   return await show(shop, task, { ...createValues(shop, task, customer ?? {}), ...prefill }, undefined, false)
 }
@@ -233,14 +229,8 @@ const paths = {
 /** The pages that create, edit and exchange orders. */
 export const staffOrderPages = [
   ...(['create', 'edit', 'exchange'] as const).flatMap((kind) => [
-    adminPage('orders:write').get(
-      paths[kind],
-      async (visit) => await start(visit, await loadTask(visit, kind)),
-    ),
-    adminPage('orders:write').post(
-      paths[kind],
-      async (visit) => await submit(visit, await loadTask(visit, kind)),
-    ),
+    adminPage('orders:write').get(paths[kind], (visit) => start(visit, kind)),
+    adminPage('orders:write').post(paths[kind], (visit) => submit(visit, kind)),
   ]),
   orderButtonPage('orders:write', 'payment-method', async ({ shop, context, staff }, order) => {
     const typed = await readForm(context)
@@ -255,9 +245,7 @@ export const staffOrderPages = [
   adminPage('orders:write').post('/admin/orders/:id/request-payment', async ({ shop, context }) => {
     const id = pathOrder(context)
     const { key } = await readForm(context)
-    await shop.node
-      .servicesOf(staffOrdersModule)
-      .staffOrders.requestPayment(id, computeCommandId('pay', [id, key]))
+    await staffOrdersOf(shop).requestPayment(id, computeCommandId('pay', [id, key]))
     return seeOther(shop, `${orderHref(id)}?done=payment-requested`)
   }),
 ]

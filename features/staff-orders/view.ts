@@ -1,22 +1,32 @@
 /** Renders the form with which staff create, edit or exchange an order. */
 
 import { html } from 'hono/html'
+import { nameCustomer } from '#features/customers/admin.ts'
 import type { Customer } from '#features/customers/node/customer.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { listLanguages } from '#http/core/languages.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
-import { alert, factList, finePrint, hidden, itemList, quietNotice } from '#http/core/ui/components.ts'
+import {
+  alert,
+  factList,
+  finePrint,
+  hidden,
+  itemList,
+  mutedText,
+  quietNotice,
+} from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { formatSignedMoney } from '#http/core/ui/format.ts'
 import {
   checkable,
-  disclosure,
-  field,
-  section,
   type Choice,
   type Content,
+  disclosure,
+  field,
+  type Field,
   type FormState,
+  section,
 } from '#http/core/ui/forms/fields.ts'
 import { nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
@@ -68,7 +78,19 @@ function refreshes(id: string, trigger = 'input delay:200ms', swap = 'outerMorph
   hx-select="#${id}" hx-swap="${swap}"`
 }
 
-const searchField = { type: 'search', isOptional: true, marker: '', lengthMax: queryTextLengthMax } as const
+/** Renders a search field with its results, in an element `id` that is refreshed while staff type. */
+function liveSearch(form: FormState, input: Field, id: string, items: Html[], empty: string): Html {
+  const isEmpty = items.length === 0 && Boolean(form.typed[input.name]?.trim())
+  const search = field(form, {
+    ...input,
+    type: 'search',
+    isOptional: true,
+    marker: '',
+    lengthMax: queryTextLengthMax,
+  })
+  return html`<div ${refreshes(id)}>${search}</div>
+    <div id="${id}" aria-live="polite">${isEmpty ? mutedText(empty) : itemList(items, 'draft-results')}</div>`
+}
 
 function photo({ node }: AppContext, variant: VariantId): Html {
   return html`<div class="thumb">${productImage(node.catalog.variant(variant)?.image, '', 'thumbnail')}</div>`
@@ -200,18 +222,15 @@ function searchHtml({ shop, currency, form, results }: DraftPage): Html {
         ${t('Add')}
       </button>`
   })
-  const isEmpty = items.length === 0 && Boolean(form.typed['q']?.trim())
-  const texts = { label: t('Add an item'), placeholder: t('Search by title or SKU') }
-  return html`<div ${refreshes('results')}>${field(form, { ...searchField, ...texts, name: 'q' })}</div>
-    <div id="results" aria-live="polite">
-      ${isEmpty ? html`<p class="muted">${t('No products found.')}</p>` : itemList(items, 'draft-results')}
-    </div>`
+  const input = { name: 'q', label: t('Add an item'), placeholder: t('Search by title or SKU') }
+  return liveSearch(form, input, 'results', items, t('No products found.'))
 }
 
 function customerSearchHtml({ form, customers }: DraftPage): Html {
-  const items = customers.map(({ id, name, email, addresses }) => {
+  const items = customers.map((customer) => {
+    const { id, name, email, addresses } = customer
     const details = [name && formatEmail(email), addresses[0]?.city].filter(Boolean).join(' · ')
-    const title = name ?? (formatEmail(email) || t('No name'))
+    const title = nameCustomer(customer)
     return html`<span>${title}<small>${details}</small></span>
       <button
         class="secondary outline"
@@ -222,14 +241,12 @@ function customerSearchHtml({ form, customers }: DraftPage): Html {
         ${t('Choose')}
       </button>`
   })
-  const isEmpty = items.length === 0 && Boolean(form.typed['customerQuery']?.trim())
-  const texts = { label: t('Find a customer'), placeholder: t('Search by name or email') }
-  return html`<div ${refreshes('customers')}>
-      ${field(form, { ...searchField, ...texts, name: 'customerQuery' })}
-    </div>
-    <div id="customers" aria-live="polite">
-      ${isEmpty ? html`<p class="muted">${t('No customers found.')}</p>` : itemList(items, 'draft-results')}
-    </div>`
+  const input = {
+    name: 'customerQuery',
+    label: t('Find a customer'),
+    placeholder: t('Search by name or email'),
+  }
+  return liveSearch(form, input, 'customers', items, t('No customers found.'))
 }
 
 function customerHtml(page: DraftPage): Html {

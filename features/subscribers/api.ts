@@ -5,6 +5,7 @@ import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { emailField, pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
+import { mapPage } from '#http/core/routes/responses.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
@@ -92,10 +93,7 @@ export const subscriberRoutes = [
     query: subscribersQuery,
     response: createListSchema(subscriberResponse),
     problems: ['no-primary'],
-    handler: async ({ shop, query }) => {
-      const { items, next } = await listSubscribers(shop, query)
-      return { items: items.map(serializeSubscriber), next }
-    },
+    handler: async ({ shop, query }) => mapPage(await listSubscribers(shop, query), serializeSubscriber),
   }),
   administrator('customers:read').get(`${path}/export`, {
     summary: 'Export the subscribers as CSV, each with the link that unsubscribes it',

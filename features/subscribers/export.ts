@@ -3,9 +3,9 @@
 import { z } from 'zod'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import type { AppRequest } from '#http/core/context.ts'
-import { formatHeader, formatRows, type Columns } from '#http/core/csv/report.ts'
+import type { Columns } from '#http/core/csv/report.ts'
 import { partQuery, sendImportable } from '#http/core/routes/importable.ts'
-import { formatPages } from '#http/core/routes/responses.ts'
+import { formatCsvPages } from '#http/core/routes/responses.ts'
 import { subscribersPerPageMax, type Subscriber } from './node/subscriber.ts'
 import { toLinkPath } from './schemas.ts'
 import { subscribersOf } from './service.ts'
@@ -40,8 +40,7 @@ export async function exportSubscribers(
     Language: ({ locale }) => locale ?? shop.i18n.locale,
   }
   const read = (cursor?: number) => subscribersOf(shop).list({ status, cursor, limit: subscribersPerPageMax })
-  const format = (one: Subscriber): string => formatRows(columns, [one], 'point')
   const first = await read()
-  const readAll = () => formatPages(first, read, ({ id }) => id, format, formatHeader(columns, 'point'))
+  const readAll = () => formatCsvPages(first, read, ({ id }) => id, columns)
   return await sendImportable({ shop, context }, { stem: status, format: 'csv', read: readAll })
 }

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { EventFormat } from '#http/core/events.ts'
-import { responseObject, timeField } from '#http/core/routes/response-schemas.ts'
+import { pickFields, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import type { subscribersModule } from './node/module.ts'
@@ -42,9 +42,8 @@ export const subscriberResponse = responseObject('Subscriber', {
 })
 
 /** Serializes a subscriber without its secrets. */
-export function serializeSubscriber(subscriber: Subscriber): z.output<typeof subscriberResponse> {
-  const { id, email, status, source, wording, requestedAt, confirmedAt, unsubscribedAt, locale } = subscriber
-  return { id, email, status, source, wording, requestedAt, confirmedAt, unsubscribedAt, locale }
+export function serializeSubscriber(subscriber: Subscriber): object {
+  return pickFields(subscriberResponse, subscriber)
 }
 
 /** The `data` of the `subscriber.*` events. */

@@ -8,7 +8,7 @@ import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { readLink, toLinkHref } from '#http/core/routes/link-tokens.ts'
 import { readForm, visitors, type PageResult, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { hidden, narrowView, strongText, textLink } from '#http/core/ui/components.ts'
+import { hidden, narrowView, strongText } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { checkbox, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -18,7 +18,7 @@ import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
 import { opening, paragraph, type MailRule } from '#http/core/ui/mail/content.ts'
 import { ownEmail } from '#http/shop/accounts/storefront/components.ts'
 import { checkoutContactFields, checkoutOrders } from '#http/shop/checkout/slots.ts'
-import { contentPageHref } from '#http/shop/content/storefront.ts'
+import { legalPageLink } from '#http/shop/content/storefront.ts'
 import type { ShopEvent } from '#node/api.ts'
 import { isSoukError } from '#util/errors.ts'
 import { getWording, isListOffered, requestSubscription } from './actions.ts'
@@ -30,9 +30,7 @@ import { subscribersOf } from './service.ts'
 const path = '/subscribe'
 
 function consentHtml(shop: SharedContext): Html {
-  const privacy = shop.node.content.findLegalPage('privacy')
-  const link = privacy && textLink(contentPageHref(privacy), shop.i18n.translate(privacy.title, 'page'))
-  return html`<p><small>${getWording(shop)} ${link}</small></p>`
+  return html`<p><small>${getWording(shop)} ${legalPageLink(shop, 'privacy')}</small></p>`
 }
 
 function footerForm(shop: SharedContext): Html {

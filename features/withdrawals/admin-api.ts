@@ -1,5 +1,6 @@
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
+import { mapPage } from '#http/core/routes/responses.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { parseOrderId } from '#util/ids.ts'
 import { exportWithdrawals, changeWithdrawal } from './actions.ts'
@@ -24,8 +25,7 @@ export const adminWithdrawalRoutes = [
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const order = query.order === undefined ? undefined : parseOrderId(query.order)
-      const { items, next } = await withdrawalsOf(shop).list({ ...query, order })
-      return { items: items.map(serializeWithdrawal), next }
+      return mapPage(await withdrawalsOf(shop).list({ ...query, order }), serializeWithdrawal)
     },
   }),
   // This route must precede `/api/admin/withdrawals/{id}`, which would otherwise treat `export` as an id.

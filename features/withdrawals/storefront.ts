@@ -29,7 +29,7 @@ import { withProblemStatus } from '#http/core/ui/problem-view.ts'
 import { ownEmail } from '#http/shop/accounts/storefront/components.ts'
 import { listSellerAddress } from '#http/shop/addresses/seller.ts'
 import type { MailLink } from '#http/shop/content/slots.ts'
-import { contentPageHref } from '#http/shop/content/storefront.ts'
+import { contentPageHref, legalPageLink } from '#http/shop/content/storefront.ts'
 import type { ShopperOrder } from '#http/shop/orders/slots.ts'
 import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
@@ -178,11 +178,12 @@ const form = shopperForm({
     }
   },
   run: (values, visit) => withdraw(visit, checkForm(statementBody, values), visit.typed),
-  view(fields, { shop: { i18n, node } }) {
-    const policy = node.content.findLegalPage('withdrawal')
+  view(fields, { shop }) {
+    const { i18n } = shop
+    const policy = legalPageLink(shop, 'withdrawal')
     const body = html`<p>${i18n.t('withdraw.intro')}</p>
       ${shopperFormHtml(withdrawPath, i18n.t('withdraw.continue'), Object.values(fields))}
-      ${policy && paragraph(textLink(contentPageHref(policy), i18n.translate(policy.title, 'page')))}`
+      ${policy && paragraph(policy)}`
     return view(i18n.t('withdraw.title'), body)
   },
 })

@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import type { ImportReport, Subjects } from '#features/imports/schemas.ts'
 import type { AppContext } from '#http/core/context.ts'
-import { paragraph, table, warningNotice, withDetail, type Cells } from '#http/core/ui/components.ts'
+import { type Cells, paragraph, table, warningNotice, withDetail } from '#http/core/ui/components.ts'
 import { disclosure } from '#http/core/ui/forms/fields.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'

@@ -88,18 +88,16 @@ export class BrokenLinkService {
   async list(): Promise<BrokenLink[]> {
     const { failureDetector, rpc: router } = this.#core
     const sums = indexBy(this.#listOwn(), 'path')
-    const add = (links: readonly BrokenLink[] = []): void => {
-      for (const { path, visitors, requests } of links) {
-        const sum = sums.getOrInsert(path, { path, visitors: 0, requests: 0 })
-        sum.visitors += visitors
-        sum.requests += requests
-      }
-    }
-    await Promise.all(
-      failureDetector.livePeers().map(async (member) => {
-        add((await router.tryRequest(member, brokenLinksRpc, {}, { timeoutMs: requestTimeoutMs }))?.items)
-      }),
+    const responses = await Promise.all(
+      failureDetector
+        .livePeers()
+        .map((member) => router.tryRequest(member, brokenLinksRpc, {}, { timeoutMs: requestTimeoutMs })),
     )
+    for (const { path, visitors, requests } of responses.flatMap((response) => response?.items ?? [])) {
+      const sum = sums.getOrInsert(path, { path, visitors: 0, requests: 0 })
+      sum.visitors += visitors
+      sum.requests += requests
+    }
     return [...sums.values()].sort(byFrequency)
   }
 }

@@ -13,13 +13,6 @@ export const bestSellersReport: Report<Pick<SalesRequest, 'bounds' | 'limit'>, R
     const { variants } = yield* scanOrders(reader, bounds)
     const sold = [...variants].filter(([, { units }]) => units > 0)
     sold.sort(descending(([, { netSales }]) => netSales))
-    return sold.slice(0, limit).map(([id, { title, sku, units, returned, netSales }]) => ({
-      id,
-      title,
-      sku,
-      units,
-      returned,
-      netSales,
-    }))
+    return sold.slice(0, limit).map(([id, { current: _current, ...sales }]) => ({ id, ...sales }))
   },
 }

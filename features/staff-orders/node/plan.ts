@@ -156,12 +156,12 @@ function checkLines(
       return { problem: withValues('{title} is not in the catalog', { title }), path: `${path}.variant` }
     const level = tables.stock.get(variant)
     if (needed > 0 && !canSell(level, needed)) {
-      const max = Math.max(0, level!.quantity)
+      const stock = Math.max(0, level!.quantity)
       return {
         problem: withValues('the order needs {count} × {title}, and the stock is {stock}', {
           count: needed,
           title,
-          stock: max,
+          stock,
         }),
         path: `${path}.quantity`,
       }
@@ -196,7 +196,8 @@ function findDiscount(
   at: string,
 ): AppliedDiscount | DiscountRefusal | undefined {
   const { discounts } = tables
-  const held = getEdited(subject)?.quote?.discountCode
+  const edited = getEdited(subject)
+  const held = edited?.quote?.discountCode
   const { discountCode: code = held?.code ?? null } = subject.draft
   if (code === null) return undefined
   if (code === held?.code) return held
@@ -205,7 +206,6 @@ function findDiscount(
   if (stored === null) return { reason: 'unknown' }
   // If an earlier edit removed this code from the order, restore it with the terms agreed then, even if it
   // has since expired or been disabled. Its limits on uses still apply.
-  const edited = getEdited(subject)
   const earlier = edited && listEventsOf(edited, 'edited').map(({ previous }) => previous.quote?.discountCode)
   const agreed = earlier?.findLast((one) => one?.id === stored.id)
   const discount = agreed

@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Context } from 'hono'
+import { type Columns, type DecimalMark, formatHeader, formatRows } from '#http/core/csv/report.ts'
 import { isWorthCompressing, markCompressible } from '#http/core/server/compression.ts'
 import { localizeLinks, type Translator, untranslated } from '#http/core/ui/i18n/translator.ts'
 import type { NodeApi } from '#node/api.ts'
@@ -189,4 +190,24 @@ export async function* formatPages<Item, Cursor>(
     for (const item of page.items) yield { id: getId(item), format: () => format(item) }
     if (page.next === null) return
   }
+}
+
+/** Converts the items of a page, and keeps its cursor. */
+export function mapPage<Item, Cursor, Result>(
+  { items, next }: Page<Item, Cursor>,
+  convert: (item: Item) => Result,
+): Page<Result, Cursor> {
+  return { items: items.map(convert), next }
+}
+
+/** Like `formatPages`, for a CSV file with one row for each item. */
+export function formatCsvPages<Item, Cursor>(
+  first: Page<Item, Cursor>,
+  read: (cursor: Cursor) => Promise<Page<Item, Cursor>>,
+  getId: (item: Item) => string,
+  columns: Columns<Item>,
+  decimalMark: DecimalMark = 'point',
+): AsyncGenerator<ExportPart> {
+  const format = (item: Item): string => formatRows(columns, [item], decimalMark)
+  return formatPages(first, read, getId, format, formatHeader(columns, decimalMark))
 }

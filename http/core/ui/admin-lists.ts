@@ -6,7 +6,7 @@ import { tabs } from './admin-components.ts'
 import { buttonLink, notice, paragraph, table, textLink, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'
 import { type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
-import { t, tHtml } from './i18n/admin.ts'
+import { linkTo, t, tHtml } from './i18n/admin.ts'
 import type { Html } from './layouts/layout.ts'
 
 type SearchOptions = { readonly placeholder: string; readonly label?: string; readonly lengthMax?: number }
@@ -144,4 +144,11 @@ export function moveButtons(name: string, position: number, count: number, style
     </button>`
   return html`${button(position - 1, '↑', t('Move {name} up', { name }))}
   ${button(position + 1, '↓', t('Move {name} down', { name }))}`
+}
+
+/** Links to the CSV export of a report, with either decimal mark. */
+export function csvLinks(path: string, filter: Filter): Html {
+  const link = (decimalMark?: string) => linkTo(`${path}/export${toQueryString({ ...filter, decimalMark })}`)
+  const links = { csv: link(), comma: link('comma') }
+  return paragraph(tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', links))
 }

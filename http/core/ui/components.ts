@@ -183,3 +183,8 @@ export function narrowView(title: string, content: Html, classes = 'narrow'): Vi
   </article>`
   return { title, body }
 }
+
+/** Renders a paragraph of lesser importance. */
+export function mutedText(text: Markup): Html {
+  return html`<p class="muted">${text}</p>`
+}

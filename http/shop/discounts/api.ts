@@ -15,7 +15,7 @@ import {
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
-import type { HeaderList } from '#http/core/routes/responses.ts'
+import { type HeaderList, mapPage } from '#http/core/routes/responses.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import {
@@ -214,10 +214,8 @@ export const discountRoutes = [
     query: pageQuery.extend({ cursor: z.string().min(1).max(discountCodeLengthMax).optional() }),
     response: createListSchema(discountResponse),
     problems: ['no-primary'],
-    handler: async ({ shop, query: { cursor = '', limit } }) => {
-      const { items, next } = await shop.node.discounts.list(cursor, limit)
-      return { items: items.map((discount) => serializeNow(shop, discount)), next }
-    },
+    handler: async ({ shop, query: { cursor = '', limit } }) =>
+      mapPage(await shop.node.discounts.list(cursor, limit), (discount) => serializeNow(shop, discount)),
   }),
   administrator('discounts:write').post(listPath, {
     summary: 'Create a discount code or a promotion. Fails if the code exists',

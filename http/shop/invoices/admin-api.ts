@@ -1,4 +1,5 @@
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
+import { mapPage } from '#http/core/routes/responses.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { reissueInvoice, requireInvoice } from './actions.ts'
 import { downloadPdf } from './attachments.ts'
@@ -21,10 +22,10 @@ export const adminInvoiceRoutes = [
     query: invoicesQuery,
     response: invoiceListResponse,
     problems: ['no-primary'],
-    handler: async ({ shop, query }) => {
-      const { items, next } = await shop.node.invoices.list(toInvoiceQuery(query, shop.i18n.timeZone))
-      return { items: items.map((item) => serializeInvoiceForStaff(shop, item)), next }
-    },
+    handler: async ({ shop, query }) =>
+      mapPage(await shop.node.invoices.list(toInvoiceQuery(query, shop.i18n.timeZone)), (item) =>
+        serializeInvoiceForStaff(shop, item),
+      ),
   }),
   // This route must precede `/api/admin/invoices/{number}`, which would otherwise treat `export` as a number.
   administrator('finances:read').get('/api/admin/invoices/export', {

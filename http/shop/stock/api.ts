@@ -9,6 +9,7 @@ import { administrator, type AdminRequest } from '#http/core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, pathId } from '#http/core/routes/input.ts'
 import { keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createItemsSchema, createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
+import { mapPage } from '#http/core/routes/responses.ts'
 import { variantFields } from '#http/shop/catalog/response-schemas.ts'
 import { catalogWriteProblems, skuField, variantField } from '#http/shop/catalog/schemas.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
@@ -225,10 +226,7 @@ export const stockRoutes = [
     query: stockQuery,
     response: createListSchema(stockResponse),
     problems: ['no-primary'],
-    handler: async ({ shop, query }) => {
-      const { items, next } = await listStock(shop, query)
-      return { items: items.map(serializeStock), next }
-    },
+    handler: async ({ shop, query }) => mapPage(await listStock(shop, query), serializeStock),
   }),
   administrator('stock:write').post('/api/admin/stock', {
     summary: `Change the stock of up to ${stockChangesMax} variants: all of them, or none`,

@@ -150,7 +150,7 @@ export const importResponse = responseObject('ImportAnswer', {
   textEdits: z
     .string()
     .optional()
-    .describe('Set if translated texts were edited. Only the admin reads its value'),
+    .describe('Set if anybody edited translated texts during the import. Only the admin reads its value'),
   ignoredColumns: z
     .array(z.string())
     .optional()

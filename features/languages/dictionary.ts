@@ -50,6 +50,7 @@ const editSchema = z.object({
   earlier: z.array(text()),
   corrected: z.array(text()),
   product: text().optional(),
+  by: text().optional(),
   clusterTimeMs: z.number(),
 })
 

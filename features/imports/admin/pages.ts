@@ -273,7 +273,7 @@ export const importPages = [
   adminPage('catalog:read').get('/admin/imports/:id', async (visit) => {
     const { shop, context, staff } = visit
     const job = toVisibleJob(await getImportJobs(shop).get(pathParameter(context, 'id')), staff)
-    return jobView(shop, job, await keepNotice(visit, job.answer?.textEdits))
+    return jobView(shop, job, await keepNotice(visit, job.answer?.textEdits, job.by))
   }),
   adminPage('catalog:write').post('/admin/imports/:id', async ({ shop, context, staff }) => {
     const preview = pathParameter(context, 'id')

@@ -85,9 +85,14 @@ export function watchEdits(shop: AppContext): (isSaved: boolean) => Promise<stri
 
 /**
  * Renders the texts that the edits `watched` have left outdated, with a button that keeps their old
- * translations. The form names each text, so it keeps only what it has shown.
+ * translations. It leaves out what others than `by` have edited meanwhile. The form names each text, so it
+ * keeps only what it has shown.
  */
-export async function keepNotice({ shop, staff, context }: AdminVisit, watched = ''): Promise<Html | ''> {
+export async function keepNotice(
+  { shop, staff, context }: AdminVisit,
+  watched = '',
+  by = staff.name,
+): Promise<Html | ''> {
   const [, first, last] = /^(\d{1,15})-(\d{1,15})$/.exec(watched) ?? []
   const locales = listLocales(shop)
   if (!first || locales.length === 0 || !hasPermission(staff, 'catalog:write')) return ''
@@ -96,7 +101,7 @@ export async function keepNotice({ shop, staff, context }: AdminVisit, watched =
   const { dictionaries } = shop.node.servicesOf(languagesModule)
   const find = createFinder(shop)
   const edits = locales.flatMap((locale) =>
-    dictionaries.listOpenEdits(locale, listedMax + 1, [Number(first), Number(last)]),
+    dictionaries.listOpenEdits(locale, listedMax + 1, [Number(first), Number(last), by]),
   )
   const outdated = [...new Map(edits.map((edit) => [find(edit), edit]))]
     .map(([original, edit]) => ({ ...edit, texts: original ? listOutdated(shop, original) : [] }))

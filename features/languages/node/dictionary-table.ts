@@ -22,7 +22,7 @@ import type { Original } from './texts.ts'
 /** About how many rows one query of `listChanged` reads. */
 const pageLength = 1_000
 
-const everything = [0, Number.MAX_SAFE_INTEGER] as const
+const everything = [0, Number.MAX_SAFE_INTEGER, null] as const
 
 /** Returns the id of the general entry that applies in place of an entry. A product's own entry has none. */
 function toFallbackId(id: string): string {
@@ -225,7 +225,7 @@ export class DictionaryTable {
    */
   listOpenEdits(locale: string, countMax: number, revisions: EditRange = everything): Edit[] {
     const sql = `SELECT json FROM records AS edit
-      WHERE kind = ? AND id IS NOT NULL AND revision BETWEEN ? AND ?
+      WHERE kind = ? AND id IS NOT NULL AND revision BETWEEN ? AND ? AND ifnull(json ->> 'by' = ?, 1)
         AND (instr(id, '.') > 0 OR NOT EXISTS (SELECT 1 FROM records WHERE kind = ? AND id = edit.id))
         AND (json ->> 'corrected' = '[]') = ?
       ORDER BY revision DESC LIMIT ?`

@@ -133,8 +133,14 @@ export class EditRecorder {
       for (const edit of this.#edits) if (!byId.get(edit.id)?.corrected.length) byId.set(edit.id, edit)
       const edits = [...byId.values()].slice(0, rowsMax)
       for (const id of ended.slice(0, rowsMax - edits.length)) rows.records.delete(editsKind, id, index)
+      // An import runs after its request, so only its commands' bodies name the author.
+      const { by = command.actor?.name } = body as { by?: string }
+      const author = rows.supports({ level: 4 }) && { by }
       for (const edit of edits)
-        rows.records.set({ kind: editsKind, id: edit.id, json: JSON.stringify(edit) }, index)
+        rows.records.set(
+          { kind: editsKind, id: edit.id, json: JSON.stringify({ ...edit, ...author }) },
+          index,
+        )
     }
   }
 

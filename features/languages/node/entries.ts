@@ -25,11 +25,13 @@ export type Edit = {
   readonly corrected: readonly string[]
   /** The handle of the edited product, if the text is a product's. */
   readonly product?: string | undefined
+  /** The name of who has made the edit. It is absent for Souk's own jobs, and below feature level 4. */
+  readonly by?: string | undefined
   readonly clusterTimeMs: number
 }
 
-/** Selects edits by the log entries that wrote them. */
-export type EditRange = readonly [first: number, last: number]
+/** Selects edits by the log entries that wrote them. With `by`, it leaves out the edits of other people. */
+export type EditRange = readonly [first: number, last: number, by: string | null]
 
 /** The entry that a dictionary has for a text or for an earlier wording of it. */
 export type Match = Entry & {

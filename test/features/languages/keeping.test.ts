@@ -1,6 +1,6 @@
 /** Staff are told of the translations that an edit has outdated, and keep those that are still right. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { editLamp, putLanguages, readTexts, startWithFrench, writeTexts } from './translator.ts'
@@ -128,6 +128,32 @@ test('the result of an import lists no edit from just before or after it', async
   const { text } = await client.get(`/admin/imports/${(json['items'] as unknown as { id: string }[])[0]!.id}`)
   expect(text).toContain(shirt.translation)
   expect(text).not.toContain(lamp.translation)
+})
+
+test('an import and a form list no edit that somebody else makes while they run', async () => {
+  const { app, client, save } = await start()
+  const { catalog } = app.node
+  const other = await AdminClient.at(app, 'Other')
+  const editMeanwhile = (title: string) =>
+    vi.spyOn(catalog, 'change').mockImplementationOnce(async (...parameters) => {
+      const form = readFormFields((await other.get('/admin/products/lamp')).text, 'product-edit')
+      await other.post('/admin/products/lamp', { ...form, title })
+      return await catalog.change(...parameters)
+    })
+  editMeanwhile('Copper lamp')
+  const body = 'Handle,Title\nshirt,Linen shirt\n'
+  await fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body })
+  expect(await readLamp(app)).toMatchObject({ title: 'Copper lamp' })
+  const { json } = await fetchFrom(app, '/api/admin/imports', { headers: asAdmin })
+  const imported = await client.get(`/admin/imports/${(json['items'] as unknown as { id: string }[])[0]!.id}`)
+
+  editMeanwhile('Steel lamp')
+  const saved = await save('/admin/products/shirt', 'product-edit', String, { title: 'Shirt' })
+  expect(await readLamp(app)).toMatchObject({ title: 'Steel lamp' })
+  for (const { text } of [imported, saved]) {
+    expect(text).toContain(shirt.translation)
+    expect(text).not.toContain(lamp.translation)
+  }
 })
 
 test('the list keeps all outdated translations, unless a text was edited after it was shown', async () => {

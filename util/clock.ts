@@ -65,3 +65,8 @@ export type ClusterTime = {
    */
   calendarMs(): number
 }
+
+/** Returns a rejection handler that logs the error, for work whose result nobody awaits. */
+export function logFailure(logger: Logger, level: keyof Logger, message: string): (error: unknown) => void {
+  return (error) => logger[level]({ reason: String(error) }, message)
+}

@@ -153,7 +153,7 @@ function eraseLikeHead(head: RestoringStores, { shop, connections }: RestoringSt
     // bucket.
     const { index } = shop.applied()
     if (orders.length + changes.length > 0 && shop.erasures.newestIndex() < index)
-      shop.erasures.append({ index, guests: [], orders: [] })
+      shop.erasures.append({ index })
   })
 }
 

@@ -43,7 +43,7 @@ export function holdOldData({ shop, local }: Stores): void {
     const stored = shop.settings.get(mailRunSetting.name)
     const run = mailRunSetting.schema.safeParse(tryParseJson(stored?.json ?? 'null')).data
     if (!stored || !run) return
-    shop.settings.put({ ...stored, json: JSON.stringify({ ...run, after: shop.events.newest() }) })
+    shop.settings.put(mailRunSetting.name, { ...run, after: shop.events.newest() }, stored.revision)
     shop.mail.clear()
   })
 }

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import type { ClusterClient } from '#cli/client.ts'
+import { chunks } from '#util/batches.ts'
 
 /** A text of the shop, as the API lists it. */
 type Text = { readonly source: string; readonly context?: string; readonly place: string }
@@ -66,8 +67,7 @@ export async function addSampleLanguage(
     const french = toFrench(source)
     return french === null ? [] : { source, context, translation: locale === 'fr' ? french : source }
   })
-  for (let first = 0; first < items.length; first += itemsMax)
-    await client.writeJson('PATCH', path, { items: items.slice(first, first + itemsMax) })
+  for (const some of chunks(items, itemsMax)) await client.writeJson('PATCH', path, { items: some })
   if (!texts.some(({ place }) => place.startsWith('pages/'))) await save(true)
   await client.writeJson('POST', '/api/admin/sample', { languages: [locale] })
 }

@@ -62,8 +62,7 @@ export function issue(
   if ((card.sendAt ?? card.last4) === undefined) deliver(rows, card, movement.at)
   rows.currency.markUsed(card.currency, index)
   rows.currency.markOwed(card.currency, index)
-  if (settings.get(usedSettingName) === null)
-    settings.put({ name: usedSettingName, revision: index, json: 'true' })
+  if (settings.get(usedSettingName) === null) settings.put(usedSettingName, true, index)
 }
 
 /** Takes an amount off a card. Whoever pays has got the code, so the card's seed is deleted. */

@@ -36,7 +36,7 @@ export const eraseCards = command('gift-card.erase', {
   body: z.object({ ids: z.array(orderIdSchema).max(batchMax) }),
   apply(rows: GiftCardRows, { ids }, { index }) {
     for (const id of ids) eraseRecipient(rows, id)
-    rows.erasures.append({ index, guests: [], orders: ids })
+    rows.erasures.append({ index, orders: ids })
     return succeeded(null)
   },
   audit: () => named('customer.erased', 'gift-cards'),

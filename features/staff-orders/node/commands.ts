@@ -8,7 +8,7 @@ import { isFurther } from '#node/shop/currency/conversion.ts'
 import { auditOrder, watchOrder } from '#node/shop/orders/audit.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
-import { reject, checkRevision } from '#node/shop/orders/changes/outcome.ts'
+import { noSuchOrder, reject, checkRevision } from '#node/shop/orders/changes/outcome.ts'
 import { findReissueProblem, reissueInvoice } from '#node/shop/orders/changes/reissue.ts'
 import {
   settleExchanges,
@@ -82,7 +82,7 @@ function applyDraft(
   subject: Subject | null,
   apply: (subject: Subject, plan: DraftPlan) => Outcome,
 ): Outcome {
-  if (subject === null) return failed('not-found', 'no such order')
+  if (subject === null) return noSuchOrder
   const { draft, base } = subject
   const { revision } = draft.edit ?? draft.exchange ?? {}
   const status = base?.status ?? 'pending'
@@ -331,7 +331,7 @@ export const requestPayment = command('order.request-payment', {
   body: z.object({ order: orderIdSchema }),
   apply({ orders }: OrderRows, body): ApplyOutcome<null> {
     const order = orders.get(body.order)
-    if (order === null) return failed('not-found', 'no such order')
+    if (order === null) return noSuchOrder
     const problem = findRequestProblem(order)
     if (problem !== null) return failed('conflict', problem, { status: order.status })
     orders.appendEvent(order, 'payment-requested')
@@ -353,7 +353,7 @@ export const setPaymentMethod = command('order.set-payment-method', {
   apply(tables: OrderRows, body, position): Outcome {
     const { order: id, paymentMethod, revision } = body
     const before = tables.orders.get(id)
-    if (before === null) return failed('not-found', 'no such order')
+    if (before === null) return noSuchOrder
     if (before.paymentMethod === paymentMethod) return succeeded(omitPersonalData(before))
     const outdated = checkRevision(before, revision)
     if (outdated !== null) return outdated

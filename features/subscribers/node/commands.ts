@@ -212,7 +212,7 @@ export const expireRequests = command('subscriber-requests.expire', {
     const before = formatInstant(Math.max(0, atMs - requestLifetimeMs))
     const expired = subscribers.listRequestedBefore(before, requestsMax)
     for (const one of expired) dropRequest(subscribers, one)
-    if (expired.length > 0) erasures.append({ index, guests: [], orders: [] })
+    if (expired.length > 0) erasures.append({ index })
     return succeeded(null)
   },
 })

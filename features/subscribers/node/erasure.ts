@@ -17,7 +17,7 @@ export const eraseSubscriber = command('subscriber.erase', {
   body: z.object({ id: subscriberIdSchema }),
   apply({ subscribers, erasures }: SubscriberRows, { id }, { index }) {
     subscribers.delete(id, 'subscriber.deleted')
-    erasures.append({ index, guests: [], orders: [id] })
+    erasures.append({ index, orders: [id] })
     return succeeded(null)
   },
   audit: () => named('customer.erased', 'subscribers'),

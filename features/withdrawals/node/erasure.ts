@@ -24,7 +24,7 @@ export const eraseWithdrawals = command('withdrawals.erase', {
   body: z.object({ ids: z.array(orderIdSchema).max(withdrawalsPerPageMax) }),
   apply({ withdrawals, erasures }: WithdrawalRows, { ids }, { index }) {
     for (const id of ids) withdrawals.erase(id)
-    erasures.append({ index, guests: [], orders: ids })
+    erasures.append({ index, orders: ids })
     return succeeded(null)
   },
   audit: () => named('customer.erased', 'withdrawals'),

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { formatInstant, failed, succeeded } from '#node/core/log/outcome.ts'
+import { noSuchOrder } from '#node/shop/orders/changes/outcome.ts'
 import { getLatest, listEvents } from '#node/shop/orders/ledger/events.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { named } from '#util/audit.ts'
@@ -36,7 +37,7 @@ export const requestReturn = command('withdrawal.request-return', {
     const { withdrawals } = rows
     if (withdrawals.get(id) !== null) return succeeded(null)
     const order = rows.orders.get(body.order)
-    if (order === null) return failed('not-found', 'no such order')
+    if (order === null) return noSuchOrder
     const earlier = withdrawals.listOfOrder(order.id)
     if (earlier.length >= linkedMax) return failed('conflict', 'the order has too many withdrawals')
     const offered = countOffered(order, earlier, days, atMs)

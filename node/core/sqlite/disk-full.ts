@@ -1,5 +1,5 @@
 import type { Logger } from '#util/clock.ts'
-import { isSoukError, type SoukError } from '#util/errors.ts'
+import { hasErrorCode, type SoukError } from '#util/errors.ts'
 
 /**
  * Runs a non-essential write. If the disk is full, logs `consequence` and returns false instead of throwing.
@@ -17,5 +17,5 @@ export function ignoreDiskFull(logger: Logger, consequence: string, work: () => 
 
 /** Returns whether `error` has the code `disk-full`. */
 export function isDiskFull(error: unknown): error is SoukError {
-  return isSoukError(error) && error.code === 'disk-full'
+  return hasErrorCode(error, 'disk-full')
 }

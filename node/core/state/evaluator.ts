@@ -14,7 +14,7 @@ import { failed, ruleFailed, type ApplyOutcome } from '#node/core/log/outcome.ts
 import type { LogPosition } from '#node/core/log/pending.ts'
 import type { Changeset } from '#node/core/sqlite/changesets.ts'
 import type { Environment } from '#util/environment.ts'
-import { isSoukError, isStorageFailure } from '#util/errors.ts'
+import { hasErrorCode, isSoukError, isStorageFailure } from '#util/errors.ts'
 import { isRandomCommandId } from '#util/ids.ts'
 import { runCommand } from './apply.ts'
 import type { CommandTable } from './commands.ts'
@@ -171,5 +171,5 @@ export class Evaluator implements CommandEvaluator {
 }
 
 function isTooLarge(error: unknown): boolean {
-  return isSoukError(error) && error.code === 'too-large'
+  return hasErrorCode(error, 'too-large')
 }

@@ -4,7 +4,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { CartService } from '#node/shop/carts/carts.ts'
 import { isExpiredGuest } from '#node/shop/carts/guest-expiry.ts'
-import type { CancelTimer } from '#util/clock.ts'
+import { logFailure, type CancelTimer } from '#util/clock.ts'
 import {
   hasErrorCode,
   rethrowAfterSideEffect,
@@ -181,7 +181,7 @@ export class UserService {
     const account: AccountRecord = {
       id: homes.drawUser(() => createAccountId(random.bytes(16))),
       email,
-      ...(name === undefined || name === '' ? {} : { name }),
+      ...(name && { name }),
       passwordHash: await hasher.hash(input.password, 'anonymous'),
       createdAt: formatInstant(clusterTime.calendarMs()),
     }
@@ -307,7 +307,7 @@ export class UserService {
    */
   async resetPassword({ password, guest, ...link }: PasswordReset): Promise<AuthenticatedUser> {
     const { hasher, homes, random } = this.#context
-    const account = await this.#accountOrSuccessor(link.user)
+    const account = await this.#requireAccount(link.user)
     if (account.id !== link.user || (account.sessionsSince ?? 0) !== link.since)
       return await this.#resetAgain(account, password, guest)
     const passwordHash = await hasher.hash(password, 'owner')
@@ -317,10 +317,10 @@ export class UserService {
     } catch (error) {
       // A second copy of the request may have used the link while this one was hashing.
       rethrowUnless(error, 'forbidden')
-      return await this.#resetAgain(await this.#accountOrSuccessor(link.user), password, guest)
+      return await this.#resetAgain(await this.#requireAccount(link.user), password, guest)
     }
     try {
-      return await this.#completeLogin(await this.#accountOrSuccessor(link.user), guest)
+      return await this.#completeLogin(await this.#requireAccount(link.user), guest)
     } catch (error) {
       return rethrowAfterSideEffect('the password was reset', error)
     }
@@ -338,12 +338,12 @@ export class UserService {
    * @throws `unauthorized` if the account was deleted, `no-primary`
    */
   async previewReset(user: UserId): Promise<{ email: string; isTrusted: boolean }> {
-    const account = await this.#accountOrSuccessor(user)
+    const account = await this.#requireAccount(user)
     return { email: account.email, isTrusted: isTrusted(account) }
   }
 
-  async #accountOrSuccessor(user: UserId): Promise<AccountRecord> {
-    const account = await this.#context.log.query(accountOrSuccessor, { user })
+  async #requireAccount(user: UserId, lookup = accountOrSuccessor): Promise<AccountRecord> {
+    const account = await this.#context.log.query(lookup, { user })
     if (account === null) throw accountDeletedError()
     return account
   }
@@ -379,15 +379,9 @@ export class UserService {
    */
   async verifyPassword(user: UserId, password: string): Promise<AccountRecord> {
     if (isGuest(user)) throw forbidden('a guest has no account')
-    const account = await this.#accountById(user)
+    const account = await this.#requireAccount(user, accountById)
     if (!(await this.#context.hasher.verify(password, account.passwordHash)))
       throw forbidden('the current password is wrong')
-    return account
-  }
-
-  async #accountById(user: UserId): Promise<AccountRecord> {
-    const account = await this.#context.log.query(accountById, { user })
-    if (account === null) throw accountDeletedError()
     return account
   }
 
@@ -421,9 +415,9 @@ export class UserService {
     this.#mergeTimers.get(name)?.()
     const cancel = clock.timer(backoffMs(attempt, random.next()), () => {
       this.#mergeTimers.delete(name)
-      this.#merge(guest, account, attempt + 1).catch((error: unknown) => {
-        logger.error({ reason: String(error) }, 'failed to merge a guest cart')
-      })
+      this.#merge(guest, account, attempt + 1).catch(
+        logFailure(logger, 'error', 'failed to merge a guest cart'),
+      )
     })
     this.#mergeTimers.set(name, cancel)
   }

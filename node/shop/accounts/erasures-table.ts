@@ -25,7 +25,7 @@ export class ErasureTable {
    * Stores which guests and orders a log entry erased. The row is never deleted, so that a member still
    * learns of the erasure however long it was offline.
    */
-  append({ index, guests, orders }: Erasure): void {
+  append({ index, guests = [], orders = [] }: { index: LogIndex } & Partial<Erasure>): void {
     const sql = 'INSERT INTO erasures ("index", guests, orders) VALUES (?, ?, ?)'
     this.#connection.run(sql, index, JSON.stringify(guests), JSON.stringify(orders))
     this.#newest.invalidate()

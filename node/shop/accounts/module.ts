@@ -1,6 +1,6 @@
 import { defineModule } from '#node/core/module.ts'
 import { cartsModule } from '#node/shop/carts/module.ts'
-import { nonNegativeInt, text } from '#util/id-schemas.ts'
+import { nonNegativeInt, omitUndefined, text } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
 import { addressSchema } from '#util/postal-address.ts'
 import { accountEventTypes, accountRecordSchema } from './account.ts'
@@ -141,8 +141,8 @@ export const accountsModule = defineModule({
       const found = accounts.get(subject as UserId)
       if (found === null) return {}
       const { id, email, name, sessionsSince = 0, locale } = found
-      const account = name === undefined ? { id, email } : { id, email, name }
-      const common = { account, accountLocale: locale ?? null }
+      const account = omitUndefined({ id, email, name })
+      const common = { account, accountLocale: locale }
       if (type === 'account.email-changed')
         return { ...common, previousEmail: emailChanges.getPrevious({ account: id, number: subjectVersion }) }
       if (subjectVersion !== sessionsSince) return { account }

@@ -1,6 +1,7 @@
 import type { GossipVerdict, MessageOf } from '#node/core/network/messages.ts'
 import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
 import { writeDurably } from '#node/core/sqlite/group-commit.ts'
+import { logFailure } from '#util/clock.ts'
 import { isSoukError } from '#util/errors.ts'
 import { revokedGraceMs, revokedTokensMax, type RevokedToken } from './account.ts'
 import type { AccountContext } from './accounts-table.ts'
@@ -117,11 +118,8 @@ export class Revocations {
       ({ expiresAtMs }) => expiresAtMs > nowMs && expiresAtMs <= nowMs + lifetimeMaxMs,
     )
     if (useful.length === 0) return 'ignore'
-    this.#store(useful, { isInLog: false }).catch((error: unknown) =>
-      logger.warn(
-        { reason: String(error) },
-        'failed to store logouts from a peer; the log will deliver them again',
-      ),
+    this.#store(useful, { isInLog: false }).catch(
+      logFailure(logger, 'warn', 'failed to store logouts from a peer; the log will deliver them again'),
     )
     this.#schedule(fallbackProposeDelayMs)
     return 'accept'
@@ -131,8 +129,8 @@ export class Revocations {
     const { stores, clock, clusterTime, logger } = this.#context
     const beforeMs = clusterTime.persistedMs() - revokedGraceMs
     let dropped = 0
-    const drop = (): void =>
-      void (dropped = stores.local.revocations.dropRevokedBefore(beforeMs, purgeBatchSize))
+    const drop = (): number =>
+      (dropped = stores.local.revocations.dropRevokedBefore(beforeMs, purgeBatchSize))
     if (stores.local.pendingRestart() === null)
       ignoreDiskFull(logger, 'the records of expired logouts are not deleted yet', () =>
         stores.local.transaction(drop, { isFlushed: false }),

@@ -2,7 +2,7 @@ import type { CartDocument } from '#crdt/cart.ts'
 import type { CartLine } from '#crdt/types.ts'
 import { noHome } from '#node/core/homes/retry-policy.ts'
 import type { RequestOf, ResponseOf } from '#node/core/network/messages.ts'
-import { batches } from '#util/batches.ts'
+import { chunks } from '#util/batches.ts'
 import { isSoukError, rethrowUnexpected } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { isGuest, type MemberId, type UserId } from '#util/ids.ts'
@@ -28,7 +28,6 @@ const lateIntervalMs = 2_000
 const lateGuestsMax = 10_000
 /** Unfinished carts examined per interval after the queue has overflowed. */
 const refillCountMax = 200
-const markLimits = { countMax: cartsPerMessageMax, sizeBytesMax: Infinity }
 /** Most accounts that wait for a guest's cart that was unreachable at login. */
 const awaitingAccountsMax = 10_000
 /** How long an account's cart is reported as incomplete while it waits for an unreachable guest cart. */
@@ -273,7 +272,7 @@ export class GuestMerger {
 
   async #mergeLateChanges(): Promise<void> {
     const slice = new TimeSlice(this.#context.clock)
-    for (const guests of batches(Array.from(this.#late), markLimits, () => 0)) {
+    for (const guests of chunks(Array.from(this.#late), cartsPerMessageMax)) {
       const marks: MergeMark[] = []
       for (const guest of guests) {
         await slice.step()

@@ -56,7 +56,7 @@ export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord):
     const textBefore = tables.products.text(change.handle)
     if (textBefore !== null) digest.remove(textBefore)
     const before = textBefore === null ? null : parseProduct(textBefore)
-    const product = change.product === null ? null : decodeProduct(change.product)
+    const product = change.product && decodeProduct(change.product)
     tables.variants.recordFormer(before, product)
     if (product === null) {
       tables.products.delete(change.handle)

@@ -112,7 +112,7 @@ function checkIfMatch(change: ProductChange, before: Product | null): Rejection 
   const wanted = change.ifMatch
   if (wanted === undefined) return null
   const unmet = (reason: Message): Rejection => ({ code: 'precondition-failed', reason })
-  if (wanted === 'none') return before === null ? null : unmet('the product exists already')
+  if (wanted === 'none') return before && unmet('the product exists already')
   if (before === null) return unmet('the product does not exist')
   if (wanted === '*' || wanted === before.catalogVersion) return null
   return unmet(

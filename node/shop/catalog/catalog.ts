@@ -65,9 +65,14 @@ type CatalogOptions = Core<CatalogRows> & {
 /** The catalog service: serves reads from the local replica and proposes changes to the log. */
 export class CatalogService {
   readonly #options: CatalogOptions
-  readonly #version = trackValue(() => this.#options.replicator.state().version)
-  readonly #changeCount = trackValue(() => this.#options.shop.products.changeCount)
-  readonly #currency = trackValue(() => this.#options.currency())
+  readonly version = trackValue(() => this.#options.replicator.state().version)
+  /**
+   * Returns a local counter that increases whenever the products may have changed. Use it to invalidate
+   * cached data that is derived from products.
+   */
+  readonly changeCount = trackValue(() => this.#options.shop.products.changeCount)
+  /** Returns the shop's currency and its number of decimal digits. */
+  readonly currency = trackValue(() => this.#options.currency())
   readonly #productJson = trackReads({
     version: () => this.#options.shop.products.changeCount,
     read: (handle: Handle) => this.#options.shop.products.text(handle),
@@ -81,23 +86,6 @@ export class CatalogService {
   constructor(options: CatalogOptions) {
     this.#options = options
     options.log.handleQuery(historyQuery, (request) => options.shop.history.page(omitUndefined(request)))
-  }
-
-  version(): number {
-    return this.#version()
-  }
-
-  /**
-   * Returns a local counter that increases whenever the products may have changed. Use it to invalidate
-   * cached data that is derived from products.
-   */
-  changeCount(): number {
-    return this.#changeCount()
-  }
-
-  /** Returns the shop's currency and its number of decimal digits. */
-  currency(): Currency {
-    return this.#currency()
   }
 
   hasProduct(handle: Handle): boolean {
@@ -115,8 +103,8 @@ export class CatalogService {
    */
   productAt(handle: Handle, version: number): Product | null {
     const record = this.#options.shop.versions.after<CatalogVersionRecord>(version - 1, 1)?.[0]
-    const product = record?.changes.find((change) => change.handle === handle)?.product ?? null
-    return product === null ? null : decodeProduct(product)
+    const product = record?.changes.find((change) => change.handle === handle)?.product
+    return product ? decodeProduct(product) : null
   }
 
   variant(id: VariantId): VariantInfo | null {
@@ -223,7 +211,7 @@ export class CatalogService {
     const { log, nodeConfig } = this.#options
     const body = {
       changes: log.supports({ level: 4 }) ? [...changes] : changes.map(omitRemovedDelivery),
-      ...(options.copiesImages === true ? { copiesImages: true as const } : {}),
+      ...(options.copiesImages && { copiesImages: true as const }),
       by,
       node: nodeConfig.node,
     }

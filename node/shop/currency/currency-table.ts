@@ -73,7 +73,7 @@ export class CurrencyTable {
   }
 
   setFurther(list: readonly FurtherCurrency[], index: LogIndex): void {
-    this.#settings.put({ name: settingName, revision: index, json: JSON.stringify(list) })
+    this.#settings.put(settingName, list, index)
     this.#further = null
   }
 

@@ -92,15 +92,14 @@ export class DiscountTable {
     const after = before.filter((other) => other.code !== code)
     const changedAt = formatInstant(this.#rows.calendarMs())
     if (discount?.isAutomatic === true) after.push({ ...discount, uses: 0, changedAt })
-    const json = JSON.stringify(after.toSorted(ascending(({ code }) => code)))
-    if (json !== JSON.stringify(before))
-      this.#rows.settings.put({ name: automaticSetting, revision: index, json })
+    after.sort(ascending(({ code }) => code))
+    if (JSON.stringify(after) !== JSON.stringify(before))
+      this.#rows.settings.put(automaticSetting, after, index)
     // Clear the cache explicitly. It is keyed by log index, which stays the same if one log entry changes
     // several codes.
     this.#automatic = null
     const hasAny = this.list('', automaticDiscountsMax + 1).some(({ isAutomatic }) => isAutomatic !== true)
-    if (hasAny !== this.hasAny())
-      this.#rows.settings.put({ name: hasAnySetting, revision: index, json: String(hasAny) })
+    if (hasAny !== this.hasAny()) this.#rows.settings.put(hasAnySetting, hasAny, index)
   }
 
   get(code: string): Discount | null {

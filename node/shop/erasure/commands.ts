@@ -69,7 +69,7 @@ export const eraseAccount = command('account.erase', {
     if ('result' in account) return account
     deleteAccount(tables, account, index)
     const guests = advanceJob(tables, { account: user, user, afterIndex: 0 })
-    tables.erasures.append({ index, guests, orders: [] })
+    tables.erasures.append({ index, guests })
     return succeeded({ user, sessionsSince: index })
   },
   audit: () => named('customer.erased', 'account'),
@@ -82,7 +82,7 @@ export const continueErasure = command('erasure.continue', {
   body: z.object({ after: userIdSchema.optional() }),
   apply(tables: OrderRows, { after }, { index }) {
     const job = tables.erasures.nextJob(after)
-    if (job !== null) tables.erasures.append({ index, guests: advanceJob(tables, job), orders: [] })
+    if (job !== null) tables.erasures.append({ index, guests: advanceJob(tables, job) })
     return succeeded(null)
   },
 })
@@ -114,7 +114,7 @@ export const erasePreviousEmails = command('previous-emails.erase', {
   body: z.object({ changes: emailChangesSchema }),
   apply({ emailChanges, erasures }: OrderRows, { changes }, { index }) {
     for (const change of changes) emailChanges.erasePrevious(change)
-    erasures.append({ index, guests: [], orders: [] })
+    erasures.append({ index })
     return succeeded(null)
   },
   audit: () => named('customer.erased', 'previous-emails'),
@@ -131,7 +131,7 @@ export const eraseRecords = command('records.erase', {
   apply({ records, erasures }: OrderRows & RecordRows, { ids }, { index }) {
     for (const id of ids) records.erase(id, index)
     records.personal.markPurged()
-    erasures.append({ index, guests: [], orders: ids })
+    erasures.append({ index, orders: ids })
     return succeeded(null)
   },
   audit: () => named('customer.erased', 'records'),
@@ -152,7 +152,7 @@ export const expireBuyers = command('invoice-buyers.expire', {
     if (revision !== pricing.settings().revision || !invoices.hasExpiredBuyers(issuedBefore))
       return succeeded(false)
     invoices.deleteExpiredBuyers(issuedBefore, buyersPerCommandMax)
-    erasures.append({ index, guests: [], orders: [] })
+    erasures.append({ index })
     return succeeded(true)
   },
 })
@@ -182,5 +182,5 @@ export function eraseRestored(
   for (const order of orders.flatMap((id) => tables.orders.getHead(id) ?? [])) eraseOrder(tables, order)
   for (const { personalData } of modules) for (const id of orders) personalData?.eraseRestored(tables, id)
   for (const id of orders) tables.records.erase(id, index)
-  if (users.length + orders.length > 0) tables.erasures.append({ index, guests: [], orders: [] })
+  if (users.length + orders.length > 0) tables.erasures.append({ index })
 }

@@ -133,7 +133,7 @@ export class EventFeed {
     limit,
     isLinearizable,
   }: z.infer<typeof requestSchema>): FeedPage | z.infer<typeof problemSchema> {
-    const { events: table, timelines } = this.#context.stores.shop
+    const { events: table, timelines } = this.#context.shop
     const newest = table.newest()
     if (newest === 0) return { problem: 'empty', newest }
     if (after === 'latest') return { events: [], next: newest, isEnd: true }

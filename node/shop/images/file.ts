@@ -85,12 +85,12 @@ export async function readSize(name: ImageName, width: number, read: ReadRange):
   // stored smallest first, so this one read is usually enough.
   const guessBytes = Math.min(Math.floor(width * width * bytesPerPixelGuess), firstReadSizeBytesMax)
   const start = await read(0, lengthSizeBytes + headerSizeBytesMax + guessBytes)
-  const found = start === null ? null : readHeader(name, start)
+  const found = start && readHeader(name, start)
   if (start === null || found === null) return null
   const { head, endsAt } = found
   const wide = head.findIndex((part) => part.width >= width)
   const index = wide === -1 ? head.length - 1 : wide
-  const part = head[index] as Header[number]
+  const part = head[index]!
   const from = endsAt + sumBy(head.slice(0, index), ({ sizeBytes }) => sizeBytes)
   const to = from + part.sizeBytes
   const bytes = to <= start.byteLength ? start.subarray(from, to) : await read(from, part.sizeBytes)

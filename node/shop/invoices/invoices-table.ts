@@ -210,7 +210,7 @@ export class InvoiceTable {
   }
 
   putNumbering(numbering: Numbering, index: LogIndex): void {
-    this.#rows.settings.put({ name: numberingName, revision: index, json: JSON.stringify(numbering) })
+    this.#rows.settings.put(numberingName, numbering, index)
   }
 
   /**

@@ -37,17 +37,7 @@ export const mailModule = defineModule({
     mails_undeliverable_total: 'E-mails that the SMTP server refused for good.',
   },
   create: (core, { records, settings, feed }, ports: MailPorts & PatiencePort) => {
-    const { smtp, mailedEvents, composeMail, alertAfterMs } = ports
-    const mail = new MailService({
-      ...core,
-      records,
-      settings,
-      feed,
-      smtp,
-      mailedEvents,
-      composeMail,
-      alertAfterMs,
-    })
+    const mail = new MailService({ ...ports, ...core, records, settings, feed })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = mail.counts()
       gauge('mails_waiting', 'E-mails that are queued for delivery, on the primary.', waiting)

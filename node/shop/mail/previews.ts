@@ -43,7 +43,7 @@ export function createMailPreviews(context: MailContext) {
   async function render(event: FeedEvent, audience: Audience): Promise<Preview | null> {
     if (!matchesTypeFilter(mailedEvents[audience], event.type)) return null
     const mail = await composeMail(event, audience, 'preview')
-    return mail === null ? null : { event, audience, mail }
+    return mail && { event, audience, mail }
   }
 
   async function read(before: number, limit: number): Promise<Page<FeedEvent>> {

@@ -27,6 +27,7 @@ import {
   deletionBody,
   holdBody,
   metadataBody,
+  orderBody,
   packingBody,
   releaseBody,
   transitionBody,
@@ -104,7 +105,7 @@ export const resultByReference = {
   shrink: (order: OrderRecord) => ({ order: order.id, revision: getRevision(order) }),
   restore(rows: OrderRows, stored: { order: OrderId; revision: number }): OrderRecord | null {
     const order = rows.orders.get(stored.order)
-    return order === null ? null : getOrderAtRevision(order, stored.revision)
+    return order && getOrderAtRevision(order, stored.revision)
   },
 }
 
@@ -160,7 +161,7 @@ export const collectOrder = command('order.collect', {
 /** Confirms an order that is paid on delivery, so that it does not expire. */
 export const confirmOrder = command('order.confirm', {
   level: 1,
-  body: z.object({ order: orderIdSchema }),
+  body: orderBody,
   apply: applyConfirmation,
   audit: auditOrder('confirmed'),
 })
@@ -176,8 +177,8 @@ export const releaseHold = command('order.release-hold', {
 /** Cancels an order if it is still unpaid after its deadline. */
 export const expireOrder = command('order.expire', {
   level: 1,
-  body: z.object({ order: orderIdSchema }),
-  apply: (rows: OrderRows, { order }, position) => applyExpiry(rows, order, position),
+  body: orderBody,
+  apply: applyExpiry,
 })
 
 /**
@@ -187,7 +188,7 @@ export const expireOrder = command('order.expire', {
 export const invoiceOrder = command('order.invoice', {
   level: 1,
   body: z.object({ order: orderIdSchema, shopName: nonEmptyText(200) }),
-  apply: (rows: OrderRows, { order, shopName }, position) => applyInvoice(rows, order, shopName, position),
+  apply: applyInvoice,
   audit: auditOrder('invoiced'),
 })
 
@@ -222,8 +223,8 @@ export const endReview = command('review.end', {
 /** Issues an order's documents that were held back because the servers' clocks had jumped. */
 export const issueHeldInvoice = command('order.issue-held-invoice', {
   level: 1,
-  body: z.object({ order: orderIdSchema }),
-  apply: (rows: OrderRows, { order }, position) => applyHeldInvoice(rows, order, position),
+  body: orderBody,
+  apply: applyHeldInvoice,
 })
 
 /** All commands of orders. */

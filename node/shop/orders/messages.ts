@@ -24,16 +24,49 @@ const index = nonNegativeInt
 
 const orderRequestSchema = z.object({
   key: keySchema,
+  /** The `hash` of the cart or quote that the shopper agreed to, or `*` for any cart and total. */
   hash: boundedText(shownCartLengthMax),
   ...orderDetailsSchema.shape,
   ...choiceFields,
+  /**
+   * Used if `paymentMethod` is absent. It is not part of the request's hash, so a retry still matches after
+   * the shop's default has changed.
+   */
   defaultPaymentMethod: choiceFields.paymentMethod,
+  /**
+   * Identifies the shopper's network, for the limits on unpaid orders (see `OrderTerms`). It is not part of
+   * the request's hash, so a retry may come from another network.
+   */
   client: clientIdSchema.optional(),
+  /**
+   * The language of the checkout, unless it is the shop's own. It is not part of the request's hash, so a
+   * retry in another language returns the first order.
+   */
   locale: requestLocaleSchema,
+  /**
+   * The code of the order's currency, unless it is the shop's own. Like `locale`, it is not part of the
+   * request's hash. The cart's `hash` covers the currency.
+   */
   currency: currencySchema.optional(),
+  /**
+   * What extensions add to the quote, such as shipping methods. An API client can't set it, and it may differ
+   * in a retry.
+   */
   offer: offerSchema.optional(),
+  /**
+   * The variant of each gift that the shopper saw. An order that would lack one is refused as `cart-changed`.
+   * It is not part of the request's hash. Set it only from feature level 4 on.
+   */
   gifts: giftsSchema.optional(),
+  /**
+   * One to five gift cards. Their amounts are not part of the request's hash, because a retry finds other
+   * balances. Set it only from feature level 4 on.
+   */
   giftCards: cardPaymentsSchema.optional(),
+  /**
+   * The hash (`hashContents`) of the cart lines that extensions have checked. If the cart has other lines by
+   * now, the order is refused as `cart-changed`.
+   */
   checkedLines: boundedText(64).optional(),
   /**
    * See `OrderTerms`. The node that received the shopper's request sets it, so a delayed copy of this RPC

@@ -4,11 +4,14 @@ import { collectEffects } from '#node/core/module.ts'
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { CartService } from '#node/shop/carts/carts.ts'
 import type { QuoteService } from '#node/shop/quotes/quotes.ts'
+import { chunks } from '#util/batches.ts'
 import { Emitter } from '#util/emitter.ts'
-import { SoukError, rethrowAfterSideEffect, notFound, requireFound, rethrowUnexpected } from '#util/errors.ts'
+import { SoukError, ignoreExpected, rethrowAfterSideEffect, notFound, requireFound } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId, VariantId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
+import type { CounterName } from '#util/metrics.ts'
+import type { ByName } from '#util/objects.ts'
 import { trackValue } from '#util/read-set.ts'
 import { findRelease } from '#util/release-date.ts'
 import { inReviewProblem } from './changes/apply-change.ts'
@@ -69,6 +72,15 @@ import { needsConsentToCancel } from './shipments/fulfillment.ts'
  */
 const notifiedOrdersMax = 10_000
 
+/** The counters of the steps that an order takes. */
+const counters: ByName<CounterName> = {
+  placed: 'orders_placed_total',
+  refused: 'orders_refused_total',
+  cancelled: 'orders_cancelled_total',
+  paid: 'orders_paid_total',
+  refunded: 'orders_refunded_total',
+}
+
 /**
  * Places, reads and changes orders. If placing fails, only `outcome-unknown` means that an order may still
  * result.
@@ -127,10 +139,10 @@ export class OrderService {
   }
 
   #onApplied(batch: readonly AppliedEntry[]): void {
-    const { stores, userEvents } = this.#context
+    const { metrics, stores, userEvents } = this.#context
     for (const change of collectEffects(batch, orderChanged)) {
       const { id, user, revision, steps } = change
-      for (const status of steps) this.#count(status)
+      for (const step of steps) if (counters[step]) metrics.add(counters[step])
       this.#checkQuote(change)
       if (!userEvents.hasListener(user) && this.#outbox.getIntents(id) === null) {
         this.#markNotified(id, revision)
@@ -151,15 +163,6 @@ export class OrderService {
   #checkQuote({ user, reason }: Pick<OrderRecord, 'user' | 'reason'>): void {
     if (reason === 'total-changed' || reason === 'not-shippable' || reason === 'discount-invalid')
       this.#quotes.noteRefusal(user)
-  }
-
-  #count(status: string): void {
-    const { metrics } = this.#context
-    if (status === 'placed') metrics.add('orders_placed_total')
-    else if (status === 'refused') metrics.add('orders_refused_total')
-    else if (status === 'cancelled') metrics.add('orders_cancelled_total')
-    else if (status === 'paid') metrics.add('orders_paid_total')
-    else if (status === 'refunded') metrics.add('orders_refunded_total')
   }
 
   /** Notifies listeners once per revision of an order. */
@@ -323,9 +326,8 @@ export class OrderService {
    * allowed
    */
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
-    const { log } = this.#context
     const body = { order: id, ...change }
-    return await this.#addContact(await log.propose(transitionOrder, command, body))
+    return await this.#addContact(await this.#context.log.propose(transitionOrder, command, body))
   }
 
   /**
@@ -336,8 +338,7 @@ export class OrderService {
   async pack(orders: readonly OrderRecord[]): Promise<OrderRecord[]> {
     const unmarked = orders.filter(({ packedAt }) => packedAt === undefined)
     const changed = new Set<OrderRecord>()
-    for (let at = 0; at < unmarked.length; at += packedOrdersMax) {
-      const batch = unmarked.slice(at, at + packedOrdersMax)
+    for (const batch of chunks(unmarked, packedOrdersMax)) {
       const revisions = await this.#context.log.submit(packOrders, { orders: batch.map(({ id }) => id) })
       for (const [index, order] of batch.entries())
         if (revisions[index] !== getRevision(order)) changed.add(order)
@@ -417,11 +418,6 @@ export class OrderService {
    * without it.
    */
   async #addContact(after: OrderRecord): Promise<OrderRecord> {
-    try {
-      return withContact(after, (await this.#reads.getCommitted(after.id)) ?? {})
-    } catch (error) {
-      rethrowUnexpected(error)
-      return after
-    }
+    return withContact(after, (await this.#reads.getCommitted(after.id).catch(ignoreExpected)) ?? {})
   }
 }

@@ -1,67 +1,14 @@
 /** The requests that place, read and list orders, and their results. */
 
 import { z } from 'zod'
-import type { OrderDetails } from '#crdt/order-details.ts'
-import type { CardPayment } from '#crdt/types.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
-import type { Offer } from '#node/shop/quotes/offer.ts'
 import { boundedText, optionalTrue, positiveInt, userIdSchema } from '#util/id-schemas.ts'
-import type { VariantId } from '#util/ids.ts'
+import type { RoutedOrderRequest } from './messages.ts'
 import { orderPaymentSchema, orderStatusSchema, type OrderRecord } from './order.ts'
-import type { PaymentMethod } from './payment-methods.ts'
 
 /** A checkout request. `key` is its idempotency key. */
-export type OrderRequest = OrderDetails & {
-  key: string
-  /** The `hash` of the cart or quote that the shopper agreed to, or `*` for any cart and total. */
-  hash: string
-  /** The name of a shipping option. Without it, the first applies. */
-  shippingMethod?: string | undefined
-  /** From `normalizeCode`. */
-  discountCode?: string | undefined
-  paymentMethod?: PaymentMethod | undefined
-  /**
-   * The variant of each gift that the shopper saw. An order that would lack one is refused as `cart-changed`.
-   * It is not part of the request's hash. Set it only from feature level 4 on.
-   */
-  gifts?: VariantId[] | undefined
-  /**
-   * One to five gift cards. Their amounts are not part of the request's hash, because a retry finds other
-   * balances. Set it only from feature level 4 on.
-   */
-  giftCards?: CardPayment[] | undefined
-  /**
-   * Used if `paymentMethod` is absent. It is not part of the request's hash, so a retry still matches after
-   * the shop's default has changed.
-   */
-  defaultPaymentMethod?: PaymentMethod | undefined
-  /**
-   * Identifies the shopper's network, for the limits on unpaid orders (see `OrderTerms`). It is not part of
-   * the request's hash, so a retry may come from another network.
-   */
-  client?: string | undefined
-  /**
-   * The language of the checkout, unless it is the shop's own. It is not part of the request's hash, so a
-   * retry in another language returns the first order.
-   */
-  locale?: string | undefined
-  /**
-   * The code of the order's currency, unless it is the shop's own. Like `locale`, it is not part of the
-   * request's hash. The cart's `hash` covers the currency.
-   */
-  currency?: string | undefined
-  /**
-   * What extensions add to the quote, such as shipping methods. An API client can't set it, and it may differ
-   * in a retry.
-   */
-  offer?: Offer | undefined
-  /**
-   * The hash (`hashContents`) of the cart lines that extensions have checked. If the cart has other lines by
-   * now, the order is refused as `cart-changed`.
-   */
-  checkedLines?: string | undefined
-}
+export type OrderRequest = Omit<RoutedOrderRequest, 'availabilityIndex' | 'isStockConfirmed'>
 
 /**
  * The result of a checkout. The order is `pending` if it did not commit within `--order-wait`. A refusal is a

@@ -2,8 +2,9 @@
 
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
-import { failed, succeeded } from '#node/core/module.ts'
+import { succeeded } from '#node/core/module.ts'
 import { bySystem } from '#node/shop/orders/changes/entries.ts'
+import { noSuchOrder } from '#node/shop/orders/changes/outcome.ts'
 import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
@@ -132,7 +133,7 @@ export function applySession(
   position: EntryPosition,
 ): ApplyOutcome<boolean> {
   const before = tables.orders.get(id)
-  if (before === null || before.number === null) return failed('not-found', 'no such order')
+  if (before === null || before.number === null) return noSuchOrder
   const nowMs = tables.clusterTimeMs()
   const stored = tables.payments.get(id)
   const record = mergeSession(stored, session, nowMs)

@@ -3,9 +3,8 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
-import { failed } from '#node/core/module.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
-import { reject, toOutcome } from '#node/shop/orders/changes/outcome.ts'
+import { noSuchOrder, reject, toOutcome } from '#node/shop/orders/changes/outcome.ts'
 import { findReissueProblem, reissueInvoice } from '#node/shop/orders/changes/reissue.ts'
 import { update } from '#node/shop/orders/changes/related-orders.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
@@ -56,7 +55,7 @@ export const chooseMethod = command('payment.choose-method', {
   body: z.object({ order: orderIdSchema, paymentMethod: otherMethodSchema }),
   apply(tables: PaymentRows, { order: id, paymentMethod }, position) {
     const before = tables.orders.get(id)
-    if (before === null) return failed('not-found', 'no such order')
+    if (before === null) return noSuchOrder
     if (before.paymentMethod === paymentMethod) return toOutcome(before, null)
     const isOpen = maySwitchTo(before, paymentMethod) && !tables.deadlines.hasPassed(id, tables.calendarMs())
     const problem = isOpen ? findReissueProblem(tables, before) : choiceProblem

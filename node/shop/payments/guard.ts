@@ -169,6 +169,23 @@ export type GatewayEnvironment = {
   readonly resolveCurrency?: (code: string) => Currency
 }
 
+/** Returns what a gateway can do. A gateway that could not be created can do nothing. */
+function readTraits(gateway: Partial<PaymentGateway>) {
+  return {
+    isLive: gateway.isLive === true,
+    listsAllChanges: gateway.listsAllChanges === true,
+    listsAllPayments: gateway.listsAllPayments === true,
+    acceptsWebhooks: gateway.readWebhook !== undefined && gateway.acceptsWebhooks !== false,
+    verifiesWebhooksLocally: gateway.verifiesWebhooksLocally === true,
+    canVerify: gateway.verify !== undefined,
+    canExpire: gateway.expireSession !== undefined,
+    needsCapture: gateway.captureSession !== undefined,
+    listsDisputes: gateway.listDisputes !== undefined,
+    listsNotices: gateway.listNotices !== undefined,
+    listsChanges: gateway.listChanges !== undefined,
+  }
+}
+
 /**
  * A gateway with one set of secrets. Each call ends in bounded time, with a valid result or a `gatewayError`.
  * An optional method that the gateway lacks has a default.
@@ -178,19 +195,7 @@ export class GuardedGateway {
   readonly currency: Currency
   /** Why the gateway could not be created. Every call then fails with it. */
   readonly creationError: SoukError | null = null
-  readonly traits = {
-    isLive: false,
-    listsAllChanges: false,
-    listsAllPayments: false,
-    acceptsWebhooks: false,
-    verifiesWebhooksLocally: false,
-    canVerify: false,
-    canExpire: false,
-    needsCapture: false,
-    listsDisputes: false,
-    listsNotices: false,
-    listsChanges: false,
-  }
+  readonly traits = readTraits({})
   readonly #clock: Clock
   readonly #gateway: PaymentGateway | null = null
   readonly #schemas: ReturnType<typeof createSchemas>
@@ -209,19 +214,7 @@ export class GuardedGateway {
       const lacking = required.find((name) => typeof gateway[name] !== 'function')
       if (lacking !== undefined || typeof gateway.isLive !== 'boolean')
         throw gatewayError('defect', `the gateway has no ${lacking ?? 'isLive'}`)
-      this.traits = {
-        isLive: gateway.isLive,
-        listsAllChanges: gateway.listsAllChanges === true,
-        listsAllPayments: gateway.listsAllPayments === true,
-        acceptsWebhooks: gateway.readWebhook !== undefined && gateway.acceptsWebhooks !== false,
-        verifiesWebhooksLocally: gateway.verifiesWebhooksLocally === true,
-        canVerify: gateway.verify !== undefined,
-        canExpire: gateway.expireSession !== undefined,
-        needsCapture: gateway.captureSession !== undefined,
-        listsDisputes: gateway.listDisputes !== undefined,
-        listsNotices: gateway.listNotices !== undefined,
-        listsChanges: gateway.listChanges !== undefined,
-      }
+      this.traits = readTraits(gateway)
       this.#gateway = gateway
     } catch (error) {
       this.creationError = this.#toError(error)

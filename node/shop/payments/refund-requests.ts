@@ -8,7 +8,7 @@ import { applyTransition } from '#node/shop/orders/changes/apply-change.ts'
 import { withCards } from '#node/shop/orders/changes/card-refunds.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
 import type { TransitionBody } from '#node/shop/orders/changes/order-change.ts'
-import { reject, checkRevision, toOutcome } from '#node/shop/orders/changes/outcome.ts'
+import { noSuchOrder, reject, checkRevision, toOutcome } from '#node/shop/orders/changes/outcome.ts'
 import { appendEntry, returnToCards } from '#node/shop/orders/changes/related-orders.ts'
 import { listEventsOf, type EventOf } from '#node/shop/orders/ledger/events.ts'
 import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
@@ -77,7 +77,7 @@ export function applyRefundWithdrawal(
   position: EntryPosition,
 ): ApplyOutcome<boolean> {
   const before = tables.orders.get(id)
-  if (before === null) return failed('not-found', 'no such order')
+  if (before === null) return noSuchOrder
   const record = tables.payments.get(id)
   const isWithdrawn = (refund: Refund): boolean =>
     canWithdraw(refund, before, removed.includes(findSession(record, refund.payment)!.gateway))
@@ -172,7 +172,7 @@ export function applyRefundRequest(
 ): ApplyOutcome<OrderRecord> {
   const { order: id, reference, revision, restock } = body
   const order = tables.orders.get(id)
-  if (order === null) return failed('not-found', 'no such order')
+  if (order === null) return noSuchOrder
   const { status } = order
   const currency = tables.currency.resolve(order.currency)
   const record = tables.payments.get(id)

@@ -60,16 +60,15 @@ export class RefundService {
     } = change
     // Read the order linearizably. A stale read could miss its payment at a gateway, and the refund would
     // then be recorded without any money being sent.
+    const recordOnly = () => this.#orders.change(id, change, command)
     const state = await log.query(orderStateQuery, { order: id })
-    if (state === null) return await this.#orders.change(id, change, command)
+    if (state === null) return await recordOnly()
     const current = state.order
     const has = (...kinds: EventKind[]): boolean =>
       listEventsOf(current, ...kinds).some((event) => event.reference === reference)
-    if (change.isStoreCredit || has('refunded', 'charged-back'))
-      return await this.#orders.change(id, change, command)
+    if (change.isStoreCredit || has('refunded', 'charged-back')) return await recordOnly()
     if (!state.record.sessions.some(({ status }) => status === 'paid')) {
-      if (isManual || !(await this.#isPaidWithMoney(current)))
-        return await this.#orders.change(id, change, command)
+      if (isManual || !(await this.#isPaidWithMoney(current))) return await recordOnly()
       const problem = withValues(
         'order {number} paid for this one; credit or cancel the items here and refund that order, or record a manual refund',
         { number: String(current.exchangeFor?.number) },
@@ -82,7 +81,7 @@ export class RefundService {
       const problem = 'a refund that was made at the provider is recorded automatically'
       throw new SoukError('conflict', problem, toErrorData({ problem, path: 'reference' }, current.status))
     }
-    if (isManual && !has('refund-requested')) return await this.#orders.change(id, change, command)
+    if (isManual && !has('refund-requested')) return await recordOnly()
     const body = { ...fields, order: id, reference }
     const after = await log.propose(requestRefund, command, body)
     return withContact(after, (await this.#orders.get(id).catch(ignoreExpected))?.order ?? {})

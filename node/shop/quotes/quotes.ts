@@ -12,7 +12,6 @@ import {
 } from '#node/shop/discounts/discount.ts'
 import type { DiscountService } from '#node/shop/discounts/discounts.ts'
 import { createScope, type FilterCache } from '#node/shop/discounts/scope.ts'
-import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import { hourMs } from '#util/durations.ts'
@@ -79,7 +78,8 @@ export class QuoteService {
   readonly #context: Core<BestQuoteRows & StockRows>
   readonly #settings: SettingsService
   readonly #discounts: DiscountService
-  readonly #checkoutSettings = trackReads({
+  /** Returns the local checkout settings, which normally lag by under a second. */
+  readonly settings = trackReads({
     version: () => this.#context.shop.settings.newestIndex(),
     read: () => this.#context.shop.pricing.settings(),
     fingerprint: ({ revision }) => revision,
@@ -122,14 +122,9 @@ export class QuoteService {
     this.#isPayable = isPayable
   }
 
-  /** Returns the local checkout settings, which normally lag by under a second. */
-  settings(): SettingValue<CheckoutSettings> {
-    return this.#checkoutSettings()
-  }
-
   /** Returns the settings with the imported tax rates. */
   taxRules(): TaxRules {
-    this.#checkoutSettings()
+    this.settings()
     return this.#context.shop.pricing.rules()
   }
 

@@ -2,7 +2,7 @@ import { settingsKind } from '#node/shop/records/commands.ts'
 import type { RecordRows, RecordsTable } from '#node/shop/records/records-table.ts'
 import type { LogIndex } from '#util/ids.ts'
 
-type SettingRow = { readonly name: string; readonly revision: LogIndex; readonly json: string }
+type SettingRow = { readonly revision: LogIndex; readonly json: string }
 
 /** The `shop.db` tables available to the settings module. */
 export type SettingRows = RecordRows & { readonly settings: SettingsTable }
@@ -19,12 +19,11 @@ export class SettingsTable {
   }
 
   get(name: string): SettingRow | null {
-    const row = this.#records.get(settingsKind, name)
-    return row && { name, revision: row.revision, json: row.json }
+    return this.#records.get(settingsKind, name)
   }
 
-  put({ name, revision, json }: SettingRow): void {
-    this.#records.set({ kind: settingsKind, id: name, json }, revision)
+  put(name: string, value: unknown, revision: LogIndex): void {
+    this.#records.set({ kind: settingsKind, id: name, json: JSON.stringify(value) }, revision)
   }
 
   newestIndex(): LogIndex {

@@ -24,5 +24,5 @@ export function suspendKeys({ records, settings }: SettingRows): void {
   // Store nothing if the shop has no records at all, because the revision 0 stands for a missing setting.
   if (revision === 0) return
   const value = schema.safeParse(tryParseJson(json)).data ?? initial
-  settings.put({ name, revision, json: JSON.stringify({ ...value, suspendedKeys }) })
+  settings.put(name, { ...value, suspendedKeys }, revision)
 }

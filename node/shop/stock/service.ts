@@ -6,6 +6,7 @@ import { changeTimeoutMs, type CatalogService } from '#node/shop/catalog/catalog
 import { omitRemovedDelivery } from '#node/shop/catalog/merge.ts'
 import type { CatalogChangeResult } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { chunks } from '#util/batches.ts'
 import { dayMs } from '#util/durations.ts'
 import { conflict } from '#util/errors.ts'
 import { boundedText, positiveInt, variantIdSchema } from '#util/id-schemas.ts'
@@ -78,19 +79,30 @@ function omitUnsupported(product: ImportedProduct): ImportedProduct {
 export class StockService {
   readonly #context: Core<StockRows>
   readonly #catalog: CatalogService
-  readonly #isSoldOut = this.#trackAvailability((variant: VariantId) =>
+  /**
+   * Returns whether a variant is sold out. It reads the local replica, which normally lags by under a second.
+   */
+  readonly isSoldOut = this.#trackAvailability((variant: VariantId) =>
     this.#context.shop.availability.isSoldOut(variant),
   )
-  readonly #isBackordered = this.#trackAvailability(
+  /** Returns whether a variant sells although none are in stock. It reads the local replica. */
+  readonly isBackordered = this.#trackAvailability(
     (variant: VariantId) => this.#context.shop.availability.getBackorderThreshold(variant) === 0,
   )
-  readonly #isLow = this.#trackAvailability((variant: VariantId) =>
+  /**
+   * Returns whether a variant has one to five units left, and can't be oversold. It reads the local replica.
+   */
+  readonly isLow = this.#trackAvailability((variant: VariantId) =>
     this.#context.shop.availability.isLow(variant),
   )
   readonly #outOfStockJson = this.#trackAvailability((variantsJson: string) =>
     this.#context.shop.availability.findOutOfStock(variantsJson),
   )
-  readonly #wasAnySoldOut = trackValue(() => this.#context.shop.availability.newestIndex() > 0)
+  /**
+   * Returns whether any variant was ever sold out, low in stock, or allowed to be oversold. If not, no
+   * variant is sold out or on backorder.
+   */
+  readonly wasAnySoldOut = trackValue(() => this.#context.shop.availability.newestIndex() > 0)
 
   constructor(context: Core<StockRows>, catalog: CatalogService) {
     this.#catalog = catalog
@@ -112,28 +124,9 @@ export class StockService {
     return trackReads({ version: () => this.#context.shop.availability.version, read })
   }
 
-  /**
-   * Returns whether a variant is sold out. It reads the local replica, which normally lags by under a second.
-   */
-  isSoldOut(variant: VariantId): boolean {
-    return this.#isSoldOut(variant)
-  }
-
-  /** Returns whether a variant sells although none are in stock. It reads the local replica. */
-  isBackordered(variant: VariantId): boolean {
-    return this.#isBackordered(variant)
-  }
-
   /** Like `isSoldOut` and `isBackordered`, for many variants in one read that fills no cache. */
   findOutOfStock(variants: readonly VariantId[]): OutOfStock {
     return new Map(JSON.parse(this.#outOfStockJson(JSON.stringify(variants))) as OutOfStock)
-  }
-
-  /**
-   * Returns whether a variant has one to five units left, and can't be oversold. It reads the local replica.
-   */
-  isLow(variant: VariantId): boolean {
-    return this.#isLow(variant)
   }
 
   /**
@@ -151,23 +144,13 @@ export class StockService {
   readonly todayMs = trackValue(() => Math.floor(this.#context.clusterTime.calendarMs() / dayMs) * dayMs)
 
   /**
-   * Returns whether any variant was ever sold out, low in stock, or allowed to be oversold. If not, no
-   * variant is sold out or on backorder.
-   */
-  wasAnySoldOut(): boolean {
-    return this.#wasAnySoldOut()
-  }
-
-  /**
    * Returns the stock of the variants, in the same order. It makes one linearizable read per 2,048 variants.
    * @throws `no-primary`
    */
   async getLevels(variants: readonly VariantId[], options?: QueryOptions): Promise<VariantStock[]> {
     const levels: VariantStock[] = []
-    for (let at = 0; at < variants.length; at += variantsMax) {
-      const request = { variants: variants.slice(at, at + variantsMax) }
-      levels.push(...(await this.#context.log.query(levelsQuery, request, options)))
-    }
+    for (const some of chunks(variants, variantsMax))
+      levels.push(...(await this.#context.log.query(levelsQuery, { variants: some }, options)))
     return levels
   }
 
@@ -179,9 +162,10 @@ export class StockService {
   async listEdits(variants: readonly VariantId[]): Promise<Map<VariantId, StockEdit[]>> {
     const { log } = this.#context
     const edits = new Map<VariantId, StockEdit[]>()
-    for (let at = 0; at < variants.length && log.supports({ level: 4 }); at += variantsMax) {
-      const lists = await log.query(editsQuery, { variants: variants.slice(at, at + variantsMax) })
-      for (const [index, list] of lists.entries()) edits.set(variants[at + index]!, list)
+    if (!log.supports(editsQuery)) return edits
+    for (const some of chunks(variants, variantsMax)) {
+      const lists = await log.query(editsQuery, { variants: some })
+      for (const [index, list] of lists.entries()) edits.set(some[index]!, list)
     }
     return edits
   }

@@ -22,16 +22,7 @@ export const webhooksModule = defineModule({
     webhook_events_given_up_total: 'Events that a webhook rejected for three days.',
   },
   create: (core, { records, feed }, ports: WebhookPorts & PatiencePort) => {
-    const { post, checkUrl, serializeEvent, alertAfterMs } = ports
-    const webhooks = new WebhookService({
-      ...core,
-      records,
-      feed,
-      post,
-      checkUrl,
-      serializeEvent,
-      alertAfterMs,
-    })
+    const webhooks = new WebhookService({ ...ports, ...core, records, feed })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = webhooks.counts()
       gauge('webhook_events_waiting', 'Events that await delivery, on the primary.', waiting)

@@ -5,9 +5,10 @@ import { Dispatcher, tickIntervalMs } from '#node/shop/events/delivery/dispatche
 import type { PatiencePort } from '#node/shop/events/delivery/failing.ts'
 import { collectReports, mergeDeliveries, timeAttempt } from '#node/shop/events/delivery/history.ts'
 import { SoukError, notFound, conflict } from '#util/errors.ts'
+import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { ascending } from '#util/lists.ts'
-import { atField, withValues } from '#util/message.ts'
+import { withValues } from '#util/message.ts'
 import { every } from '#util/timing.ts'
 import { WebhookChannel, type WebhookContext } from './channel.ts'
 import { webhookReportRpc } from './messages.ts'
@@ -37,7 +38,7 @@ export class WebhookService {
     this.#context = context
     const disable = async (name: string, why: string): Promise<void> => {
       const disabled = { at: formatInstant(context.clusterTime.calendarMs()), why }
-      await this.#update(name, (webhook) => (webhook === null ? null : { ...webhook, disabled }))
+      await this.#update(name, (webhook) => webhook && { ...webhook, disabled })
     }
     this.#channel = new WebhookChannel({ ...context, disable })
     this.#dispatcher = new Dispatcher(context, this.#channel)
@@ -89,8 +90,7 @@ export class WebhookService {
     // Check the URL, unless the webhook is being saved as disabled with an unchanged URL. Disabling must work
     // even if that URL is no longer allowed.
     const message = isOn || this.#get(name)?.url !== url ? await this.#context.checkUrl(url) : null
-    if (message !== null)
-      throw new SoukError('invalid-request', atField('url', message), { errors: [{ path: 'url', message }] })
+    if (message !== null) throw invalidField('url', message)
     const fresh = { secret: generateSecret(random), endsAtMs: null, ...omitUndefined({ idempotencyKey }) }
     const after = await this.#resolveCursor('latest')
     let shown: string | null = null

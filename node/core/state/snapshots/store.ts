@@ -1,5 +1,5 @@
 import type { ShopDatabase } from '#node/core/state/shop.ts'
-import type { CancelTimer } from '#util/clock.ts'
+import { logFailure, type CancelTimer } from '#util/clock.ts'
 import type { Environment } from '#util/environment.ts'
 import { SoukError, notFound } from '#util/errors.ts'
 import type { CatalogVersion, LogIndex, MemberId } from '#util/ids.ts'
@@ -212,12 +212,15 @@ export class SnapshotStore {
 
   #discardUnread(snapshot: StoredSnapshot): void {
     if (snapshot.readers > 0 || snapshot.source === null || !this.#snapshots.delete(snapshot)) return
-    snapshot.source.close().catch((error: unknown) => {
-      this.#options.logger.warn(
-        { reason: String(error) },
-        'the file of a snapshot could not be removed; the next start removes it',
+    snapshot.source
+      .close()
+      .catch(
+        logFailure(
+          this.#options.logger,
+          'warn',
+          'the file of a snapshot could not be removed; the next start removes it',
+        ),
       )
-    })
   }
 
   #scheduleExpiry({ id, snapshot, readAtMs, hasReadAll }: Reader): CancelTimer {

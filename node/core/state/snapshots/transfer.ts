@@ -7,7 +7,7 @@ import type { RpcRouter } from '#node/core/network/rpc.ts'
 import { snapshotInstallRpc, snapshotOpenRpc, snapshotReadRpc } from '#node/core/state/messages.ts'
 import type { ShopDatabase } from '#node/core/state/shop.ts'
 import type { Environment } from '#util/environment.ts'
-import { SoukError, isSoukError, conflict, forbidden } from '#util/errors.ts'
+import { SoukError, hasErrorCode, isSoukError, conflict, forbidden } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import { pause, overloaded } from '#util/timing.ts'
 import type { SnapshotKind } from './copy.ts'
@@ -120,7 +120,7 @@ export class SnapshotTransfer {
     } catch (error) {
       // Discard a snapshot that the member rejected. After any other error it stays open: the download may
       // continue.
-      if (isSoukError(error) && error.code === 'conflict') this.snapshotStore.reject(id)
+      if (hasErrorCode(error, 'conflict')) this.snapshotStore.reject(id)
       throw error
     }
     this.snapshotStore.close(id)
@@ -146,8 +146,7 @@ export class SnapshotTransfer {
       } catch (error) {
         const nowMs = clock.monotonicMs()
         // Count 90% of the timeout as a timeout, because a timer may fire slightly early.
-        const timedOut =
-          isSoukError(error) && error.code === 'outcome-unknown' && nowMs - sentAtMs > timeoutMs * 0.9
+        const timedOut = hasErrorCode(error, 'outcome-unknown') && nowMs - sentAtMs > timeoutMs * 0.9
         if (!timedOut || !failureDetector.alive(member) || clock.isStopped || nowMs >= untilMs) throw error
       }
     }
@@ -258,7 +257,7 @@ export class SnapshotTransfer {
         const { bytes } = await rpc.request(from, snapshotReadRpc, request, chunkOptions)
         return Buffer.from(bytes, 'base64')
       } catch (error) {
-        const isGone = members.isRemoved(from) || (isSoukError(error) && error.code === 'not-found')
+        const isGone = members.isRemoved(from) || hasErrorCode(error, 'not-found')
         // Give up sooner on a download that a newer snapshot has superseded. Compare the snapshot ids,
         // because this chunk may instead belong to a concurrent backup download, which is never superseded.
         const isSuperseded = this.#receiving?.snapshot === first.snapshot && this.#receiving.isSuperseded

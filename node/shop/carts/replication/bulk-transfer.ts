@@ -13,7 +13,7 @@ import {
 } from '#node/shop/carts/messages.ts'
 import { deletesPerCommitMax, pace, prefetch, queryInSlices } from '#node/shop/carts/scans.ts'
 import type { CartStore } from '#node/shop/carts/store.ts'
-import { batches } from '#util/batches.ts'
+import { batches, chunks } from '#util/batches.ts'
 import { minuteMs } from '#util/durations.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
@@ -39,14 +39,12 @@ const usersPerStep = 20
  * a different page of the file, which may have to be read from disk.
  */
 const cartsPerQueryMax = 10
-const deleteLimits = { countMax: deletesPerCommitMax, sizeBytesMax: Infinity }
 const rowLimits = { countMax: cartsPerCopyMax, sizeBytesMax: 1024 * 1024 }
-const probeLimits = { countMax: cartsPerMessageMax, sizeBytesMax: Infinity }
 /**
  * Limits a batch of full cart states that a member has to merge. The batch is small, because both sides have
  * to load the documents.
  */
-const mergeLimits = { countMax: 25, sizeBytesMax: Infinity }
+const cartsPerMergeMax = 25
 const sendOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 /**
  * The longest that a hand-off waits for the cluster to get its second voter. That may never happen, for
@@ -267,7 +265,7 @@ export class BulkTransfer {
       : deliveries.filter(({ cart }) => !cart.set().includes(selfId))
     const drop = ({ cart, holders, acks }: Delivery): Promise<void> =>
       this.#replicator.dropIfHandedOff(cart, cart.set(), [...holders, ...acks])
-    for (const batch of batches(leaving, deleteLimits, () => 0)) {
+    for (const batch of chunks(leaving, deletesPerCommitMax)) {
       await prefetch(
         this.#context,
         batch.map(({ cart }) => cart.user),
@@ -372,9 +370,9 @@ export class BulkTransfer {
       differing.push(...rest.differing)
       if (rest.receipt !== undefined) receipts.push(rest.receipt)
     }
-    for (const probed of batches(differing, probeLimits, () => 0)) {
+    for (const probed of chunks(differing, cartsPerMessageMax)) {
       const lacking = await this.#push(member, probed, (user) => replicator.createProbe(user))
-      for (const batch of batches(lacking, mergeLimits, () => 0))
+      for (const batch of chunks(lacking, cartsPerMergeMax))
         await this.#push(member, batch, (user) => replicator.createItem(user, null))
     }
     return receipts

@@ -6,6 +6,7 @@ import { isOverdueGuest } from '#node/shop/carts/guest-expiry.ts'
 import { cartPullRpc, cartPushRpc, type CartAck, type CartTransfer } from '#node/shop/carts/messages.ts'
 import { prefetch } from '#node/shop/carts/scans.ts'
 import type { CartStore, Change } from '#node/shop/carts/store.ts'
+import { logFailure } from '#util/clock.ts'
 import { Semaphore } from '#util/concurrency.ts'
 import { Emitter } from '#util/emitter.ts'
 import { SoukError, forbidden, rethrowUnexpected } from '#util/errors.ts'
@@ -50,7 +51,7 @@ export class CartReplicator {
    */
   createProbe(user: UserId): CartTransfer | null {
     const cart = this.#store.get(user)
-    return cart === null ? null : this.#toItem(user, cart.hash, null, null)
+    return cart && this.#toItem(user, cart.hash, null, null)
   }
 
   /**
@@ -60,7 +61,7 @@ export class CartReplicator {
   createItem(user: UserId, change: Change | null): CartTransfer | null {
     if (change?.delta) return this.#toItem(user, change.after, change.delta, change.before || null)
     const stored = this.#store.readFullState(user)
-    return stored === null ? null : this.#toItem(user, stored.hash, stored.bytes, null)
+    return stored && this.#toItem(user, stored.hash, stored.bytes, null)
   }
 
   #toItem(user: UserId, hash: string, bytes: Uint8Array | null, before: string | null): CartTransfer {
@@ -270,9 +271,7 @@ export class CartReplicator {
     // before the caller starts to. Don't wait for the disk: after a restart, this node would learn the
     // assignment from its quorum read anyway.
     if (homes.isHome(user))
-      this.#adopt(user, assignment).catch((error: unknown) => {
-        logger.warn({ reason: String(error) }, 'failed to store a home assignment')
-      })
+      this.#adopt(user, assignment).catch(logFailure(logger, 'warn', 'failed to store a home assignment'))
     const stored = this.#store.readFullState(user)
     return {
       assignment: homes.assignment(user),

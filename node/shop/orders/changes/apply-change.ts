@@ -32,7 +32,7 @@ import { withCards } from './card-refunds.ts'
 import { billExchange, restoreCredited, planRestoring, voidsCredit } from './credit-voids.ts'
 import { createEntry } from './entries.ts'
 import type { Rejection, Plan, TransitionBody } from './order-change.ts'
-import { reject, checkRevision, toOutcome, type Changed } from './outcome.ts'
+import { noSuchOrder, reject, checkRevision, toOutcome, type Changed } from './outcome.ts'
 import { hasLostContact } from './pending-erasure.ts'
 import { reissueIfPaid, checkRepricing } from './reissue.ts'
 import { settle, prepareEntry } from './related-orders.ts'
@@ -238,8 +238,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   const before = tables.orders.get(id)
   if (user !== undefined && to !== 'cancelled') return failed('forbidden', 'a shopper may only cancel')
   if (before === null && user !== undefined) return cancelBeforePlacement(tables, id, user, position)
-  if (before === null || (user !== undefined && findAccess(tables, before, user) === null))
-    return failed('not-found', 'no such order')
+  if (before === null || (user !== undefined && findAccess(tables, before, user) === null)) return noSuchOrder
   const repeat = findRepeat(change, before)
   if (repeat !== null) return repeat
   if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)

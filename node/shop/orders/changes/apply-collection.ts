@@ -1,12 +1,11 @@
 import type { EntryPosition } from '#node/core/log/commands.ts'
-import { failed } from '#node/core/module.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { awaitsPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { createEntry } from './entries.ts'
 import type { TransitionBody } from './order-change.ts'
-import { checkRevision, reject, toOutcome, type Changed } from './outcome.ts'
+import { checkRevision, noSuchOrder, reject, toOutcome, type Changed } from './outcome.ts'
 import { storeChange } from './store-change.ts'
 
 /**
@@ -19,7 +18,7 @@ export function applyCollection(
   position: EntryPosition,
 ): Changed {
   const before = tables.orders.get(body.order)
-  if (before === null) return failed('not-found', 'no such order')
+  if (before === null) return noSuchOrder
   if (!awaitsPickup(before))
     return findLatest(before, 'collected', 'shipment-cancelled')?.kind === 'collected'
       ? toOutcome(before, null)

@@ -10,7 +10,8 @@ import {
   withInvoicedRevision,
 } from '#node/shop/orders/ledger/invoicing.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import type { OrderId } from '#util/ids.ts'
+import type { OrderBody } from './order-change.ts'
+import { noSuchOrder } from './outcome.ts'
 import { completeErasure, hasLostContact } from './pending-erasure.ts'
 
 /**
@@ -20,12 +21,11 @@ import { completeErasure, hasLostContact } from './pending-erasure.ts'
  */
 export function applyInvoice(
   tables: OrderRows,
-  id: OrderId,
-  shopName: string,
+  { order: id, shopName }: OrderBody & { readonly shopName: string },
   { index, atMs }: EntryPosition,
 ): ApplyOutcome<string[]> {
   const order = tables.orders.get(id)
-  if (order === null) return failed('not-found', 'no such order')
+  if (order === null) return noSuchOrder
   if (order.number === null) return failed('conflict', 'the order was never placed', { status: order.status })
   const seller = tables.pricing.settings().value.seller ?? {
     name: shopName,
@@ -56,7 +56,7 @@ export function applyInvoice(
  */
 export function applyHeldInvoice(
   tables: OrderRows,
-  id: OrderId,
+  { order: id }: OrderBody,
   { index, atMs }: EntryPosition,
 ): ApplyOutcome<boolean> {
   if (tables.calendar().isDoubted || !tables.invoices.release(id)) return succeeded(false)

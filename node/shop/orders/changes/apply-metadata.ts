@@ -4,7 +4,7 @@ import { getStaffMetadata, splitMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { hasTooManyKeys, mergeMetadata, tooManyKeys } from '#util/metadata.ts'
 import type { MetadataBody } from './order-change.ts'
-import { checkRevision } from './outcome.ts'
+import { checkRevision, noSuchOrder } from './outcome.ts'
 
 /** Merges staff's patch into an order's metadata. */
 export function applyMetadata(
@@ -12,7 +12,7 @@ export function applyMetadata(
   { order: id, revision, metadata: patch, personalKeys }: MetadataBody,
 ): ApplyOutcome<null> {
   const order = orders.get(id)
-  if (order === null) return failed('not-found', 'no such order')
+  if (order === null) return noSuchOrder
   const outdated = checkRevision(order, revision)
   if (outdated !== null) return outdated
   const merged = mergeMetadata(getStaffMetadata(order), patch) ?? {}

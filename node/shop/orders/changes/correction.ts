@@ -2,7 +2,6 @@
 
 import { isSameContact, pickAddress, type Contact } from '#crdt/order-details.ts'
 import type { EntryPosition } from '#node/core/log/commands.ts'
-import { failed } from '#node/core/module.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { changesMax, withEntry, tooManyChanges } from '#node/shop/orders/ledger/state-machine.ts'
@@ -14,7 +13,7 @@ import { normalizeEmail } from '#util/email.ts'
 import { nested, withValues } from '#util/message.ts'
 import { createEntry } from './entries.ts'
 import type { CorrectionBody, Rejection } from './order-change.ts'
-import { reject, toOutcome, checkRevision, type Changed } from './outcome.ts'
+import { noSuchOrder, reject, toOutcome, checkRevision, type Changed } from './outcome.ts'
 import { update } from './related-orders.ts'
 
 /**
@@ -103,7 +102,7 @@ export function applyCorrection(
 ): Changed {
   const { contact, revision, ignoreShippingRates = false } = correction
   const before = tables.orders.get(correction.order)
-  if (before === null) return failed('not-found', 'no such order')
+  if (before === null) return noSuchOrder
   const { status } = before
   if (before.contact !== undefined && isSameContact(before.contact, contact)) return toOutcome(before, null)
   const outdated = checkRevision(before, revision)

@@ -14,6 +14,7 @@ import { reportChange } from '#node/shop/orders/placing/insert.ts'
 import { nested, withValues } from '#util/message.ts'
 import { createEntry } from './entries.ts'
 import type { DeletionBody } from './order-change.ts'
+import { noSuchOrder } from './outcome.ts'
 import { appendEntry } from './related-orders.ts'
 
 /**
@@ -26,7 +27,7 @@ export function applyDeletion(
   position: EntryPosition,
 ): ApplyOutcome<null> {
   const before = tables.orders.get(id)
-  if (before === null) return failed('not-found', 'no such order')
+  if (before === null) return noSuchOrder
   const { status } = before
   const reason = tables.invoices.listHeads(id).length > 0 ? 'it has an invoice' : findReasonToKeep(before)
   if (reason !== null)
@@ -42,7 +43,7 @@ export function applyDeletion(
   const { publishedRevision: _revision, ...released } = withHold(before, 'restored', false)
   const deleted = { ...omitPersonalData(released), isDeleted: true } as const
   tables.orders.erasePersonalData(id)
-  tables.erasures.append({ index, guests: [], orders: [id] })
+  tables.erasures.append({ index, orders: [id] })
   if (status !== 'placed') {
     tables.orders.update(deleted, index, 'changed')
     return succeeded(null, reportChange(deleted))

@@ -16,7 +16,8 @@ import { reportChange } from '#node/shop/orders/placing/insert.ts'
 import { isReadyToComplete } from '#node/shop/orders/shipments/fulfillment.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { nested, withValues } from '#util/message.ts'
-import type { HoldBody } from './order-change.ts'
+import type { HoldBody, OrderBody } from './order-change.ts'
+import { noSuchOrder } from './outcome.ts'
 import { completeErasure } from './pending-erasure.ts'
 import { restartDeadline } from './reopening.ts'
 import { completeIfReady } from './store-change.ts'
@@ -55,7 +56,7 @@ export function applyHoldRelease(
   position: EntryPosition,
 ): ApplyOutcome<null> {
   const order = tables.orders.get(id)
-  if (order === null) return failed('not-found', 'no such order')
+  if (order === null) return noSuchOrder
   setHold(tables, order, hold, false, position.index)
   const released = tables.orders.read(id)
   if (isReadyToComplete(order) || !isReadyToComplete(released)) return succeeded(null)
@@ -90,12 +91,9 @@ export function applyPacking(
  * Confirms an order that is paid on delivery. The order then no longer expires, and no longer counts toward
  * its shopper's limits on unpaid orders.
  */
-export function applyConfirmation(
-  tables: OrderRows,
-  { order: id }: { readonly order: OrderId },
-): ApplyOutcome<null> {
+export function applyConfirmation(tables: OrderRows, { order: id }: OrderBody): ApplyOutcome<null> {
   const order = tables.orders.get(id)
-  if (order === null) return failed('not-found', 'no such order')
+  if (order === null) return noSuchOrder
   const { confirmBy, ...confirmed } = order
   if (!isOpenStatus(order.status))
     return failed(

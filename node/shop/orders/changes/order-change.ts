@@ -258,3 +258,8 @@ export const packingBody = z.object({ orders: z.array(orderIdSchema).max(packedO
 export const holdBody = transitionBody.pick({ order: true }).extend({ hold: releasableHoldSchema })
 /** The body of `order.release-hold`. */
 export type HoldBody = z.infer<typeof holdBody>
+
+/** The body of a command that only names an order. */
+export const orderBody = z.object({ order: orderIdSchema })
+/** The fields of `orderBody`. */
+export type OrderBody = z.infer<typeof orderBody>

@@ -27,3 +27,6 @@ export function checkRevision(order: OrderRecord, revision: number | undefined) 
   if (revision === undefined || revision === getRevision(order)) return null
   return failed('precondition-failed', 'the order has changed since', { status: order.status })
 }
+
+/** The outcome of a command for an order that does not exist. */
+export const noSuchOrder = failed('not-found', 'no such order')

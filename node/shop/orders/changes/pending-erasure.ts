@@ -36,6 +36,6 @@ export function completeErasure(tables: OrderRows, order: OrderRecord, index: Lo
   if (order.erasure === undefined || !isErasable(tables.orders.getHead(order.id)!)) return order
   tables.orders.erasePersonalData(order.id)
   tables.invoices.eraseBuyers(order.id)
-  tables.erasures.append({ index, guests: [], orders: [] })
+  tables.erasures.append({ index })
   return omitOfferedTexts(omitPersonalData(order))
 }

@@ -79,7 +79,7 @@ export function withPersonal(
   if (Object.keys(personal).length === 0 && !hasOffer(order)) return order
   // Record an erasure, which makes the voters compact their Raft log. This order's log entry contains
   // personal data of the erased user, and must not stay on disk.
-  tables.erasures.append({ index, guests: [], orders: [] })
+  tables.erasures.append({ index })
   return isClosed(order) ? order : { ...order, ...personal, erasure: 'pending' }
 }
 

@@ -27,7 +27,9 @@ import { currencySchema, priceAmountMax } from '#util/money.ts'
 
 /** The fields of an order's terms that the shopper chooses. */
 export const choiceFields = {
+  /** The name of a shipping option. Without it, the first applies. */
   shippingMethod: boundedText(shippingMethodLengthMax).optional(),
+  /** From `normalizeCode`. */
   discountCode: discountCodeSchema.optional(),
   paymentMethod: paymentMethodSchema.optional(),
 }

@@ -2,6 +2,7 @@ import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderStatus } from '#node/shop/orders/order.ts'
 import { createdAt, parseOrder, typeOf } from '#node/shop/orders/stored-order.ts'
+import { chunks } from '#util/batches.ts'
 import { hourLength, toHourSums } from './order-hours.ts'
 import { countOrders } from './order-pages.ts'
 import type { OrderSummary, SummaryQuery } from './summary-schemas.ts'
@@ -19,9 +20,8 @@ const ordersSql = 'SELECT json FROM orders WHERE log_index IN (SELECT value FROM
 function* splitHour(reader: Reader, whole: Hour, minute: string): Steps<Hour> {
   const rest = { hour: minute, placed: 0, refused: 0, total: 0 }
   const indexes = reader.numbers(indexesSql, minute, `${whole.hour}:60`)
-  for (let at = 0; at < indexes.length; at += ordersPerStep) {
-    const step = JSON.stringify(indexes.slice(at, at + ordersPerStep))
-    for (const json of reader.column<string>(ordersSql, step)) {
+  for (const step of chunks(indexes, ordersPerStep)) {
+    for (const json of reader.column<string>(ordersSql, JSON.stringify(step))) {
       const sums = toHourSums(parseOrder(json))
       for (const name of ['placed', 'refused', 'total'] as const) {
         rest[name] += sums[name]

@@ -7,7 +7,8 @@
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { effect, failed, succeeded } from '#node/core/module.ts'
-import type { Release } from '#node/shop/orders/changes/order-change.ts'
+import type { OrderBody, Release } from '#node/shop/orders/changes/order-change.ts'
+import { noSuchOrder } from '#node/shop/orders/changes/outcome.ts'
 import { completeErasure } from '#node/shop/orders/changes/pending-erasure.ts'
 import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
 import { publishEntry } from '#node/shop/orders/changes/store-change.ts'
@@ -62,12 +63,12 @@ function publishSince(tables: OrderRows, order: OrderRecord, revision: number): 
  */
 export function applyRelease(
   tables: OrderRows,
-  { order: id, ...release }: Release & { readonly order: OrderId },
+  { order: id, ...release }: Release & OrderBody,
   position: EntryPosition,
 ): ApplyOutcome<OrderRecord> {
   const { index, atMs } = position
   const before = tables.orders.get(id)
-  if (before === null) return failed('not-found', 'no such order')
+  if (before === null) return noSuchOrder
   const { publishedRevision = 0, withheldDocuments, ...rest } = withHold(before, 'restored', false)
   const isNew = listCardShares([before]).length > 0 && tables.orders.review.isNew(id)
   const due = isNew || release.issueDocuments ? (withheldDocuments ?? []) : []

@@ -3,6 +3,7 @@ import { query } from '#node/core/module.ts'
 import type { Release } from '#node/shop/orders/changes/order-change.ts'
 import { endReview, releaseOrder } from '#node/shop/orders/commands.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
+import { chunks } from '#util/batches.ts'
 import { emptySchema, orderIdSchema } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { reviewCountMax, reviewSchema, type Review } from './review-state.ts'
@@ -42,10 +43,8 @@ export function createReviewService({ log, shop }: OrderContext) {
    * @throws `not-found`, `conflict` for an invoice without a seller
    */
   async function releaseOrders(ids: readonly OrderId[], release: Release): Promise<void> {
-    for (let at = 0; at < ids.length; at += batchMax) {
-      const batch = ids.slice(at, at + batchMax)
+    for (const batch of chunks(ids, batchMax))
       await Promise.all(batch.map((order) => log.submit(releaseOrder, { order, ...release })))
-    }
   }
 
   return {

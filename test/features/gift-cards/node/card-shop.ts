@@ -32,7 +32,7 @@ export class CardShop extends SockShop {
     super(codes, { payOnlineWithinMinutes: 30, ...settings })
     const { shop } = this.voter
     const json = JSON.stringify({ isMultiPurpose: true })
-    shop.transaction(() => shop.settings.put({ name: 'gift-cards', revision: this.voter.index, json }))
+    shop.transaction(() => shop.settings.put('gift-cards', JSON.parse(json), this.voter.index))
     this.voter.change(replace('card', { isGiftCard: true, variants: [variant('card', 5_000)] }))
   }
 

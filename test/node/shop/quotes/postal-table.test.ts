@@ -30,7 +30,7 @@ test('a large table of tax rates by postal code reaches a non-voter', async () =
 test('the table of tax rates by postal code is not read again after another setting has changed', () => {
   const shop = createShop()
   const before = shop.pricing.rules()
-  shop.transaction((tables) => tables.settings.put({ name: 'other', revision: 2, json: '1' }))
+  shop.transaction((tables) => tables.settings.put('other', 1, 2))
   expect(shop.pricing.rules() === before).toBe(true)
   shop.transaction(({ pricing }) => pricing.putSettings({ ...settings, postalRates: null }, 3, ''))
   expect(shop.pricing.rules().postalRates).toBe('')

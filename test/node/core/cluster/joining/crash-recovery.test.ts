@@ -82,7 +82,7 @@ describe('switching a node from the catalog broadcast to the Raft log', () => {
 
   test('resets the revision of the settings that the node had fetched as a non-voter', () => {
     const { shop } = memoryStores()
-    shop.settings.put({ name: 'brand', revision: 20, json: '{}' })
+    shop.settings.put('brand', {}, 20)
     expect(shop.settings.newestIndex()).toBe(20)
     shop.startFromLog()
     expect(shop.settings.newestIndex()).toBe(0)

@@ -127,7 +127,11 @@ export async function readTranslations(progress: Progress, staff: Staff, file: T
     const [id = '', locale = progress.locale, exported = toFingerprint('')] = readCell(
       row.cell(idColumn),
     ).split('/')
-    const check = (text: Text | null): Message | null => {
+    const check = (): Message | null => {
+      if (translation === '') return null
+      if (locale !== progress.locale) return withValues('the row is for the language {locale}', { locale })
+      if (toFingerprint(translation) === exported) return null
+      const text = progress.find(id)
       if (text === null || text.state === 'unused') return originalChanged
       // The id of a built-in message is its key, so the id does not show that the message was reworded.
       if (source && !isOriginal(source, text.source))
@@ -143,14 +147,7 @@ export async function readTranslations(progress: Progress, staff: Staff, file: T
       if (reason === null) changes.set(text.id, change)
       return reason
     }
-    const checkAll = (): Message | null => {
-      if (translation === '') return null
-      if (locale !== progress.locale) return withValues('the row is for the language {locale}', { locale })
-      if (toFingerprint(translation) === exported) return null
-      const texts = id.includes(':') ? [] : progress.findAll(id)
-      return (texts.length > 0 ? texts : [progress.find(id)]).map(check).find(Boolean) ?? null
-    }
-    const reason = checkRow(file, row) ?? checkAll()
+    const reason = checkRow(file, row) ?? check()
     if (reason !== null) problems.push({ line: row.line, reason })
   }
   return { changes: [...changes.values()], problems, ignored: file.header.listIgnored() }

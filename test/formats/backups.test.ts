@@ -12,7 +12,7 @@ import { application } from '#server/modules.ts'
 import { extractShopDatabase } from '#test/fixtures/backups.ts'
 import { closing } from '#util/closing.ts'
 import { addChanges, exchange, openShopAt, readRecording, restoredAtMs } from './backups/exchanges.ts'
-import { refusedReleases, releases } from './releases.ts'
+import { compatibleRelease, refusedReleases, releases } from './releases.ts'
 
 const recordings = [
   ...releases.map(({ version }) => ({ version, file: `${version}.backup` })),
@@ -56,3 +56,18 @@ test.for(recordings)(
     expect(shop.cluster.violations).toEqual([])
   },
 )
+
+test('each CSV export begins with the columns of the previous release, in the same order', async () => {
+  const { path, exchanges } = readRecording(compatibleRelease.version)
+  const listColumns = (body: unknown): string[] => (Array.isArray(body) ? Object.keys(body[0] ?? {}) : [])
+  const exports = exchanges.filter(
+    ({ route, body }) => route.includes('/export') && listColumns(body).length > 0,
+  )
+  expect(exports.length).toBeGreaterThan(10)
+  await using shop = await openShopAt(restoredAtMs, readFileSync(path))
+  for (const recorded of exports) {
+    const columns = listColumns(recorded.body)
+    const { body } = await exchange(shop.fetch, recorded)
+    expect.soft(listColumns(body).slice(0, columns.length), recorded.route).toEqual(columns)
+  }
+})

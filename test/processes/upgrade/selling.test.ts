@@ -1,8 +1,8 @@
 // @module-tag slow
 
 /**
- * Tests a rolling upgrade from the previous release of a shop with promotions, a translation and open orders.
- * `upgrade.test.ts` tests the mechanism of an upgrade, under load.
+ * Tests a rolling upgrade from the previous release of a shop with promotions, translations, carts and open
+ * orders. `upgrade.test.ts` tests the mechanism of an upgrade, under load.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -74,18 +74,72 @@ async function setUp(cluster: TestCluster, product: object = mug): Promise<void>
   await waitForConvergence(cluster, nodes)
 }
 
-/** Orders three socks in French at the quoted total, and pays for them. */
-async function buy(cluster: TestCluster, node: string): Promise<Json> {
+/** Creates a guest with socks in the cart, and returns the headers of the guest's requests. */
+async function fillCart(cluster: TestCluster, node: string, quantity: number): Promise<object> {
   const { call } = connect(cluster, node)
   const shopper = {
     authorization: `Bearer ${(await call('POST guests', undefined, { authorization: '' }))['token']}`,
   }
-  await call('POST cart/items', { sku: 'SOCK', quantity: 3 }, shopper)
+  await call('POST cart/items', { sku: 'SOCK', quantity }, shopper)
+  return shopper
+}
+
+/** Orders a cart of socks in French at the quoted total. */
+async function checkOut(cluster: TestCluster, node: string, shopper: object): Promise<Json> {
+  const { call } = connect(cluster, node)
   const { hash } = await call('POST cart/quote', { contact: buyerContact }, shopper)
   const order = await call('POST orders?language=fr', { hash, contact: buyerContact }, shopper)
   expect(order['lines']).toMatchObject([{ title: 'Chaussette' }])
-  await call(`PATCH admin/orders/${order['id']}`, { status: 'paid', reference: 'bank' })
   return order
+}
+
+async function pay(cluster: TestCluster, node: string, { id }: Json): Promise<void> {
+  await connect(cluster, node).call(`PATCH admin/orders/${id}`, { status: 'paid', reference: 'bank' })
+}
+
+/** Orders three socks, and pays for them. */
+async function buy(cluster: TestCluster, node: string): Promise<Json> {
+  const order = await checkOut(cluster, node, await fillCart(cluster, node, 3))
+  await pay(cluster, node, order)
+  return order
+}
+
+/** Creates what has to outlast every change of release: a cart at each node, and an unpaid order. */
+async function beginWork(cluster: TestCluster) {
+  const shoppers = await Promise.all(nodes.map((node) => fillCart(cluster, node, 1)))
+  const buyer = await fillCart(cluster, 'n1', 3)
+  const unpaid = await checkOut(cluster, 'n1', buyer)
+  const { id, number, status, lines, total } = unpaid
+  let quantity = 1
+  return {
+    /** Changes the carts and a translation at `writer`, and asserts that every node shows all of it. */
+    async continueAt(writer: string): Promise<void> {
+      quantity += 1
+      const translation = `Tasse ${quantity}`
+      const { call } = connect(cluster, writer)
+      await call('PATCH admin/languages/fr/texts', { items: [{ source: 'Mug', translation }] })
+      for (const shopper of shoppers) await call('POST cart/items', { sku: 'SOCK', quantity: 1 }, shopper)
+      for (const reader of nodes) {
+        const read = (path: string, headers: object) =>
+          connect(cluster, reader).call(`GET ${path}`, undefined, headers)
+        for (const shopper of shoppers)
+          expect(await read('cart?language=fr', shopper)).toMatchObject({
+            items: [{ title: 'Chaussette', quantity }],
+          })
+        expect(await read(`orders/${id}`, buyer)).toMatchObject({ number, status, lines, total })
+        await expect.poll(() => read('products/mug?language=fr', buyer)).toMatchObject({ title: translation })
+      }
+    },
+    /** Orders the carts, and pays for the order. */
+    async finishAt(node: string): Promise<void> {
+      for (const shopper of shoppers)
+        expect(await checkOut(cluster, node, shopper)).toMatchObject({
+          status: 'placed',
+          lines: [{ quantity }],
+        })
+      await pay(cluster, node, unpaid)
+    },
+  }
 }
 
 /** Refunds one sock of an order and adds a mug. Returns the refund, and what the mug costs. */
@@ -131,7 +185,7 @@ async function expectPagesServed(cluster: TestCluster, node: string): Promise<vo
 }
 
 test(
-  'a shop sells at the same prices during a rolling upgrade and a rollback, and after the upgrade is finalized',
+  'a shop keeps its carts, orders and translations, and sells at the same prices, during a rolling upgrade and a rollback, and after the upgrade is finalized',
   needs(history),
   async () => {
     const old = installRelease(compatibleRelease)
@@ -139,6 +193,7 @@ test(
       await setUp(cluster)
       const promoted = { total: { amount: 2_100 }, promotions: [{ code: 'THIRD' }, { code: 'SHIP' }] }
       let open = await buy(cluster, 'n1')
+      const work = await beginWork(cluster)
       const upgraded = new Set<string>()
       const describeRelease = (node: string): string => (upgraded.has(node) ? 'new' : 'old')
       const pairs = new Set<string>()
@@ -151,6 +206,7 @@ test(
         if (tree === root) upgraded.add(node)
         else upgraded.delete(node)
         const primary = await waitForPrimary(cluster, nodes)
+        await work.continueAt(node)
         for (const newer of upgraded)
           expect(await connect(cluster, newer).send('GET admin/earlier-costs')).toMatchObject({ status: 409 })
         // An older primary applies its own rule, which replaces the cost.
@@ -181,6 +237,8 @@ test(
         code: 0,
       })
       await waitForConvergence(cluster, nodes)
+      await work.continueAt('n1')
+      await work.finishAt('n2')
       expect(await refundAndEdit(cluster, 'n2', open)).toEqual([700, 1_200])
       expect(await buy(cluster, 'n3')).toMatchObject(promoted)
       const { call } = connect(cluster, 'n2')

@@ -9,7 +9,7 @@ import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { filterTabs, listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
 import { buttonLink, nextPageLink, notice, toolbar } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
-import { editPages } from '#http/core/ui/forms/editor.ts'
+import { settingPages } from '#http/core/ui/forms/editor.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -71,16 +71,14 @@ async function listView(visit: AdminVisit): Promise<View> {
   return { title: t('Mailing list'), body }
 }
 
-const settingPages = editPages({
+const mailingListPages = settingPages(mailingListSetting, {
   route: { path: `${path}/settings`, read: 'settings:read', write: 'settings:write' },
   noun: msg('mailing list'),
-  load: ({ shop }) => shop.node.settings.read(mailingListSetting),
   inputs: (input) => ({
     enabled: input.checkbox(t('Offer the list in the footer and at the checkout'), {
       hint: t('It appears once email is set up. Souk sends the link that confirms, but no campaigns.'),
     }),
   }),
-  save: (values, { shop, revision }) => shop.node.settings.write(mailingListSetting, values, revision),
   layout: ({ enabled }, { shop }) => ({
     title: t('Mailing list'),
     head: html`${breadcrumb(path, t('Mailing list'))} ${pageHead(t('Settings'))}`,
@@ -105,5 +103,5 @@ export const adminSubscriberPages = [
     await subscribersOf(shop).unsubscribe(pathParameter(context, 'id'))
     return seeOther(shop, `${path}?done=left`)
   }),
-  ...settingPages,
+  ...mailingListPages,
 ]

@@ -7,7 +7,7 @@ import { check } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { buttonLink, factList, paragraph, secondaryButton, toolbar } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
-import { editPages } from '#http/core/ui/forms/editor.ts'
+import { settingPages } from '#http/core/ui/forms/editor.ts'
 import {
   blankForm,
   disclosure,
@@ -94,17 +94,15 @@ export function returnCard(visit: AdminVisit, order: OrderRecord, one: Withdrawa
 
 /** The page of the settings, and the route that declines a return. */
 export const adminReturnPages = [
-  ...editPages({
+  ...settingPages(returnsSetting, {
     route: { path: '/admin/returns', read: 'settings:read', write: 'settings:write' },
     noun: msg('return settings'),
-    load: ({ shop }) => shop.node.settings.read(returnsSetting),
     inputs: (input) => ({
       days: input.integer(t('Return period in days'), 0, 365, {
         hint: t('From delivery or collection. With 0, customers have only the legal withdrawal form.'),
       }),
       address: input.text(t('Where to send the parcel'), { lengthMax: addressLengthMax, rows: 5 }),
     }),
-    save: (values, { shop, revision }) => shop.node.settings.write(returnsSetting, values, revision),
     layout: (fields) => section(t('Returns'), Object.values(fields)),
   }),
   adminPage('orders:write').post('/admin/withdrawals/:id/decline', async ({ shop, context }) => {

@@ -22,7 +22,7 @@ import {
   withDetail,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
-import { editPages } from '#http/core/ui/forms/editor.ts'
+import { editPages, settingPages } from '#http/core/ui/forms/editor.ts'
 import { section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { readAmount } from '#http/core/ui/forms/numbers.ts'
@@ -115,16 +115,14 @@ const issuePages = editPages({
   }),
 })
 
-const settingsPages = editPages({
+const settingsPages = settingPages(giftCardSetting, {
   route: { path: settingsPath, read: 'settings:read', write: 'settings:write' },
   noun: msg('gift card settings'),
-  load: ({ shop }) => shop.node.settings.read(giftCardSetting),
   inputs: (input) => ({
     isMultiPurpose: input.checkbox(t('My gift cards are multi-purpose vouchers'), {
       hint: t('They can pay for goods at more than one tax rate, or in more than one country.'),
     }),
   }),
-  save: (values, { shop, revision }) => shop.node.settings.write(giftCardSetting, values, revision),
   layout: ({ isMultiPurpose }) =>
     section(
       t('Kind of voucher'),

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, pathId } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { hidden, narrowView, textLink } from '#http/core/ui/components.ts'
+import { hidden, narrowView, textLink, strongText, paragraph } from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
@@ -97,11 +97,10 @@ function confirmation(
 ): View {
   const name = title(node)
   const label = confirm === undefined ? name : t('{action} anyway', { action: name })
-  const warning = warn?.(others) ?? null
+  const warning = warn?.(others)
   const content = html`${message}
     <p>${t(effect)}</p>
-    ${warning !== null && html`<p><strong>${warning}</strong></p>`}
-    ${buttonForm(path, label, '', hidden({ confirm }))}
+    ${warning && paragraph(strongText(warning))} ${buttonForm(path, label, '', hidden({ confirm }))}
     <p>${textLink('/cluster', t('Back to cluster'))}</p>`
   return { ...narrowView(`${name}?`, content), title: name }
 }

@@ -79,11 +79,8 @@ function toRow(shop: AppContext, entry: AuditEntry) {
 /** The page that searches the audit log. */
 export const auditPages = [
   adminPage('audit:read').get(path, async ({ shop, context }) => {
-    const { cursor, ...filter } = nonEmptyQuery(context)
-    const { items, next, isIndexing } = await listEntries(
-      shop,
-      checkQuery({ ...filter, ...(cursor && { cursor }) }, auditQuery),
-    )
+    const filter = nonEmptyQuery(context)
+    const { items, next, isIndexing } = await listEntries(shop, checkQuery(filter, auditQuery))
     const types = Object.keys(nouns).map((noun): Choice => [noun, label(nouns, noun)])
     const controls = [
       searchInput(filter['q'], {

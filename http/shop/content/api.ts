@@ -1,6 +1,4 @@
 import { z } from '@hono/zod-openapi'
-import { html } from 'hono/html'
-import type { HtmlEscapedString } from 'hono/utils/html'
 import { anybody } from '#http/core/routes/endpoint.ts'
 import { recordEndpoints } from '#http/core/routes/record-endpoints.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -10,14 +8,13 @@ import {
   revisedEndpoints,
 } from '#http/core/routes/setting-endpoints.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { checkBrand } from '#http/core/ui/theme/checks.ts'
 import { contentPagesSchema, pageRecords, contentPageSchema } from '#node/shop/content/content-page.ts'
 import { legalPageKinds, legalSchema, legalSetting } from '#node/shop/content/legal.ts'
 import { brandBody, brandSchema, brandSizeBytesMax } from '#node/shop/theme/schema/brand.ts'
 import { fromKeys } from '#util/objects.ts'
 import { writeBrand } from './permissions.ts'
-import { contentPageHref } from './storefront.ts'
+import { contentPageHref, serializePage } from './storefront.ts'
 
 /** The endpoints that read and replace the branding. */
 export const brandRoutes = singletonEndpoints('/api/admin/shop', {
@@ -128,20 +125,12 @@ export const legalTextRoutes = [
     isTranslated: true,
     response: legalResponse,
     handler: ({ shop: { node, i18n } }) => {
-      const pages = []
-      for (const kind of legalPageKinds) {
+      const pages = legalPageKinds.flatMap((kind) => {
         const page = node.content.findLegalPage(kind)
-        if (page === null) continue
-        const text = (
-          html`${safeDescription(i18n.translate(page.text, 'page'))}` as HtmlEscapedString
-        ).toString()
-        pages.push({
-          kind,
-          title: i18n.translate(page.title, 'page'),
-          path: i18n.toPath(contentPageHref(page)),
-          text,
-        })
-      }
+        if (page === null) return []
+        const { title, text } = serializePage(i18n, page)
+        return { kind, title, path: i18n.toPath(contentPageHref(page)), text }
+      })
       return { pages, withdrawalFunction: node.content.offersWithdrawal() }
     },
   }),

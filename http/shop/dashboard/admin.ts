@@ -5,10 +5,10 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable, emptyState, pageHead } from '#http/core/ui/admin-lists.ts'
-import { notice } from '#http/core/ui/components.ts'
+import { notice, textLink } from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
-import { getAdminLanguage, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { getAdminLanguage, t, tHtml, msg } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { orderLink, refusalMessages, orderCells } from '#http/shop/orders/admin/components.ts'
 import { reviewNotice } from '#http/shop/orders/admin/review.ts'
@@ -142,36 +142,36 @@ function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {
   return count > refused.length ? [...items, problemItem('/admin/orders?status=refused', all)] : items
 }
 
-function listDueRefunds({ sales, gateways }: Dashboard): Html[] {
-  const count = (sales?.summary.refundDue ?? 0) - (gateways.backlog?.refundedSoon ?? 0)
-  const link = html`<a href="/admin/orders?status=&payment=refund-due">${formatOrders(count)}</a>`
-  const text = tHtml('{orders} {count, plural, one {needs} other {need}} a refund', { orders: link, count })
-  return count > 0 ? [html`<li>${text}</li>`] : []
-}
-
-function listUnresolved({ sales }: Dashboard): Html[] {
-  const count = sales?.summary.unresolved ?? 0
-  const link = html`<a href="/admin/orders?status=&open=unresolved">${formatOrders(count)}</a>`
-  const text = tHtml(
-    '{orders} {count, plural, one {is} other {are}} disputed, overshipped or refunded twice',
-    { orders: link, count },
-  )
-  return count > 0 ? [html`<li>${text}</li>`] : []
-}
-
-function listAwaitedReturns({ sales }: Dashboard): Html[] {
-  const count = sales?.summary.awaitingReturn ?? 0
-  const link = html`<a href="/admin/orders?status=&open=awaiting-return">${formatOrders(count)}</a>`
-  const text = tHtml('{orders} {count, plural, one {awaits} other {await}} a return', { orders: link, count })
-  return count > 0 ? [html`<li>${text}</li>`] : []
+/** Lists the orders that need a refund, that are unresolved, and that await a return. */
+function listOrderProblems({ sales, gateways }: Dashboard): Html[] {
+  const { refundDue = 0, unresolved = 0, awaitingReturn = 0 } = sales?.summary ?? {}
+  const item = (count: number, query: string, text: string): Html[] => {
+    const orders = textLink(`/admin/orders?status=&${query}`, formatOrders(count))
+    return count > 0 ? [html`<li>${tHtml(text, { orders, count })}</li>`] : []
+  }
+  return [
+    ...item(
+      refundDue - (gateways.backlog?.refundedSoon ?? 0),
+      'payment=refund-due',
+      msg('{orders} {count, plural, one {needs} other {need}} a refund'),
+    ),
+    ...item(
+      unresolved,
+      'open=unresolved',
+      msg('{orders} {count, plural, one {is} other {are}} disputed, overshipped or refunded twice'),
+    ),
+    ...item(
+      awaitingReturn,
+      'open=awaiting-return',
+      msg('{orders} {count, plural, one {awaits} other {await}} a return'),
+    ),
+  ]
 }
 
 function problemsHtml(shop: AppContext, dashboard: Dashboard, others: readonly Content[]): Html | '' {
   const problems = [
     ...listTroubles(shop),
-    ...listDueRefunds(dashboard),
-    ...listUnresolved(dashboard),
-    ...listAwaitedReturns(dashboard),
+    ...listOrderProblems(dashboard),
     ...others.flatMap((part) => part).filter((item) => item !== ''),
     ...listRefusals(shop, dashboard),
   ]

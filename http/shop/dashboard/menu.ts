@@ -30,9 +30,7 @@ async function readCounts({ shop, staff }: AdminVisit): Promise<Response> {
   const counts = listMenuItems(shop, staff)
     .filter(({ count }) => count !== undefined)
     .map(async (item) => [item.href, formatCount(await getMenuCounts(shop).read(item))] as const)
-  return shop.responses.json(Object.fromEntries(await Promise.all(counts)), 200, {
-    'Cache-Control': 'no-store',
-  })
+  return shop.responses.json(Object.fromEntries(await Promise.all(counts)))
 }
 
 /** The routes that return the counts shown next to menu items, and that switch the admin's language. */

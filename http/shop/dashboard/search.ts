@@ -4,9 +4,10 @@ import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { indexingNotice, listTable } from '#http/core/ui/admin-lists.ts'
-import { paragraph, textLink } from '#http/core/ui/components.ts'
+import { indexingNotice, listTable, emptyState } from '#http/core/ui/admin-lists.ts'
+import { paragraph, textLink, type Cells } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
+import { section } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { findTender, printedCardCode } from '#http/shop/carts/gift-cards.ts'
@@ -42,25 +43,25 @@ export function resultsHref(
  */
 export function resultsSection(
   title: string,
-  rows: (Html | string)[][],
+  rows: readonly Cells[],
   href: string,
   more: string | null,
 ): Html {
   const isUnfinished = rows.length < resultsShownMax && more !== null
   const empty = isUnfinished ? t('Nothing so far. The next page searches older entries.') : t('No results.')
   const link = isUnfinished ? t('Next page') : more
-  return html`<section class="box">
-    <h2>${title}</h2>
-    ${listTable('list brief amounts', [], rows, empty)} ${link !== null && paragraph(textLink(href, link))}
-  </section>`
+  return section(title, [
+    listTable('list brief amounts', [], rows, empty),
+    link === null ? '' : paragraph(textLink(href, link)),
+  ])
 }
 
 async function ordersSection({ shop }: AdminVisit, q: string): Promise<Html> {
   const orders = await shop.node.orders.list({ q, limit: resultsShownMax })
   const rows = orders.items.map((order) => orderCells(shop, order))
   const more = orders.next === null ? null : t('View all orders')
-  const section = resultsSection(t('Orders'), rows, resultsHref('/admin/orders', q, orders), more)
-  return html`${indexingNotice(orders)}${section}`
+  const results = resultsSection(t('Orders'), rows, resultsHref('/admin/orders', q, orders), more)
+  return html`${indexingNotice(orders)}${results}`
 }
 
 /**
@@ -72,12 +73,10 @@ async function productsSection({ shop }: AdminVisit, q: string): Promise<Html> {
   const href = `/admin/products${toQueryString({ q })}`
   await search.preparingLists(q, true)
   if (search.preparingLists(q) !== null)
-    return html`<section class="box">
-      <h2>${t('Products')}</h2>
-      <p class="empty-state">
-        ${t('The search index is being built.')} ${textLink(href, t('Wait for the results'))}
-      </p>
-    </section>`
+    return section(
+      t('Products'),
+      emptyState(html`${t('The search index is being built.')} ${textLink(href, t('Wait for the results'))}`),
+    )
   const { items, next } = search.products(toProductQuery({ q, limit: resultsShownMax }, undefined))
   const rows = items.map((text) => productRow(shop, JSON.parse(text) as Product))
   return resultsSection(t('Products'), rows, href, next === null ? null : t('View all products'))

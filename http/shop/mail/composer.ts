@@ -40,11 +40,11 @@ const logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
  */
 export function createMailComposer(own: AppContext, rules: readonly MailRule[]): ComposeMail {
   return async (event, audience, purpose) => {
-    const orderLocale = audience === 'customer' ? (event as ShopEvent).order?.locale : undefined
+    const isForCustomer = audience === 'customer'
+    const orderLocale = isForCustomer ? (event as ShopEvent).order?.locale : undefined
     const rule = rules.find(({ on, to }) => on === event.type && to === audience)
     const shop = inLanguage(own, (await rule?.findLocale?.(own, event)) ?? orderLocale)
     const { brand } = shop.branding
-    const isForCustomer = audience === 'customer'
     const draft = await draftMail(shop, rules, event, audience, purpose)
     if (!draft || (draft.isObsolete && purpose !== 'preview')) return null
     const customer = toAddress(draft.customer)

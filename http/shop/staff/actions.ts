@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import { apiKeyPrefix } from '#http/core/auth/auth.ts'
 import { requireUncommon } from '#http/core/auth/common-passwords.ts'
-import { parseStaffName, type Staff } from '#http/core/auth/roles.ts'
+import { parseStaffName } from '#http/core/auth/roles.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { ApiKey, PutKeyResult } from '#node/shop/staff/api-key.ts'
 import type { Person } from '#node/shop/staff/person.ts'
@@ -41,7 +42,7 @@ export function isOrphaned({ people, apiKeys }: AppContext, key: ApiKey): boolea
  * @throws the errors of `ApiKeys.put`
  */
 export async function putKey(
-  { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
+  { shop, staff }: Omit<AdminVisit, 'context'>,
   fields: Pick<ApiKey, 'name' | 'role' | 'ends'>,
   { requestKey = randomUUID(), isNew = false }: { requestKey?: string | undefined; isNew?: boolean } = {},
 ): Promise<PutKeyResult> {

@@ -16,7 +16,7 @@ import {
 } from '#http/core/ui/forms/input.ts'
 import { createInputs, type InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { assignErrors, attempt } from '#http/core/ui/forms/submission.ts'
-import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
+import { t } from '#http/core/ui/i18n/admin.ts'
 import { adminLayout } from '#http/core/ui/layouts/admin-layout.ts'
 import { render, type Html, type View } from '#http/core/ui/layouts/layout.ts'
 
@@ -38,7 +38,6 @@ export const entryPage = createPageBuilder<AppRequest>((shop, context, handler) 
       ...adminLayout(shop),
       header,
       footer: '',
-      language: getAdminLanguage(),
     })
   }),
 )
@@ -49,7 +48,7 @@ type Definition<Request, Of extends Inputs> = {
   readonly run: (values: InputValues<Of>, request: Request) => PageResult
   readonly view: (
     fields: InputFields<Of>,
-    request: Request & { readonly typed: FormValues; readonly message: Content },
+    request: Request & { readonly typed: FormValues; readonly message: Content; readonly errors: Errors },
   ) => View
 }
 
@@ -64,7 +63,7 @@ export function actionForm<Of extends Inputs, Request extends AppRequest = AppRe
     errors: Errors = {},
   ): View => {
     const fields = renderInputs(form.inputs(createInputs(request.shop)), { typed, errors })
-    return form.view(fields, { ...request, typed, message })
+    return form.view(fields, { ...request, typed, message, errors })
   }
   const submit = async (request: Request, alreadyRead?: FormValues): Promise<View | Response> => {
     const typed = alreadyRead ?? (await readForm(request.context))

@@ -58,11 +58,11 @@ const keyBody = requestObject('KeyWish', {
 
 /** Returns the API representation of an API key, without its secret. */
 function serializeApiKey(shop: AppContext, key: ApiKey): z.infer<typeof apiKeySchema> {
-  const { name, role: given, ends: end, createdAt, by } = key
+  const { name, role, ends, createdAt, by } = key
   return {
     name,
-    role: given,
-    ends: end,
+    role,
+    ends,
     createdAt,
     by,
     orphaned: isOrphaned(shop, key),
@@ -100,8 +100,11 @@ export const keyRoutes = [
       const { key, secret, isNew } = await putKey({ shop, staff }, input, {
         requestKey: idempotencyKey(context),
       })
-      const shown = secret === null ? {} : { key: secret }
-      return shop.responses.json({ ...serializeApiKey(shop, key), ...shown }, isNew ? 201 : 200)
+
+      return shop.responses.json(
+        { ...serializeApiKey(shop, key), key: secret ?? undefined },
+        isNew ? 201 : 200,
+      )
     },
   }),
   administrator('system').delete('/api/admin/keys/{name}', {

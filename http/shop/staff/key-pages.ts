@@ -3,7 +3,6 @@ import { roles } from '#http/core/auth/roles.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { adminPage } from '#http/core/routes/admin-page.ts'
 import { check, pathParameter } from '#http/core/routes/input.ts'
-import { seeOther } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { seeSecret } from '#http/core/routes/shown-once.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
@@ -13,7 +12,7 @@ import { Editor } from '#http/core/ui/forms/editor.ts'
 import { section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
 import { getAdminLanguage, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
+import { toIsoTime, toLastInstant } from '#http/core/ui/i18n/days.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { ApiKey, PutKeyResult } from '#node/shop/staff/api-key.ts'
 import { dayMs } from '#util/durations.ts'
@@ -31,7 +30,7 @@ function keyHref({ name }: Pick<ApiKey, 'name'>): string {
  * Returns the last day (UTC) on which the key is valid. For an expiry at midnight, that is the day before.
  */
 function lastValidDay(ends: string): string {
-  return toIsoTime(Date.parse(ends) - 1).slice(0, 10)
+  return toLastInstant(ends).slice(0, 10)
 }
 
 function dayText(iso: string): string {
@@ -132,11 +131,11 @@ const editor = new Editor({
       .convert((last) => toIsoTime(Date.parse(last) + dayMs), lastValidDay)
       .optional(),
   }),
-  save: ({ key, ...fields }, { shop, staff, stored }) => {
-    if (stored) return putKey({ shop, staff }, fields)
+  save: ({ key, ...fields }, submit) => {
+    if (submit.stored) return putKey(submit, fields)
     const name = parseNewName(fields.name)
     return putKey(
-      { shop, staff },
+      submit,
       { ...fields, name },
       {
         requestKey: check(keyField, key, 'key'),
@@ -161,7 +160,7 @@ export const keyPages = [
   adminPage('system').post(`${path}/:name/adopt`, { isSensitive: true }, (visit) =>
     editor.act(visit, async () => {
       await visit.shop.apiKeys.adopt(pathParameter(visit.context, 'name'), visit.staff)
-      return seeOther(visit.shop, path)
+      return path
     }),
   ),
 ]

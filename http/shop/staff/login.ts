@@ -121,8 +121,8 @@ async function readTicket(
   throw new SoukError('unauthorized', t('this took too long; log in again'))
 }
 
-function otherFormHref(form: 'token' | 'password', { next = '' }: FormValues): string {
-  return `${path}${toQueryString({ with: form, ...(next !== '' && { next }) })}`
+function otherFormHref(form: 'token' | 'password', { next }: FormValues): string {
+  return `${path}${toQueryString({ with: form, next })}`
 }
 
 const passwordForm = actionForm({
@@ -137,7 +137,7 @@ const passwordForm = actionForm({
     return await continueLogin(request, known, next)
   },
   view(fields, { typed, message, ...request }) {
-    const passkey = html`${hidden({ next: typed['next'] ?? '' })}<button class="secondary outline">
+    const passkey = html`${hidden({ next: typed['next'] })}<button class="secondary outline">
         ${t('Log in with a passkey')}
       </button>`
     const body = html`${message} ${buttonForm(`${path}/password`, t('Log in'), '', Object.values(fields))}
@@ -152,7 +152,7 @@ const passwordForm = actionForm({
 
 /** Renders the form for the admin token and API keys, prefilled from `typed`. The token is never echoed. */
 function tokenView({ shop }: AppRequest, typed: FormValues, message: Content): View {
-  const { next = '', name = '' } = typed
+  const { next, name } = typed
   const fields = html`${hidden({ next })}
     <label
       >${t('Admin token or API key')} <input name="token" type="password" required autocomplete="off" />
@@ -210,7 +210,7 @@ export const loginPages = [
   }),
   entryPage.post(`${path}/password`, { cost: credentialCost }, (request) => passwordForm.submit(request)),
   entryPage.get(challengePath, { cost: costs.system }, ({ shop }) =>
-    shop.responses.json({ challenge: createChallenge(shop) }, 200, { 'Cache-Control': 'no-store' }),
+    shop.responses.json({ challenge: createChallenge(shop) }),
   ),
   entryPage.post(`${path}/passkey`, { cost: credentialCost }, async (request) => {
     const { credential = '', ticket, next = '' } = await readForm(request.context)

@@ -5,7 +5,7 @@ import { jobRoles } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
-import { readForm, seeOther, type Page, type PageResult } from '#http/core/routes/page.ts'
+import { readForm, seeOther, type Page } from '#http/core/routes/page.ts'
 import { seeSecret } from '#http/core/routes/shown-once.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { addLink, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
@@ -13,7 +13,7 @@ import { badge, hidden, paragraph, textLink, withDetail } from '#http/core/ui/co
 import { formatEmail } from '#http/core/ui/email.ts'
 import { checkbox, section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
-import { attempt } from '#http/core/ui/forms/submission.ts'
+import { runAction } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { Person } from '#node/shop/staff/person.ts'
@@ -224,12 +224,9 @@ const personForm = actionForm({
 })
 
 /** Defines the route of a button. If the action fails, the staff list is shown with the error. */
-function action(name: string, run: (visit: AdminVisit) => Promise<Awaited<PageResult> | void>): Page {
+function action(name: string, run: (visit: AdminVisit) => Promise<Response | void>): Page {
   return owners.post(`${path}/${name}`, sensitive, (visit) =>
-    attempt(
-      async () => (await run(visit)) ?? seeOther(visit.shop, `${path}?done=changed`),
-      (message) => listView(visit, message),
-    ),
+    runAction(visit, async () => (await run(visit)) ?? `${path}?done=changed`, listView),
   )
 }
 

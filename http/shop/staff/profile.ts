@@ -4,23 +4,17 @@ import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { idleTimeoutsMs, type ListedSession } from '#http/core/auth/staff-sessions.ts'
 import { adminPage, profilePath as path, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { readForm, seeOther, type Page } from '#http/core/routes/page.ts'
+import type { RouteOptions } from '#http/core/routes/options.ts'
+import { seeOther, type Page } from '#http/core/routes/page.ts'
 import { markSensitive } from '#http/core/routes/sensitive.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
-import { hidden, secondaryButton, warningNotice, withDetail } from '#http/core/ui/components.ts'
+import { pageHead } from '#http/core/ui/admin-lists.ts'
+import { hidden, secondaryButton, warningNotice, withDetail, table } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { section, type Content, type Errors, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
-import {
-  Invalid,
-  parseInputs,
-  renderInputs,
-  type Inputs,
-  type InputValues,
-} from '#http/core/ui/forms/input.ts'
+import { renderInputs, type Inputs, type InputValues } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
-import { assignErrors, attempt } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { Person } from '#node/shop/staff/person.ts'
@@ -28,7 +22,7 @@ import { hourMs } from '#util/durations.ts'
 import { forbidden, requireFound } from '#util/errors.ts'
 import { fromKeys } from '#util/objects.ts'
 import { hashNewPassword, parseNewName, verifyPassword } from './actions.ts'
-import { currentPassword, newPassword, personName, usernameField } from './forms.ts'
+import { currentPassword, newPassword, personName, usernameField, actionForm } from './forms.ts'
 import { enter, findSession } from './login.ts'
 import { addPasskey, passkeyForm, passkeyScript, toCreationOptions } from './passkeys.ts'
 import { nameRole } from './role-texts.ts'
@@ -74,7 +68,7 @@ function passkeysHtml(visit: OwnVisit, nameField: Content): Html {
   ])
   const content = html`${nameField}${secondaryButton(t('Add a passkey'))}`
   const addForm = passkeyForm(visit, `${path}/add-passkey`, toCreationOptions(shop, person), content)
-  return html`${rows.length > 0 && listTable('list', [], rows, '')} ${addForm}`
+  return html`${rows.length > 0 && table('list', [], rows)} ${addForm}`
 }
 
 function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, errors: Errors = {}): View {
@@ -127,29 +121,26 @@ function action<Name extends keyof AllInputs>(
   name: string,
   names: readonly Name[],
   run: (values: InputValues<Pick<AllInputs, Name>>, visit: OwnVisit) => Promise<Person | null>,
-  { isSensitive = false } = {},
+  options: RouteOptions = {},
 ): Page {
-  return adminPage('profile').post(`${path}/${name}`, { isSensitive }, async (request) => {
+  return adminPage('profile').post(`${path}/${name}`, options, async (request) => {
     const visit = requireFound(toOwnVisit(request), t('only people have a profile'))
-    const { shop, context, loggedInAtMs } = visit
-    const typed = await readForm(context)
+    const { shop, loggedInAtMs } = visit
     const all = getInputs(visit)
-    const inputs: Inputs = fromKeys(names, (key) => all[key])
-    const values = parseInputs(inputs, typed)
-    if (values instanceof Invalid) return { ...profileView(visit, '', typed, values.errors), status: 400 }
-    const change = async (): Promise<Response> => {
-      const changed = await run(values as InputValues<Pick<AllInputs, Name>>, visit)
-      if (changed === null) return seeOther(shop, path)
-      return await enter(
-        visit,
-        shop.auth.staffSessions.issueForPerson(changed, loggedInAtMs),
-        `${path}?done=changed`,
-      )
-    }
-    return await attempt(change, (_, error) => {
-      const { message, errors } = assignErrors(inputs, error)
-      return profileView(visit, message, typed, errors)
+    const form = actionForm<Inputs>({
+      inputs: () => fromKeys(names, (key) => all[key]),
+      async run(values) {
+        const changed = await run(values as InputValues<Pick<AllInputs, Name>>, visit)
+        if (changed === null) return seeOther(shop, path)
+        return await enter(
+          visit,
+          shop.auth.staffSessions.issueForPerson(changed, loggedInAtMs),
+          `${path}?done=changed`,
+        )
+      },
+      view: (_, { message, typed, errors }) => profileView(visit, message, typed, errors),
     })
+    return await form.submit(visit)
   })
 }
 

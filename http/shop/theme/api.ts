@@ -86,15 +86,15 @@ export const themeRoutes = [
     ...replaceSpec,
     summary: 'Discard the unpublished changes that your role may make',
     response: 'Discarded',
-    handler: ({ shop, staff, context }) => discardDraft({ shop, context, staff }, readIfMatch(context)),
+    handler: (request) => discardDraft(request, readIfMatch(request.context)),
   }),
   administrator('catalog:write').post(`${path}/publish`, {
     ...replaceSpec,
     summary: 'Publish the changes that your role may make. If-Match takes the ETag of the draft',
     response: draftResponse,
-    handler: async ({ shop, staff, context }) => {
-      await publishDraft({ shop, context, staff }, readIfMatch(context))
-      return toDraftResult(shop)
+    handler: async (request) => {
+      await publishDraft(request, readIfMatch(request.context))
+      return toDraftResult(request.shop)
     },
   }),
   administrator('catalog:read').get(`${path}/export`, {

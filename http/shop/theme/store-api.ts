@@ -1,13 +1,10 @@
 /** The public endpoints for what a custom storefront shows around the catalog. */
 
 import { z } from '@hono/zod-openapi'
-import { html } from 'hono/html'
-import type { HtmlEscapedString } from 'hono/utils/html'
-import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { responseObject, createItemsSchema } from '#http/core/routes/response-schemas.ts'
 import { sharedEndpoint } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { safeDescription } from '#http/core/ui/description/sanitize.ts'
-import { contentLinks } from '#http/shop/content/storefront.ts'
+import { contentLinks, serializePage } from '#http/shop/content/storefront.ts'
 import { requireFound } from '#util/errors.ts'
 import { navigation } from './storefront/navigation.ts'
 
@@ -48,7 +45,7 @@ export const storefrontRoutes = [
   sharedEndpoint('/api/pages', {
     ...common,
     summary: 'List the content pages, without their texts',
-    response: z.object({ items: z.array(pageSummary) }),
+    response: createItemsSchema(pageSummary),
     handler: ({ shop: { node, i18n } }) => ({
       items: node.content.pages.map(({ name, title }) => ({ name, title: i18n.translate(title, 'page') })),
     }),
@@ -59,8 +56,7 @@ export const storefrontRoutes = [
     response: pageSummary.extend({ text: z.string().describe('Sanitized HTML') }),
     handler: ({ shop: { node, i18n }, params }) => {
       const page = requireFound(node.content.findPage(params['name']), 'there is no such page')
-      const text = html`${safeDescription(i18n.translate(page.text, 'page'))}` as HtmlEscapedString
-      return { name: page.name, title: i18n.translate(page.title, 'page'), text: text.toString() }
+      return { name: page.name, ...serializePage(i18n, page) }
     },
   }),
 ]

@@ -9,7 +9,7 @@ import {
   webhookNamePattern,
   webhookUrlLengthMax,
 } from '#node/shop/webhooks/webhook.ts'
-import { SoukError, notFound } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 
 /** The request body that creates or updates a webhook. */
 export const webhookBody = requestObject('NewWebhook', {
@@ -45,17 +45,10 @@ export function webhookName(context: Context): string {
   return pathId(context, 'name', (raw) => z.string().regex(webhookNamePattern).parse(raw), 'webhook')
 }
 
-/** Returns the `not-found` error for a webhook. */
-export function unknownWebhook(): SoukError {
-  return notFound('there is no such webhook')
-}
-
 /**
  * Returns a webhook with its recent deliveries.
  * @throws `not-found`
  */
 export async function requireWebhook(shop: AppContext, name: string) {
-  const found = await shop.node.webhooks.find(name)
-  if (found === null) throw unknownWebhook()
-  return found
+  return requireFound(await shop.node.webhooks.find(name), 'there is no such webhook')
 }

@@ -3,12 +3,20 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
-import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { readForm } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { seeSecret } from '#http/core/routes/shown-once.ts'
 import { breadcrumb, relativeTime, capitalize } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { badge, hidden, paragraph, submitButton, table, textLink } from '#http/core/ui/components.ts'
+import {
+  badge,
+  hidden,
+  paragraph,
+  submitButton,
+  table,
+  textLink,
+  itemList,
+} from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import {
   type FormState,
@@ -24,9 +32,10 @@ import {
 import { buttonForm, type FormPage } from '#http/core/ui/forms/form-page.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { InputTypes } from '#http/core/ui/forms/inputs.ts'
+import type { Outcome } from '#http/core/ui/forms/submission.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
-import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '#http/shop/events/deliveries.ts'
 import {
   parseFeedCursor,
@@ -36,10 +45,10 @@ import {
 } from '#http/shop/events/schemas.ts'
 import type { ReaderState } from '#node/shop/events/delivery/delivery.ts'
 import { webhookNamePattern, type WebhookView } from '#node/shop/webhooks/webhook.ts'
-import { isSoukError } from '#util/errors.ts'
+import { isSoukError, notFound } from '#util/errors.ts'
 import { getFieldErrors, invalidRequest, invalidField } from '#util/field-errors.ts'
 import { atField } from '#util/message.ts'
-import { requireWebhook, unknownWebhook, webhookBody, webhookName } from './actions.ts'
+import { requireWebhook, webhookBody, webhookName } from './actions.ts'
 
 type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>
 
@@ -115,14 +124,7 @@ function failedEventsHtml(shop: AppContext, name: string, { givenUp }: ReaderSta
   return html`<section>
     <h2>${t('Failed events')}</h2>
     <p>${intro}</p>
-    <ul>
-      ${givenUp.map(
-        ({ event, at }) =>
-          html`<li>
-            ${t('Event {event}', { event })}, ${relativeTime(shop, at)} ${replayForm(name, event - 1)}
-          </li>`,
-      )}
-    </ul>
+    ${itemList(givenUp.map(({ event, at }) => html`${t('Event {event}', { event })}, ${relativeTime(shop, at)} ${replayForm(name, event - 1)}`))}
   </section>`
 }
 
@@ -247,13 +249,13 @@ const editor = new Editor({
   },
 })
 
-async function runAction(visit: AdminVisit): Promise<View | Response> {
+async function runAction(visit: AdminVisit): Promise<Outcome> {
   const { shop, context } = visit
   const { webhooks } = shop.node
   const { after = '', key } = await readForm(context)
   const { name, url, events } = await requireWebhook(shop, webhookName(context))
   const action = context.req.param('action')
-  const done = (what: string): Response => seeOther(shop, `${webhookHref(name)}?done=${what}`)
+  const done = (what: string): string => `${webhookHref(name)}?done=${what}`
   switch (action) {
     case 'test':
       await webhooks.test(name)
@@ -272,9 +274,9 @@ async function runAction(visit: AdminVisit): Promise<View | Response> {
       return done('replayed')
     case 'delete':
       await webhooks.delete(name)
-      return seeOther(shop, path)
+      return path
     default:
-      throw unknownWebhook()
+      throw notFound('there is no such webhook')
   }
 }
 

@@ -7,11 +7,12 @@ import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import type { RouteOptions } from '#http/core/routes/options.ts'
-import { seeOther, readForm, type PageResult, type Page } from '#http/core/routes/page.ts'
+import { seeOther, readForm, type Page } from '#http/core/routes/page.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import { alert } from '#http/core/ui/components.ts'
 import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { SettingValue, Setting } from '#node/api.ts'
 import { ignoreNotFound, notFound } from '#util/errors.ts'
 import { type Content, type FormValues, type Errors, hasErrors } from './fields.ts'
 import { doneNotice, type FormPage, formPageView } from './form-page.ts'
@@ -26,7 +27,15 @@ import {
   renderInputs,
 } from './input.ts'
 import { InputTypes, createInputs } from './inputs.ts'
-import { attempt, readInputs, correctFields, assignErrors, listUploads } from './submission.ts'
+import {
+  attempt,
+  readInputs,
+  correctFields,
+  assignErrors,
+  listUploads,
+  runAction,
+  type Outcome,
+} from './submission.ts'
 
 /** Route patterns. Their parameters are filled in from the request. */
 type Paths = {
@@ -87,10 +96,7 @@ type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
    */
   readonly save: (values: InputValues<Of>, submit: Submit<Stored>) => Promise<Result>
   /** Returns the URL, the page or the response that follows a save, instead of the usual redirect. */
-  readonly next?: (
-    result: Result,
-    submit: Submit<Stored>,
-  ) => string | PageResult | Promise<string | View | Response>
+  readonly next?: (result: Result, submit: Submit<Stored>) => Outcome | Promise<Outcome>
   /** Deletes the record. `not-found` counts as success, so that a form can be sent twice. */
   readonly remove?: (visit: AdminVisit, revision: number) => Promise<unknown>
   /**
@@ -115,7 +121,8 @@ function fillPath(pattern: string, { context }: AdminVisit): string {
   return pattern.replace(parameter, (_, name: string) => encodeURIComponent(context.req.param(name) ?? ''))
 }
 
-function parseFormRevision({ revision = '' }: FormValues): number {
+/** Returns the revision that a form was rendered at, or 0 if it sends none. */
+export function parseFormRevision({ revision = '' }: FormValues): number {
   return /^\d{1,15}$/.test(revision) ? Number(revision) : 0
 }
 
@@ -185,15 +192,15 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     this.act(visit, async () => {
       const revision = parseFormRevision(typed ?? (await readForm(visit.context)))
       await this.#form.remove?.(visit, revision).catch(ignoreNotFound)
-      return seeOther(visit.shop, this.#doneHref(visit, 'deleted'))
+      return this.#doneHref(visit, 'deleted')
     })
 
   /**
    * Runs an action of the form's page other than saving, such as deleting. If the action fails, it renders
    * the error message above the form with the stored values.
    */
-  act(visit: AdminVisit, action: () => PageResult): Promise<View | Response> {
-    return attempt(action, async (message, error) => {
+  act(visit: AdminVisit, action: () => Promise<Outcome>): Promise<View | Response> {
+    return runAction(visit, action, async (_, message, error) => {
       const edit = await this.#load(visit)
       if (this.#isGone(edit)) {
         if (this.#form.list === undefined) throw error
@@ -301,4 +308,19 @@ export function editPages<Stored extends Loaded | null, Of extends InputsFor<Val
   const { write, path, isSensitive = false } = form.route
   const remove = adminPage(write).post(`${path}/delete`, { isSensitive }, editor.remove)
   return [...editor.routes(form.route), ...(form.remove === undefined ? [] : [remove])]
+}
+
+/** Like `editPages`, for a form that has an input for each field of a setting, and replaces its value. */
+export function settingPages<
+  Value extends object,
+  Of extends Inputs & { readonly [key in keyof Value]: InputFor<Value[key]> },
+>(
+  setting: Setting<Value>,
+  form: Omit<Definition<SettingValue<Value>, Of, number>, 'load' | 'save'> & { readonly route: Access },
+): Page[] {
+  return editPages({
+    ...form,
+    load: ({ shop }) => shop.node.settings.read(setting),
+    save: (values, { shop, revision }) => shop.node.settings.write(setting, values as Value, revision),
+  })
 }

@@ -46,6 +46,11 @@ export class Input<Value> {
     return this.default(null)
   }
 
+  /** Returns a copy in which `changes` replace parts of the definition, such as `render`. */
+  with(changes: Partial<Definition<Value>>): Input<Value> {
+    return new Input({ ...this.definition, ...changes })
+  }
+
   /** Returns an input that may be left empty, and then has the value `fallback`. */
   default<const Fallback>(fallback: Fallback): Input<Value | Fallback> {
     return this.#skipIf((typed, name) => isEmpty(this, typed, name), fallback, {})

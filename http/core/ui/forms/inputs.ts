@@ -184,8 +184,9 @@ export class InputTypes {
     choices: readonly Choice<Value, Content>[],
     options: InputOptions = {},
   ) {
-    const { definition } = this.select(label, choices, options)
-    return new Input<Value>({ ...definition, render: (form, name) => radios(form, name, label, choices) })
+    return this.select(label, choices, options).with({
+      render: (form, name) => radios(form, name, label, choices),
+    })
   }
 
   /** Whether a box is checked. */
@@ -213,8 +214,9 @@ export class InputTypes {
    * The caller must validate it.
    */
   idempotencyKey(): Input<string> {
-    const render = ({ typed }: FormState, name: string) => hidden({ [name]: typed[name] ?? randomUUID() })
-    return new Input<string>({ ...this.hidden().definition, render })
+    return this.hidden().with({
+      render: ({ typed }, name) => hidden({ [name]: typed[name] ?? randomUUID() }),
+    })
   }
 
   /** A value without a control, such as the name of a record that can't be renamed. */

@@ -74,8 +74,8 @@ export function shopperForm<Of extends Inputs, Request extends Visit = Visit>(fo
 }
 
 /** Returns an input that accepts any text, for a form that must not say which of its fields is wrong. */
-export function unchecked({ definition }: Input<string>): Input<string> {
-  return new Input<string>({ ...definition, parse: (typed, name) => typed[name] ?? '' })
+export function unchecked(input: Input<string>): Input<string> {
+  return input.with({ parse: (typed, name) => typed[name] ?? '' })
 }
 
 /**

@@ -1,8 +1,9 @@
 /** Reads a submitted form, and explains why it was not saved. */
 
 import type { Context } from 'hono'
+import type { AppRequest } from '#http/core/context.ts'
 import { contentType } from '#http/core/routes/input.ts'
-import { readForm, readMultipart } from '#http/core/routes/page.ts'
+import { readForm, readMultipart, seeOther } from '#http/core/routes/page.ts'
 import { problemKinds } from '#http/core/routes/problems.ts'
 import { describeError, toSentence } from '#http/core/ui/admin-components.ts'
 import { alert } from '#http/core/ui/components.ts'
@@ -91,4 +92,23 @@ export async function attempt<Result>(
     if (!isSoukError(error) || error.code === 'internal') throw error
     return { ...(await show(alert(describeError(error)), error)), status: problemKinds[error.code].status }
   }
+}
+
+/** The result of a form's action. A string is the path to which the browser is redirected. */
+export type Outcome = string | View | Response
+
+/** Like `attempt`, but `action` may return the path of the next page, and `show` gets the visit too. */
+export async function runAction<Request extends AppRequest>(
+  visit: Request,
+  action: () => Promise<Outcome>,
+  show: (visit: Request, message: Html | '', error: SoukError) => View | Promise<View>,
+): Promise<View | Response> {
+  const outcome = await attempt(action, (message, error) => show(visit, message, error))
+  return typeof outcome === 'string' ? seeOther(visit.shop, outcome) : outcome
+}
+
+/** @throws `too-large` if the uploaded `file` exceeds `sizeBytesMax` */
+export function requireSmall(file: File, sizeBytesMax: number): void {
+  if (file.size > sizeBytesMax)
+    throw new SoukError('too-large', t('the file is larger than {size} kB', { size: sizeBytesMax / 1024 }))
 }

@@ -16,12 +16,11 @@ import { hidden, secondaryButton, warningNotice } from '#http/core/ui/components
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { fromKeys } from '#util/objects.ts'
 import { columnSelects, readColumnSelects } from './columns.ts'
 import { disclosure, type Content, type FormValues } from './fields.ts'
-import { attempt, readFormWithFiles } from './submission.ts'
+import { attempt, readFormWithFiles, requireSmall } from './submission.ts'
 import { readTableChoice, tableChoiceSelects, tableFileTypes } from './table-choices.ts'
 
 /** Renders the input for a table's file. */
@@ -64,9 +63,10 @@ type Importer<Opened extends Table> = {
 }
 
 async function readBytes(upload: File | undefined, { packed }: FormValues, sizeBytesMax: number) {
-  if (upload !== undefined && upload.size > sizeBytesMax)
-    throw new SoukError('too-large', t('the file is larger than {size} kB', { size: sizeBytesMax / 1024 }))
-  if (upload !== undefined) return Buffer.from(await upload.arrayBuffer())
+  if (upload !== undefined) {
+    requireSmall(upload, sizeBytesMax)
+    return Buffer.from(await upload.arrayBuffer())
+  }
   if (packed === undefined) throw invalidRequest(t('Select a file.'))
   const options = { maxOutputLength: sizeBytesMax }
   return await promisify(gunzip)(Buffer.from(packed, 'base64url'), options).catch(() => {

@@ -77,8 +77,7 @@ export const systemRoutes = [
     response: textResponse('text/plain'),
     handler: async ({ shop }) => {
       const registry = shop.metrics.scrape(httpCollector(shop))
-      const headers = { 'Content-Type': registry.contentType, 'Cache-Control': 'no-store' }
-      return shop.responses.raw(await registry.metrics(), 200, headers)
+      return shop.responses.raw(await registry.metrics(), 200, { 'Content-Type': registry.contentType })
     },
   }),
   administrator('system').get('/api/admin/log-level', {

@@ -7,7 +7,7 @@ import type { ByName } from '#util/objects.ts'
 type Schema = { readonly $ref?: string; readonly type?: string | string[] } & {
   readonly [name: string]: unknown
 }
-type Content = { readonly [media: string]: { readonly schema?: Schema } }
+type Content = ByName<{ readonly schema?: Schema }>
 type Operation = {
   readonly summary?: string
   readonly tags?: readonly string[]
@@ -20,11 +20,11 @@ type Operation = {
     readonly description?: string
   }[]
   readonly requestBody?: { readonly content?: Content }
-  readonly responses: { readonly [status: string]: { description: string; content?: Content } }
+  readonly responses: ByName<{ description: string; content?: Content }>
 }
 type Document = {
   readonly info?: { readonly description?: string; readonly version?: string }
-  readonly paths?: { readonly [path: string]: { readonly [method: string]: Operation } }
+  readonly paths?: ByName<ByName<Operation>>
   readonly components?: { readonly schemas?: ByName<Schema> }
 }
 

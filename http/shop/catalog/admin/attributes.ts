@@ -3,7 +3,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import { recordEndpoints } from '#http/core/routes/record-endpoints.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
-import { editPages } from '#http/core/ui/forms/editor.ts'
+import { settingPages } from '#http/core/ui/forms/editor.ts'
 import { pair, section, untitledSection } from '#http/core/ui/forms/fields.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { recordPages } from '#http/core/ui/forms/record-pages.ts'
@@ -121,10 +121,9 @@ function parseNames(text: string, isKnown: (name: string) => boolean): string[] 
 }
 
 /** The page on which staff choose the filters, and the names that mean the feed's properties. */
-export const attributePages = editPages({
+export const attributePages = settingPages(attributeSetting, {
   route: { path: '/admin/attributes', ...access },
   noun: msg('filters'),
-  load: ({ shop }) => shop.node.settings.read(attributeSetting),
   inputs: (input, { shop: { node } }) => {
     const lines = (label: string, isKnown: (name: string) => boolean, rows = 2, hint = '') =>
       input
@@ -152,7 +151,6 @@ export const attributePages = editPages({
       pattern: lines(t('Pattern'), isInFeed),
     }
   },
-  save: (values, { shop, revision }) => shop.node.settings.write(attributeSetting, values, revision),
   layout: ({ filters, ...properties }) => [
     section(
       t('Filters'),

@@ -7,7 +7,7 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { readQuery } from '#http/core/routes/input.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { itemList, paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
-import { editPages } from '#http/core/ui/forms/editor.ts'
+import { settingPages } from '#http/core/ui/forms/editor.ts'
 import { pair, section } from '#http/core/ui/forms/fields.ts'
 import { settingsHead } from '#http/core/ui/forms/form-page.ts'
 import { Invalid } from '#http/core/ui/forms/input.ts'
@@ -108,10 +108,9 @@ async function feedView(visit: AdminVisit): Promise<View> {
   return { title: t('Product feed'), body }
 }
 
-const audiencePages = editPages({
+const audiencePages = settingPages(audienceSetting, {
   route: { path: '/admin/feed/audience', read: 'catalog:read', write: 'catalog:write' },
   noun: msg('genders and age groups'),
-  load: ({ shop }) => shop.node.settings.read(audienceSetting),
   inputs: (input) => {
     const parse = (text: string): string[] | Invalid => {
       const words = splitLines(text)
@@ -135,7 +134,6 @@ const audiencePages = editPages({
       adult: lines(t('Teenagers and adults')),
     }
   },
-  save: (values, { shop, revision }) => shop.node.settings.write(audienceSetting, values, revision),
   layout: ({ female, male, unisex, ...ages }) => [
     section(
       t('Gender'),

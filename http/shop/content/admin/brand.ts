@@ -3,12 +3,13 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { hidden, notice, paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
+import { hidden, notice, paragraph, textLink, warningNotice, submitButton } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { field, checkbox, section } from '#http/core/ui/forms/fields.ts'
 import { Input } from '#http/core/ui/forms/input.ts'
 import { InputTypes, type InputOptions } from '#http/core/ui/forms/inputs.ts'
-import { getAdminLanguage, linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { requireSmall } from '#http/core/ui/forms/submission.ts'
+import { linkTo, msg, t, tHtml, nameLanguage } from '#http/core/ui/i18n/admin.ts'
 import { findLanguage, readLanguage } from '#http/core/ui/i18n/languages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { checkBrand } from '#http/core/ui/theme/checks.ts'
@@ -22,7 +23,6 @@ import {
   logoTypes,
   type Brand,
 } from '#node/shop/theme/schema/brand.ts'
-import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { findTypeMismatch } from '#util/image-types.ts'
 import { fromKeys, type ByName } from '#util/objects.ts'
@@ -38,7 +38,7 @@ export const logoScript = defineAsset('logo.js', import.meta.resolve('./logo.js'
 function languageNotice({ branding }: AppContext): Html | '' {
   const { locale } = branding.brand
   const tag = findLanguage(locale)
-  const language = new Intl.DisplayNames(getAdminLanguage(), { type: 'language' }).of(tag ?? locale) ?? locale
+  const language = nameLanguage(tag ?? locale)
   if (tag !== null && readLanguage(tag).isReviewed) return ''
   const values = { language, a: linkTo('/admin/texts') }
   const text =
@@ -104,11 +104,7 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
   return new Input<Brand['logo']>({
     format: () => ({}),
     upload: async (file) => {
-      if (file.size > sizeBytesMax)
-        throw new SoukError(
-          'too-large',
-          t('the file is larger than {size} kB', { size: sizeBytesMax / 1024 }),
-        )
+      requireSmall(file, sizeBytesMax)
       if (!Object.hasOwn(logoExtensions, file.type))
         throw invalidRequest(t('choose an SVG, PNG, WebP or JPEG file'))
       const bytes = await file.bytes()
@@ -166,7 +162,7 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
   // Hide an input from a role that may not change it, but still parse it. If such a user submits a changed
   // value anyway, `writeBrand` rejects it with an error, which is better than ignoring it silently.
   const restrict = <Value>(one: Input<Value>) =>
-    isLimited(visit.staff) ? new Input<Value>({ ...one.definition, render: () => '' }) : one
+    isLimited(visit.staff) ? one.with({ render: () => '' }) : one
   const footer = input.group({
     text: text(t('Text'), { name: 'footer', rows: 3, hint: t(hints.footer) }),
     links: text(t('Links'), { rows: 3, hint: t(hints.links) }).convert(parseLinks, (links) =>
@@ -227,7 +223,7 @@ export const brandPages = editPages({
     return {
       formClass: 'brand-form',
       scripts: [logoScript],
-      intro: html`${isLimited(visit.staff) && paragraph(limits)}`,
+      intro: isLimited(visit.staff) ? paragraph(limits) : '',
       fields: html`${section(t('General'), [name, description, locale, languageNotice(visit.shop)])}
         ${logo && section(t('Logo'), [html`<div class="grid">${logo} ${darkLogo}</div>`, favicon])}
         ${footer && section(t('Footer'), footer)}
@@ -235,7 +231,7 @@ export const brandPages = editPages({
           ${textsHint}
           ${tHtml('Colors, fonts and menus are part of the <a>theme</a>.', { a: linkTo('/admin/theme') })}
         </p>`,
-      buttons: html`<button>${t('Save')}</button> ${textLink(visit.shop.hosts.homeHref, t('View shop'))}`,
+      buttons: [submitButton(t('Save')), textLink(visit.shop.hosts.homeHref, t('View shop'))],
     }
   },
 })

@@ -41,7 +41,7 @@ async function editLayout({ shop }: AdminVisit, page: ContentPage): Promise<Omit
     textLink(`/admin/theme/pages/${encodeURIComponent(page.name)}`, t('Edit sections')),
     textLink(contentPageHref(page), t('View in shop')),
   )
-  const head = html`${breadcrumb(listPath, t('Pages'))} ${pageHead(page.title, links)}`
+  const head = [breadcrumb(listPath, t('Pages')), pageHead(page.title, links)]
   const buttons = html`<button>${t('Save')}</button>
     <details class="confirm">
       <summary role="button" class="secondary outline">${t('Delete')}</summary>

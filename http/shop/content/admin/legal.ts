@@ -75,20 +75,21 @@ export const legalPages = editPages({
     const disclaimer = t(
       'Souk gives no legal advice. It provides the places for your legal texts, but not the texts. Check what the law requires of your shop.',
     )
-    const pagesSection = section(
-      t('Legal pages'),
-      [pages, showsGuaranteeAtCheckout],
-      t('They are linked in the footer and above the order button.'),
-    )
-    const withdrawalSection = section(
-      t('Withdrawal function'),
-      [withdrawalFunction, withdrawalDays],
-      t('Consumers in the EU must be able to withdraw from an order online.'),
-    )
     return {
       title: t('Legal'),
       intro: introText(disclaimer),
-      fields: html`${pagesSection} ${withdrawalSection}`,
+      fields: [
+        section(
+          t('Legal pages'),
+          [pages, showsGuaranteeAtCheckout],
+          t('They are linked in the footer and above the order button.'),
+        ),
+        section(
+          t('Withdrawal function'),
+          [withdrawalFunction, withdrawalDays],
+          t('Consumers in the EU must be able to withdraw from an order online.'),
+        ),
+      ],
     }
   },
 })

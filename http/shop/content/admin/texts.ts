@@ -9,7 +9,7 @@ import { merchantTexts } from '#http/core/languages.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { emptyState, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
-import { badge, paragraph, textLink } from '#http/core/ui/components.ts'
+import { badge, paragraph, textLink, submitButton } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
@@ -65,7 +65,7 @@ type Text = { readonly key: string; readonly builtIn: string; readonly own: stri
  * Returns the texts that extensions have declared, by their keys. Each text is in the shop's own language if
  * the extension has that language.
  */
-function listExtensionTexts(shop: AppContext): { [key: string]: string } {
+function listExtensionTexts(shop: AppContext): ByName<string> {
   const texts = merchantTexts.list(shop).flatMap(({ list }) => [...list(shop)])
   const entries = texts.flatMap(({ place, source, findBuiltIn }) =>
     findBuiltIn ? [[place, findBuiltIn(shop.i18n.locale) ?? source] as const] : [],
@@ -159,7 +159,7 @@ export const textPages = editPages({
         texts,
         hint,
       ),
-      buttons: html`<button>${t('Save')}</button> ${textLink(path, t('All texts'))}`,
+      buttons: [submitButton(t('Save')), textLink(path, t('All texts'))],
       body: (form, message) =>
         html`<div class="settings">
           ${pageHead(title)} ${message} ${searchForm(path, title, search)}

@@ -3,14 +3,13 @@
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { descriptionList, introText, quietNotice, textLink } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { type Content, disclosure } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
-import { attempt } from '#http/core/ui/forms/submission.ts'
+import { runAction } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { inlineAttachments, pathMail, requireMail } from '#http/shop/mail/actions.ts'
@@ -72,11 +71,11 @@ export const mailMessagePages = [
     const document = inlineAttachments(mail).replace('<head>', '<head><base target="_blank">')
     return shop.responses.html(document, 200, { ...frameHeaders })
   }),
-  adminPage('orders:write').post('/admin/mail/:event/:audience/resend', async (visit) => {
-    const { shop, context } = visit
-    return await attempt(
-      () => shop.node.mail.resend(...pathMail(context)).then(() => seeOther(shop, '/admin/mail?done=queued')),
-      (message) => messageView(visit, message),
-    )
+  adminPage('orders:write').post('/admin/mail/:event/:audience/resend', (visit) => {
+    const resend = async (): Promise<string> => {
+      await visit.shop.node.mail.resend(...pathMail(visit.context))
+      return '/admin/mail?done=queued'
+    }
+    return runAction(visit, resend, messageView)
   }),
 ]

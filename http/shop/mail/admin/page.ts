@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { bestEffort, seeOther } from '#http/core/routes/page.ts'
+import { bestEffort } from '#http/core/routes/page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { emptyState, listTable } from '#http/core/ui/admin-lists.ts'
 import {
@@ -222,7 +222,7 @@ export const mailPages = [
   adminPage('system').post(`${path}/discard`, (visit) =>
     editor.act(visit, async () => {
       await visit.shop.node.mail.discard()
-      return seeOther(visit.shop, `${path}?done=discarded`)
+      return `${path}?done=discarded`
     }),
   ),
   ...mailMessagePages,

@@ -1,5 +1,5 @@
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
-import { editPages } from '#http/core/ui/forms/editor.ts'
+import { settingPages } from '#http/core/ui/forms/editor.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { backorderDaysMax, backorderSchema, backorderSetting } from '#node/shop/stock/backorders.ts'
@@ -13,16 +13,14 @@ export const backorderRoutes = settingEndpoints('/api/admin/backorders', backord
 })
 
 /** The admin page of the backorder settings. */
-export const backorderPages = editPages({
+export const backorderPages = settingPages(backorderSetting, {
   route: { path: '/admin/backorders', read: 'settings:read', write: 'settings:write' },
   noun: msg('backorder settings'),
-  load: ({ shop }) => shop.node.settings.read(backorderSetting),
   inputs: (input) => ({
     shipsWithinDays: input.integer(t('Expected to ship within (days)'), 1, backorderDaysMax, {
       hint: t('The product page and the product feed show the date. Google requires one.'),
     }),
   }),
-  save: (values, { shop, revision }) => shop.node.settings.write(backorderSetting, values, revision),
   layout: (fields) =>
     section(
       t('Backorders'),

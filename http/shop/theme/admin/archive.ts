@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { notice, submitButton, toolbar } from '#http/core/ui/components.ts'
-import { checkbox, type Content, field, section } from '#http/core/ui/forms/fields.ts'
+import { checkbox, field, section, blankForm, type Content } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { attempt, readFormWithFiles } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -17,15 +17,14 @@ import { editorView, nameParts, notices, warningList } from './frame.ts'
 const path = '/admin/theme/file'
 
 function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '', notices)): View {
-  const form = { typed: {} }
   const offersSnippets = hasPermission(visit.staff, 'system') && archivedSnippets.list(visit.shop).length > 0
   const snippets = checkbox(
-    form,
+    blankForm,
     'snippets',
     t('Also replace my snippets'),
     t('They run at once. Check this only if you trust the file’s author.'),
   )
-  const file = field(form, {
+  const file = field(blankForm, {
     name: 'file',
     label: t('Theme file'),
     type: 'file',

@@ -5,12 +5,12 @@ import { hidden } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { checkbox, field, section } from '#http/core/ui/forms/fields.ts'
 import { Input } from '#http/core/ui/forms/input.ts'
+import { requireSmall } from '#http/core/ui/forms/submission.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { readDraft } from '#http/shop/theme/draft.ts'
 import { listCssProblems } from '#http/shop/theme/problems.ts'
 import { brandFormSizeBytesMax } from '#node/shop/theme/schema/brand.ts'
 import { type Theme, themeLimits } from '#node/shop/theme/schema/theme.ts'
-import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { draftFields, editorForm, warningList } from './frame.ts'
 
@@ -24,8 +24,7 @@ function fontsInput(stored: Theme['fonts']) {
     errorPath: /Font$/,
     format: () => ({}),
     upload: async (file) => {
-      if (file.size > themeLimits.fontsSizeBytes)
-        throw new SoukError('too-large', t('the file is larger than {size} kB', { size: sizeKbMax }))
+      requireSmall(file, themeLimits.fontsSizeBytes)
       const bytes = Buffer.from(await file.bytes())
       if (bytes.toString('latin1', 0, 4) !== 'wOF2')
         throw invalidRequest(t('Choose a font in the format WOFF2.'))

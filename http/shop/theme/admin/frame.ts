@@ -9,6 +9,7 @@ import { tabs } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import { badge, hidden, itemList, notice, submitButton } from '#http/core/ui/components.ts'
+import { parseFormRevision } from '#http/core/ui/forms/editor.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, confirmButton, type FormPage } from '#http/core/ui/forms/form-page.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
@@ -248,11 +249,12 @@ export function draftFields<Name extends ThemeField>(names: readonly Name[], tab
 
 function draftAction(name: string, done: keyof typeof notices, act: typeof publishDraft) {
   return adminPage('catalog:write').post(`/admin/theme/${name}`, async (visit) => {
-    const { revision = '', tab = '' } = await readForm(visit.context)
+    const typed = await readForm(visit.context)
+    const { tab = '' } = typed
     const back = Object.hasOwn(tabTitles, tab) ? (tab as Tab) : '/admin/theme'
     return await attempt(
       async () => {
-        await act(visit, /^\d{1,15}$/.test(revision) ? Number(revision) : 0)
+        await act(visit, parseFormRevision(typed))
         return seeOther(visit.shop, `${back}?done=${done}`)
       },
       (message) => editorView(visit, back, message),

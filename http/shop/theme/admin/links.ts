@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
 import { collectionPath } from '#http/core/paths.ts'
-import { fieldError, type FormState, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { fieldError, hasErrors, type FormState, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -141,7 +141,7 @@ function parseTree(
   }
   for (const { href, links, index } of items)
     if (href === null && links.length === 0) fail(index, t('Add a link, or rows that belong to this one.'))
-  return Object.keys(errors).length > 0
+  return hasErrors(errors)
     ? new Invalid(errors)
     : items.map(({ label, href, links }) => ({ label, href, links }))
 }

@@ -2,9 +2,10 @@
 
 import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
+import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
-import { type Page, readForm, seeOther } from '#http/core/routes/page.ts'
+import { readForm, type Page } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { moveButtons } from '#http/core/ui/admin-lists.ts'
 import { buttonLink, hidden, itemList } from '#http/core/ui/components.ts'
@@ -12,7 +13,7 @@ import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { type Edit, editPages } from '#http/core/ui/forms/editor.ts'
 import { type Content, section as box } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
-import { attempt } from '#http/core/ui/forms/submission.ts'
+import { runAction } from '#http/core/ui/forms/submission.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
@@ -70,7 +71,7 @@ async function editSections(visit: AdminVisit, change: (sections: Section[]) => 
   })
 }
 
-function summarize({ node }: AdminVisit['shop'], section: Section): string {
+function summarize({ node }: AppContext, section: Section): string {
   if (section.heading !== '') return section.heading
   if (section.type !== 'collection') return 'text' in section ? plainText(section.text).slice(0, 80) : ''
   const { collection } = section
@@ -116,16 +117,16 @@ function listView(visit: AdminVisit, message: Content = doneNotice(visit, '', no
  * the section only once.
  */
 function moveSection(visit: AdminVisit): Promise<View | Response> {
-  const move = async (): Promise<Response> => {
+  const move = async (): Promise<string> => {
     const { id, position = '' } = await readForm(visit.context)
     await editSections(visit, (sections) => {
       const moved = sections.find((section) => section.id === id)
       if (moved === undefined || !/^[1-9]\d?$/.test(position)) throw notFound('there is no such section')
       return sections.filter((section) => section !== moved).toSpliced(Number(position) - 1, 0, moved)
     })
-    return seeOther(visit.shop, `${loadPage(visit).listPath}?done=saved`)
+    return `${loadPage(visit).listPath}?done=saved`
   }
-  return attempt(move, (message) => listView(visit, message))
+  return runAction(visit, move, listView)
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import { adminPage } from '#http/core/routes/admin-page.ts'
-import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { readForm } from '#http/core/routes/page.ts'
 import { smallText } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import { type Choice, pair, section } from '#http/core/ui/forms/fields.ts'
@@ -156,7 +156,7 @@ export const stylePages = [
       const { preset = '' } = await readForm(visit.context)
       if (!Object.hasOwn(presets, preset)) throw invalidField('preset', t('Choose an option.'))
       await editDraft(visit.shop, visit.staff, () => presets[preset as Preset])
-      return seeOther(visit.shop, `${path}?done=saved`)
+      return `${path}?done=saved`
     }),
   ),
 ]

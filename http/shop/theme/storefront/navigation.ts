@@ -6,7 +6,7 @@ import type { SharedContext } from '#http/core/context.ts'
 import { collectionPath } from '#http/core/paths.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import type { NavigationItem, StorefrontParts } from '#http/core/ui/layouts/parts.ts'
-import { contentPageHref } from '#http/shop/content/storefront.ts'
+import { toPageLink } from '#http/shop/content/storefront.ts'
 import { legalPageKinds } from '#node/shop/content/legal.ts'
 import type { Link } from '#node/shop/theme/schema/sections.ts'
 import { themeLimits } from '#node/shop/theme/schema/theme.ts'
@@ -80,7 +80,7 @@ export function createFooterColumns(shop: SharedContext): { label: string; links
   const legal = new Set(legalPageKinds.map((kind) => node.content.findLegalPage(kind)?.name))
   const pages = node.content.footerPages
     .filter(({ name }) => !legal.has(name))
-    .map((page) => ({ label: i18n.translate(page.title, 'page'), href: contentPageHref(page) }))
+    .map((page) => toPageLink(i18n, page))
   const collections = listCollectionLinks(shop)
   const catalog = [
     ...collections.slice(0, collectionsMax),

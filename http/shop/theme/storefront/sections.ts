@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
 import { collectionPath } from '#http/core/paths.ts'
-import { itemList } from '#http/core/ui/components.ts'
+import { itemList, buttonLink } from '#http/core/ui/components.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -30,7 +30,7 @@ function words(
   const isLinked = button !== null && !isDeadLink(shop, button.href)
   return html`<div class="section-content breakable">
     ${title} ${text && html`<div class="description">${safeDescription(text)}</div>`}
-    ${isLinked && html`<a role="button" href="${button.href}">${button.label}</a>`}
+    ${isLinked && buttonLink(button.href, button.label)}
   </div>`
 }
 

@@ -12,14 +12,14 @@ type Markup = Content | null | undefined | readonly Markup[]
 export type Cells = readonly Content[]
 type Values = ByName<string | undefined>
 
-/** Renders a paragraph. */
-export function paragraph(text: Markup): Html {
-  return html`<p>${text}</p>`
+/** Renders a paragraph. `style` holds CSS classes, such as `muted`. */
+export function paragraph(text: Markup, style?: string): Html {
+  return style ? html`<p class="${style}">${text}</p>` : html`<p>${text}</p>`
 }
 
-/** Renders text in small print. */
-export function smallText(text: Markup): Html {
-  return html`<small>${text}</small>`
+/** Renders text in small print. `style` holds CSS classes, such as `subline`. */
+export function smallText(text: Markup, style?: string): Html {
+  return style ? html`<small class="${style}">${text}</small>` : html`<small>${text}</small>`
 }
 
 /** Renders a paragraph in small print. */
@@ -37,6 +37,16 @@ export function strongText(text: Markup): Html {
   return html`<strong>${text}</strong>`
 }
 
+/** Renders the amount that ends a list of amounts. */
+export function totalLine(label: string, amount: string): Html {
+  return html`<p class="total">${label} <strong>${amount}</strong></p>`
+}
+
+/** Renders the lines of a postal address. */
+export function addressBlock(lines: readonly string[]): Html {
+  return html`<address>${lines.map((line) => html`${line}<br />`)}</address>`
+}
+
 /** Renders a row of buttons and links. */
 export function toolbar(...actions: Markup[]): Html {
   return html`<div class="toolbar">${actions}</div>`
@@ -49,12 +59,12 @@ export function notice(text: string): Html {
 
 /** Renders a message that looks like a `notice`, but that screen readers don't announce. */
 export function quietNotice(text: Content): Html {
-  return html`<p class="notice">${text}</p>`
+  return paragraph(text, 'notice')
 }
 
 /** Renders a message about something that needs attention. */
 export function warningNotice(text: Content): Html {
-  return html`<p class="notice warning">${text}</p>`
+  return paragraph(text, 'notice warning')
 }
 
 /** Renders a short label for a status. `style` is a further CSS class, such as `active`. */
@@ -84,7 +94,7 @@ export function secondaryButton(label: Content): Html {
 
 /** Renders the paragraph that explains a page or a section, below its heading. */
 export function introText(text: Content): Html {
-  return html`<p class="intro">${text}</p>`
+  return paragraph(text, 'intro')
 }
 
 /** Renders an error notice, or nothing for null. */
@@ -173,6 +183,15 @@ export function nextPageLink(
   return html`<a role="button" class="next" href="${path}${toQueryString({ ...filter, cursor: next })}"
     >${label}</a
   >`
+}
+
+/** Returns a page whose `content` follows its heading. */
+export function titledView(title: string, ...content: Markup[]): View {
+  return {
+    title,
+    body: html`<h1>${title}</h1>
+      ${content}`,
+  }
 }
 
 /** Returns a page with a heading and one narrow column. */

@@ -117,3 +117,8 @@ export function productImage(
     ${cropAttributes(crop, own)}
   />`
 }
+
+/** Renders the image at the start of a row in the admin's lists. */
+export function rowThumbnail(src: string | null | undefined): Html {
+  return html`<span class="thumb">${productImage(src, '', 'thumbnail')}</span>`
+}

@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { hidden } from '#http/core/ui/components.ts'
+import { addressBlock, hidden } from '#http/core/ui/components.ts'
 import {
   checkable,
   field,
@@ -311,7 +311,7 @@ export function addressLines(i18n: I18n, address: Address, from = i18n.shopCount
 
 /** Renders `addressLines` as an `<address>` element. */
 export function addressHtml(i18n: I18n, address: Address, from = i18n.shopCountry()): Html {
-  return html`<address>${addressLines(i18n, address, from).map((line) => html`${line}<br />`)}</address>`
+  return addressBlock(addressLines(i18n, address, from))
 }
 
 /** The script of the address form. */

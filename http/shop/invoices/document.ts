@@ -6,7 +6,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { defineAsset, coreAssets } from '#http/core/ui/assets/sources.ts'
-import { factList, paragraph, smallText, tableRow } from '#http/core/ui/components.ts'
+import { addressBlock, factList, paragraph, smallText, tableRow } from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -39,7 +39,7 @@ function rowsHtml(name: string, rows: readonly SheetRow[]): Html {
 
 function partyHtml({ label, lines }: Party): Html {
   return html`<p class="label">${label}</p>
-    <address>${lines.map((line) => html`${line}<br />`)}</address>`
+    ${addressBlock(lines)}`
 }
 
 /**

@@ -1,3 +1,5 @@
+import { html } from 'hono/html'
+import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
 import { trackingLengthMax, type Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
@@ -139,4 +141,11 @@ export function listTrackingLinks(shipment: Tracking): { number: string; url: st
     number: parseLink(tracking)?.host ?? tracking,
     url: trackingUrl({ carrier, tracking, url: index === 0 ? url : undefined }),
   }))
+}
+
+/** Renders each tracking number of a shipment, as a link if its URL is known. */
+export function trackingLinks(shipment: Tracking): (Html | string)[] {
+  return listTrackingLinks(shipment).map(({ number, url }) =>
+    url === null ? number : html`<a href="${url}" rel="noopener">${number}</a>`,
+  )
 }

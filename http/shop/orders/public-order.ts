@@ -9,6 +9,7 @@ import { omitOfferedTexts } from '#node/shop/orders/offered-texts.ts'
 import type { HistoryEntry, Hold, OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
 import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
+import { mapValues } from '#util/objects.ts'
 import { toTracking } from './carriers.ts'
 
 /**
@@ -131,10 +132,6 @@ function toPublicTracking(tracking: Tracking): Tracking {
  */
 export function toPublicOrder(whole: OrderRecord): OrderRecord {
   const order = omitOfferedTexts(whole)
-  const tracking = Object.entries(order.tracking ?? {}).map(([number, one]) => [
-    number,
-    toPublicTracking(one),
-  ])
   return {
     ...pick(order, [...internalFields, ...orderFields, ...paymentFields]),
     ...toPublicItems(order),
@@ -143,6 +140,6 @@ export function toPublicOrder(whole: OrderRecord): OrderRecord {
     bodyHash: '',
     holds: order.holds?.filter((hold) => shownHolds.includes(hold)),
     history: order.history.map(toPublicEntry),
-    tracking: Object.fromEntries(tracking),
+    tracking: mapValues(order.tracking ?? {}, toPublicTracking),
   }
 }

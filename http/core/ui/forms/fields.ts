@@ -199,6 +199,11 @@ export function checkable(
   </label>`
 }
 
+/** Renders a checkbox that submits `true`. */
+export function flagBox(name: string, label: string, isChecked = false): Html {
+  return checkable('checkbox', name, ['true', label], isChecked)
+}
+
 /** Renders a checkbox with its error. */
 export function checkbox({ typed, errors }: FormState, name: string, label: string, hint?: string): Html {
   const box = checkable('checkbox', name, ['on', label, hint], Boolean(typed[name]))

@@ -12,7 +12,7 @@ import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { paginate, listPageLength } from '#http/core/ui/forms/record-pages.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
-import { productImage } from '#http/core/ui/image.ts'
+import { rowThumbnail } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { collectionsMax, type Collection, requireFound } from '#node/shop/collections/collection.ts'
 import { listSectionCollections } from '#node/shop/theme/schema/sections.ts'
@@ -50,7 +50,7 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
   const isOnHome = home.flatMap(listSectionCollections).includes(handle)
   const places = [isInMenu ? t('Menu') : [], isOnHome ? t('Home page') : []].flat()
   return [
-    html`<span class="thumb">${productImage(image?.src, '', 'thumbnail')}</span>`,
+    rowThumbnail(image?.src),
     html`<a id="collection-${index + 1}" href="${editHref(collection)}">${title}</a
       ><small>${describeMembers(shop, collection)}</small>`,
     published ? places.join(', ') : badge(t('Unpublished'), 'draft'),

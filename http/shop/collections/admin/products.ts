@@ -23,7 +23,7 @@ import { type FormValues, section } from '#http/core/ui/forms/fields.ts'
 import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
 import { attempt, assignErrors } from '#http/core/ui/forms/submission.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
-import { productImage } from '#http/core/ui/image.ts'
+import { rowThumbnail } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { toProductQuery, parseProducts, toScopedQuery } from '#http/shop/catalog/actions.ts'
 import { formatProductStatus } from '#http/shop/catalog/admin/status.ts'
@@ -58,7 +58,7 @@ function pageHref(collection: Collection, query: Partial<Place> & { done?: strin
 }
 
 function productCells(product: Product | null, handle: string): Html[] {
-  const thumb = html`<span class="thumb">${productImage(product?.images[0]?.src, '', 'thumbnail')}</span>`
+  const thumb = rowThumbnail(product?.images[0]?.src)
   if (product === null) return [thumb, html`${handle} ${badge(t('product|deleted'))}`]
   const { title, status, category } = product
   const statusBadge = status === 'active' ? '' : badge(formatProductStatus(status), status)

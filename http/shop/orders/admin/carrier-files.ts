@@ -11,8 +11,17 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/adm
 import { check, checkForm, checkQuery, parseJson } from '#http/core/routes/input.ts'
 import { bestEffort, readForm } from '#http/core/routes/page.ts'
 import { flagSchema } from '#http/core/routes/request-schemas.ts'
-import { alert, hidden, itemList, paragraph, table, textLink, withDetail } from '#http/core/ui/components.ts'
-import { checkable, section, toChecked, type Content } from '#http/core/ui/forms/fields.ts'
+import {
+  alert,
+  hidden,
+  itemList,
+  paragraph,
+  submitButton,
+  table,
+  textLink,
+  withDetail,
+} from '#http/core/ui/components.ts'
+import { type Content, flagBox, section, toChecked } from '#http/core/ui/forms/fields.ts'
 import {
   handleTableUpload,
   tableFileInput,
@@ -37,7 +46,14 @@ import {
   type TrackingResult,
 } from '#http/shop/orders/shipping/tracking-file.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { ordersSubpage, formatCustomer, formatOrderNumber, orderLink, statusBadge } from './components.ts'
+import {
+  formatCustomer,
+  formatOrderNumber,
+  orderLink,
+  ordersSubpage,
+  statusBadge,
+  updatedNotice,
+} from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
 import { carrierField, carrierList } from './ship.ts'
 
@@ -56,7 +72,7 @@ function downloadForm(
   const customs = t('With customs data: a row for each item of a parcel that needs them')
   const isNeeded = orders.some((order) => needsLabel(shop, order) && needsCustoms(shop, order))
   return html`<form method="${method}" action="${addressesPath}">
-    ${fields} ${checkable('checkbox', 'customs', ['true', customs], isNeeded)}
+    ${fields} ${flagBox('customs', customs, isNeeded)}
     <div class="toolbar">
       <button name="decimalMark" value="point">${t('Download CSV')}</button>
       <button class="secondary" name="decimalMark" value="comma">
@@ -87,8 +103,7 @@ async function carrierView(shop: AppContext, message: Content = '', carrier = ''
   )
   const form = html`<form method="post" action="${carrierPath}" enctype="multipart/form-data">
     <div class="pair">${tableFileInput()} ${carrierField(carrier)} ${carrierList()}</div>
-    ${checkable('checkbox', 'hasLeft', ['true', hasLeftLabel], false)}
-    <p><button>${t('Show preview')}</button></p>
+    ${flagBox('hasLeft', hasLeftLabel)} ${paragraph(submitButton(t('Show preview')))}
   </form>`
   return ordersSubpage(
     t('Carrier files'),
@@ -153,8 +168,8 @@ async function previewView({ shop, staff }: AdminVisit, file: Table, preview: Ta
   )
   const form = html`<form method="post" action="${carrierPath}/confirm" class="tracking-import">
     ${hidden({ rows: JSON.stringify(rows), hasLeft: String(hasLeft), ...Object.fromEntries(revisions) })}
-    <p>${explanation}</p>
-    <p><button>${t('{count, plural, one {Update # order} other {Update # orders}}', { count })}</button></p>
+    ${paragraph(explanation)}
+    ${paragraph(submitButton(t('{count, plural, one {Update # order} other {Update # orders}}', { count })))}
   </form>`
   const lacksCarrier = rows.some((row) => row.carrier + row.url === '')
   return ordersSubpage(
@@ -190,9 +205,7 @@ async function confirm({ shop, context, staff }: AdminVisit): Promise<View> {
     revisions: ({ id }) => form[`revision.${id}`],
   })
   const { count, warning } = summarize(results)
-  const done = html`<p class="notice done" role="status">
-    ${t('{count, plural, one {# order} other {# orders}} updated.', { count })}
-  </p>`
+  const done = updatedNotice(t('{count, plural, one {# order} other {# orders}} updated.', { count }))
   return ordersSubpage(t('Imported tracking numbers'), done, warning, resultsTable(shop, results, true))
 }
 

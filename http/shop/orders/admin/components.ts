@@ -8,9 +8,10 @@ import { selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
 import { badge, type Cells, hidden, notice, table, withDetail } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import {
-  fieldError,
   type Content,
   type Errors,
+  fieldError,
+  flagBox,
   type FormState,
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
@@ -18,7 +19,7 @@ import { formatAmount } from '#http/core/ui/forms/numbers.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatRelease } from '#http/shop/catalog/backorders.ts'
-import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
+import { trackingLinks } from '#http/shop/orders/carriers.ts'
 import { parseRevision, formatRevision } from '#http/shop/orders/serializers.ts'
 import { isReadyToShip, awaitsRelease } from '#http/shop/orders/shipping/ready.ts'
 import { destinationLines } from '#http/shop/orders/storefront/components.ts'
@@ -182,10 +183,12 @@ export function releaseWarning({ branding }: AppContext, releaseDate: string | u
 
 /** Returns a page with a heading, and a link back to the list of orders. */
 export function ordersSubpage(title: string, ...content: Content[]): View {
-  const body = html`${breadcrumb('/admin/orders', t('Orders'))}
-    <h1>${title}</h1>
-    ${content}`
-  return { title, body }
+  return {
+    title,
+    body: html`${breadcrumb('/admin/orders', t('Orders'))}
+      <h1>${title}</h1>
+      ${content}`,
+  }
 }
 
 /** Returns the path of an order's admin page. */
@@ -237,21 +240,17 @@ export function itemsHtml(order: OrderRecord): Html {
   const isRest = lines === unshipped && hasShipment(order)
   const heading = lines === awaited ? t('Awaiting return') : isRest && t('Left to ship')
   const rest = lines.length - itemsShownMax
-  const items = lines
-    .slice(0, itemsShownMax)
-    .map(({ quantity, title }) => html`<li class="truncated">${quantity} × ${title}</li>`)
+  const items = lines.slice(0, itemsShownMax).map(({ quantity, title }) => `${quantity} × ${title}`)
+  if (rest > 0) items.push(t('and {count} more', { count: rest }))
   return html`<ul class="items plain-list">
-    ${heading && html`<li class="muted">${heading}:</li>`} ${items}
-    ${rest > 0 && html`<li class="truncated">${t('and {count} more', { count: rest })}</li>`}
+    ${heading && html`<li class="muted">${heading}:</li>`}
+    ${items.map((item) => html`<li class="truncated">${item}</li>`)}
   </ul>`
 }
 
 /** Renders a carrier and tracking numbers, linked if the carrier's tracking URL is known. */
 export function trackingHtml(tracking: Tracking): Html | '' {
-  const links = listTrackingLinks(tracking).map(
-    ({ number, url }) =>
-      html` ${url === null ? number : html`<a href="${url}" rel="noopener">${number}</a>`}`,
-  )
+  const links = trackingLinks(tracking).map((link) => [' ', link])
   if (tracking.carrier === undefined && links.length === 0) return ''
   return html`<small class="parcel breakable">${tracking.carrier}${links}</small>`
 }
@@ -383,6 +382,22 @@ export function stepForm(shop: AppContext, order: OrderRecord, status: string, .
   return html`<form class="${status}" method="post" action="${orderHref(order.id)}">
     ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status })} ${content}
   </form>`
+}
+
+/** Renders the message that says how many orders an action has changed. */
+export function updatedNotice(text: string): Html {
+  return html`<p class="notice done" role="status">${text}</p>`
+}
+
+/** Renders a title in bold, with each of the `lines` below it. */
+export function titledLines(title: string, lines: readonly (string | undefined)[]): Html {
+  return html`<strong>${title}</strong>${lines.map((line) => html`<br />${line}`)}`
+}
+
+/** Renders the checkbox with which staff repeat a void that the stock or a code's limit has refused. */
+export function voidAnywayBox({ errors = {} }: FormState): Html | '' {
+  const label = t('Void it although its stock is sold or its code is used up')
+  return 'ignoreLimits' in errors ? flagBox('ignoreLimits', label) : ''
 }
 
 /** Renders a warning if the orders were read without a quorum and may be stale. */

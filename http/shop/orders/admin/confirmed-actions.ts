@@ -10,10 +10,10 @@ import { adminPage } from '#http/core/routes/admin-page.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { rowCheckbox } from '#http/core/ui/admin-lists.ts'
-import { alert, hidden, paragraph } from '#http/core/ui/components.ts'
-import { rowError } from '#http/core/ui/forms/fields.ts'
+import { alert, hidden, paragraph, titledView } from '#http/core/ui/components.ts'
+import { type Content, rowError } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
-import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { getAmountDue, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
@@ -51,7 +51,7 @@ type Action = {
   readonly title: string
   /** The message after a partial failure, with `count` and `total`. */
   readonly failure: string
-  readonly explain: (selection: OrderSelection) => Html
+  readonly explain: (selection: OrderSelection) => Content
   /** The title and the value of the table's last column. By default, it shows the order's total. */
   readonly amount?: { readonly title: string; readonly read: (order: OrderRecord) => number }
   /** Returns why the action is known to fail for an order, or null. */
@@ -114,9 +114,10 @@ const cancellation: Action = {
   done: 'canceled',
   title: msg('Cancel orders'),
   failure: msg('{count} of {total, plural, one {# order} other {# orders}} canceled. See the errors below.'),
-  explain: ({ form }) =>
-    html`<p>${t('The customers are told, and you will need to refund any payments.')}</p>
-      ${restockCheckbox(form)}`,
+  explain: ({ form }) => [
+    paragraph(t('The customers are told, and you will need to refund any payments.')),
+    restockCheckbox(form),
+  ],
   findObstacle(order) {
     if (!isOpenStatus(order.status)) return t('Only an open order can be canceled.')
     if (order.exchangeFor) return t('This is an exchange. Open it, and say whether its items came back.')
@@ -184,13 +185,11 @@ function confirmationView(action: Action, selection: OrderSelection, message: st
     ]
   })
   const title = t(action.title)
-  const body = html`<h1>${title}</h1>
-    ${alert(message)}
-    <form method="post" action="${action.path}" class="selectable">
-      ${hidden({ confirmed: 'true' })} ${action.explain(selection)} ${selectionActions(selection, title)}
-      ${ordersTable(rows, action.amount?.title)}
-    </form>`
-  return { title, body }
+  const form = html`<form method="post" action="${action.path}" class="selectable">
+    ${hidden({ confirmed: 'true' })} ${action.explain(selection)} ${selectionActions(selection, title)}
+    ${ordersTable(rows, action.amount?.title)}
+  </form>`
+  return titledView(title, alert(message), form)
 }
 
 /** The routes that act on selected orders after a confirmation. */
@@ -216,10 +215,13 @@ export const lastUnitsPage = adminPage('orders:write').get('/admin/orders/last-u
     limit: listLimitMax,
   })
   if (orders.length === 0) return seeOther(visit.shop, back)
-  const explain = (selection: OrderSelection): Html =>
-    html`<p>
-        ${t('These unpaid orders hold the last units of sold-out products. Uncheck the orders that look genuine.')}
-      </p>
-      ${cancellation.explain(selection)}`
+  const explain = (selection: OrderSelection): Content => [
+    paragraph(
+      t(
+        'These unpaid orders hold the last units of sold-out products. Uncheck the orders that look genuine.',
+      ),
+    ),
+    cancellation.explain(selection),
+  ]
   return confirmationView({ ...cancellation, explain }, { ...visit, form: {}, orders, back })
 })

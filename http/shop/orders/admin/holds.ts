@@ -9,7 +9,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { paragraph, quietNotice, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
-import { checkable, section } from '#http/core/ui/forms/fields.ts'
+import { flagBox, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -22,7 +22,7 @@ import { getConfirmationDeadline, isExpired } from '#node/shop/orders/ledger/lif
 import { planTransition } from '#node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
-import { orderHref, stepForm } from './components.ts'
+import { orderHref, stepForm, titledLines } from './components.ts'
 
 /**
  * The path of the page on which staff review older orders after the shop was restored from a backup or
@@ -77,10 +77,17 @@ function reopenCard(shop: AppContext, order: OrderRecord, isLimited: boolean): H
       : paid > 0
         ? t('Its payment then counts, and no refund is due.')
         : t('If a payment has arrived late, reopen it first, and then record the payment.')
-  const anyway = ['true', t('Reopen it although its stock is sold or its code is used up')] as const
-  const fields = html`<p>${t('You can reopen this order. It takes its items from stock again.')} ${money}</p>
-    ${isLimited && checkable('checkbox', 'ignoreLimits', anyway, false)} ${secondaryButton(t('Reopen order'))}`
-  return section(isExpired(order) ? t('Expired') : t('Canceled'), stepForm(shop, order, 'reopened', fields))
+  const form = stepForm(
+    shop,
+    order,
+    'reopened',
+    paragraph(`${t('You can reopen this order. It takes its items from stock again.')} ${money}`),
+    isLimited
+      ? flagBox('ignoreLimits', t('Reopen it although its stock is sold or its code is used up'))
+      : '',
+    secondaryButton(t('Reopen order')),
+  )
+  return section(isExpired(order) ? t('Expired') : t('Canceled'), form)
 }
 
 /**
@@ -134,11 +141,9 @@ const holdTexts = {
 
 /** Renders the buyer that the order names, beside the proof of its tax exemption, such as the answer of VIES. */
 function buyerComparison({ branding }: AppContext, { contact = {}, quote }: OrderRecord): Html {
-  const column = (title: string, lines: readonly string[]): Html =>
-    html`<p><strong>${title}</strong>${lines.map((line) => html`<br />${line}`)}</p>`
   return html`<div class="columns even">
-    ${column(t('Entered by the buyer'), buyerLines(branding.admin, contact))}
-    ${column(t('Result of the VAT ID check'), quote?.exemption?.proof?.split(', ') ?? ['–'])}
+    <p>${titledLines(t('Entered by the buyer'), buyerLines(branding.admin, contact))}</p>
+    <p>${titledLines(t('Result of the VAT ID check'), quote?.exemption?.proof?.split(', ') ?? ['–'])}</p>
   </div>`
 }
 

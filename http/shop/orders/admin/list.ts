@@ -58,6 +58,7 @@ import {
   shipmentHtml,
   staleNotice,
   statusBadge,
+  updatedNotice,
 } from './components.ts'
 import { countOrders } from './count.ts'
 import { packingPath } from './packing.ts'
@@ -330,10 +331,7 @@ const doneMessages = {
 function doneNotices(query: FormValues): Html[] {
   return Object.entries(doneMessages)
     .filter(([name]) => /^\d{1,3}$/.test(query[name] ?? ''))
-    .map(
-      ([name, text]) =>
-        html`<p class="notice done" role="status">${t(text, { count: Number(query[name]) })}</p>`,
-    )
+    .map(([name, text]) => updatedNotice(t(text, { count: Number(query[name]) })))
 }
 
 /** Parses the filter cookie. Defaults to the orders to ship; an invalid filter is dropped. */

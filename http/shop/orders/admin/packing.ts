@@ -5,7 +5,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { paragraph, quietNotice, smallText, table, textLink } from '#http/core/ui/components.ts'
-import { blankForm, checkable, type Content, type FormState } from '#http/core/ui/forms/fields.ts'
+import { blankForm, type Content, flagBox, type FormState } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { parseProducts, toProductQuery } from '#http/shop/catalog/actions.ts'
@@ -129,9 +129,7 @@ async function orderView(
     order,
     'shipped',
     itemsTable(shop, order, state),
-    html`<div class="partial">
-      ${checkable('checkbox', 'isPartial', ['true', t('Ship only the packed items')], false)}
-    </div>`,
+    html`<div class="partial">${flagBox('isPartial', t('Ship only the packed items'))}</div>`,
     isPickup(order) ? '' : [trackingFields(state, await suggestCarrier(shop, [order])), carrierList()],
     html`<button formaction="${orderHref(order.id)}/pack">${nameAction(order, false)}</button>`,
   )

@@ -21,14 +21,14 @@ import {
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import {
-  checkable,
+  type Content,
+  type FormState,
+  type FormValues,
   section,
   untitledSection,
-  type Content,
-  type FormValues,
 } from '#http/core/ui/forms/fields.ts'
 import { linkTo, msg, nameLanguage, t, tHtml } from '#http/core/ui/i18n/admin.ts'
-import { productImage } from '#http/core/ui/image.ts'
+import { rowThumbnail } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { buyerLines, vatIdWarning } from '#http/shop/addresses/billing.ts'
 import { hasZipOfOtherState, isUnknown } from '#http/shop/addresses/validation.ts'
@@ -65,12 +65,12 @@ import { getBuyerExemption } from '#node/shop/quotes/quote.ts'
 import type { OrderId } from '#util/ids.ts'
 import { addressLink } from './address.ts'
 import {
-  getAdminFormats,
   actionMenu,
   addressHtml,
   describeFailure,
   explainNotPacked,
   type Failure,
+  getAdminFormats,
   nameOrder,
   orderHref,
   readRevision,
@@ -80,6 +80,8 @@ import {
   staleNotice,
   statusBadge,
   stepForm,
+  titledLines,
+  voidAnywayBox,
 } from './components.ts'
 import { isErased } from './erased.ts'
 import { orderMetadataCard } from './fields.ts'
@@ -119,9 +121,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
       unshipped: unshipped[line]!,
     })
     return [
-      html`<span class="thumb"
-        >${productImage(shop.node.catalog.variant(variant)?.image, '', 'thumbnail')}</span
-      >`,
+      rowThumbnail(shop.node.catalog.variant(variant)?.image),
       html`${title}${sold !== title && smallText(sold)}${smallText(item.sku)}${lineMetadataHtml(shop, order, line)}
       ${!isShipped && smallText(t('No shipping required'))}
       ${isBackordered && smallText(t('{count} on backorder when ordered', { count: backordered }))}
@@ -134,19 +134,17 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
     ]
   })
   const none = paragraph(branding.admin.t('order.noItems'))
-  return html`<section class="box">
-    ${rows.length === 0 ? none : table('list amounts lines order-lines', [], rows)}
-    <div class="order-totals">${totalsHtml(getAdminFormats(shop), quote, currency)}</div>
-  </section>`
+  return untitledSection([
+    rows.length === 0 ? none : table('list amounts lines order-lines', [], rows),
+    html`<div class="order-totals">${totalsHtml(getAdminFormats(shop), quote, currency)}</div>`,
+  ])
 }
 
 function buyerHtml({ i18n, branding: { admin } }: AppContext, order: OrderRecord): Html | '' {
   const { contact } = order
   if (contact === undefined || !hasSeparateBuyer(order)) return ''
   const lines = buyerLines(i18n, contact, admin.t('billing.vatId'))
-  return html`<address>
-      <strong>${t('Billing address')}</strong>${lines.map((line) => html`<br />${line}`)}
-    </address>
+  return html`<address>${titledLines(t('Billing address'), lines)}</address>
     ${vatIdWarning(admin, contact.vatId)}`
 }
 
@@ -155,7 +153,7 @@ function exemptionHtml({ quote }: OrderRecord): Html | '' {
   const exemption = getBuyerExemption(quote)
   if (exemption === undefined) return ''
   const lines = [formatReason(getReason(exemption)), exemption.note, exemption.proof].filter(Boolean)
-  return html`<p><strong>${t('No tax')}</strong>${lines.map((line) => html`<br />${line}`)}</p>`
+  return paragraph(titledLines(t('No tax'), lines))
 }
 
 function customerCard(visit: AdminVisit, order: OrderRecord): Html {
@@ -188,24 +186,22 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
  * Renders the question, when staff cancel an exchange order, whether the customer keeps the original
  * order's items. Neither answer is preselected, because the answer decides whether a refund is due.
  */
-function returnQuestion(first: { readonly number: string }, isLimited: boolean): Html {
+function returnQuestion(first: { readonly number: string }, state: FormState): Html {
   const answer = (value: string, label: string): Html =>
     html`<label class="check"
       ><input type="radio" name="voidsReturn" value="${value}" required />${label}</label
     >`
-  const anyway = ['true', t('Void it although its stock is sold or its code is used up')] as const
   return html`<fieldset>
     <legend>${t('Does the customer keep the items of order {number}?', first)}</legend>
     ${answer('true', t('Yes. The exchange is undone.'))}
-    ${answer('false', t('No. They stay credited, and you refund them there.'))}
-    ${isLimited && checkable('checkbox', 'ignoreLimits', anyway, false)}
+    ${answer('false', t('No. They stay credited, and you refund them there.'))} ${voidAnywayBox(state)}
   </fieldset>`
 }
 
 function cancelForm(
   { shop, staff }: AdminVisit,
   { order, paymentRecord }: AdminOrder,
-  isLimited: boolean,
+  state: FormState,
 ): Html | '' {
   if (!isOpenStatus(order.status) || hasShipment(order) || !canChange(staff, 'cancelled')) return ''
   const advice = mustAwaitDispute(order, paymentRecord)
@@ -215,7 +211,7 @@ function cancelForm(
       ${t('The customer will see the order as canceled.')}
       ${getLedger(order).paid === sumCardPayments(order) || order.exchangeFor ? '' : t(advice)}
     </p>
-    ${order.exchangeFor && returnQuestion(order.exchangeFor, isLimited)} ${restockCheckbox({})}
+    ${order.exchangeFor && returnQuestion(order.exchangeFor, state)} ${restockCheckbox({})}
     ${secondaryButton(t('Yes, cancel order'))}`
   return actionMenu(t('Cancel order'), [stepForm(shop, order, 'cancelled', fields)])
 }
@@ -224,7 +220,7 @@ function cancelForm(
  * Renders the secondary actions in the page's header, such as printing the packing slip, refunding and
  * canceling.
  */
-function headActions(visit: AdminVisit, shown: AdminOrder, others: Content, isLimited: boolean): Html {
+function headActions(visit: AdminVisit, shown: AdminOrder, others: Content, state: FormState): Html {
   const { order } = shown
   const href = orderHref(order.id)
   const hasSlip = isOpenStatus(order.status) && explainNotPacked(order) === null
@@ -236,7 +232,7 @@ function headActions(visit: AdminVisit, shown: AdminOrder, others: Content, isLi
       : '',
     others,
     refundLinks(visit.staff, order),
-    cancelForm(visit, shown, isLimited),
+    cancelForm(visit, shown, state),
   ]
   return html`<div class="toolbar order-actions">${actions}</div>`
 }
@@ -267,15 +263,16 @@ function findNextStep(
 
 function refusalNotice({ reason }: OrderRecord): Html | '' {
   if (reason === undefined) return ''
-  return html`<p class="notice">${t(refusalMessages[reason])} ${t('The items are back in the cart.')}</p>`
+  return quietNotice(`${t(refusalMessages[reason])} ${t('The items are back in the cart.')}`)
 }
 
 function erasureNotice({ erasure }: OrderRecord): Html | '' {
   if (erasure === undefined) return ''
-  const text = t(
-    'This customer’s data will be erased when the order is closed. Print the packing slip first. An invoice keeps the name and address for the retention period.',
+  return quietNotice(
+    t(
+      'This customer’s data will be erased when the order is closed. Print the packing slip first. An invoice keeps the name and address for the retention period.',
+    ),
   )
-  return quietNotice(text)
 }
 
 async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure = {}) {
@@ -314,7 +311,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     </div>
     <header class="page-head">
       <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, order.createdAt)}</small></h1>
-      ${headActions(visit, shown, actions, 'ignoreLimits' in errors)}
+      ${headActions(visit, shown, actions, state)}
     </header>
     ${staleNotice(found)} ${alert(message)} ${notices} ${packingNotice(shop, order)} ${refusalNotice(order)}
     ${erasureNotice(order)}

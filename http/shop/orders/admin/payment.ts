@@ -6,8 +6,17 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { hidden, factList, paragraph, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
-import { checkable, field, type FormState, type Field, disclosure, pair } from '#http/core/ui/forms/fields.ts'
+import {
+  factList,
+  hidden,
+  paragraph,
+  secondaryButton,
+  smallText,
+  submitButton,
+  totalLine,
+  warningNotice,
+} from '#http/core/ui/components.ts'
+import { disclosure, field, type Field, flagBox, type FormState, pair } from '#http/core/ui/forms/fields.ts'
 import { formatAmount, readAmount } from '#http/core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -40,7 +49,7 @@ import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { isPaidAtGateway, type PaymentRecord } from '#node/shop/payments/payment.ts'
 import { roundRefund } from '#node/shop/payments/rounding.ts'
 import { withCardRefunds } from './card-refunds.ts'
-import { stepForm, toTypedMoney } from './components.ts'
+import { stepForm, toTypedMoney, voidAnywayBox } from './components.ts'
 
 const paymentMessages = {
   paid: msg('Paid in full.'),
@@ -154,15 +163,15 @@ function gatewayRefundForms(
   const typed = toTypedMoney(shop, order, amount)
   const money = shop.i18n.money(amount, order.currency)
   const button = html`<p>
-    <button>${t('Refund {amount} through {provider}', { provider, amount: money })}</button>
-    <small>${t('This can’t be undone.')}</small>
+    ${submitButton(t('Refund {amount} through {provider}', { provider, amount: money }))}
+    ${smallText(t('This can’t be undone.'))}
   </p>`
   const isOpen = failed.typed['status'] === 'refunded' && failed.typed['manual'] === 'true'
   return html`${stepForm(shop, order, 'refunded', hidden({ amount: typed }), button)}
   ${disclosure(t('Record a refund sent another way'), moneyForm(shop, order, 'refunded', failed), isOpen)}`
 }
 
-function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
+function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html[] {
   const { paid, refunded, refunding, credited, writtenOff, offset } = getCashLedger(order)
   const { balance } = getExpectedLedger(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
@@ -179,10 +188,7 @@ function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
     refunding !== 0 && [t('Refund pending'), money(refunding)],
     writtenOff !== 0 && [t('Written off'), money(writtenOff)],
   ])
-  return html`${rows}
-    <p class="total">
-      ${balance < 0 ? t('Refund due') : t('Balance')} <strong>${money(Math.abs(balance))}</strong>
-    </p>`
+  return [rows, totalLine(balance < 0 ? t('Refund due') : t('Balance'), money(Math.abs(balance)))]
 }
 
 /**
@@ -222,6 +228,10 @@ function formsHtml(
   return html`${withCardRefunds(shop, order, due, refund)} ${surplus}`
 }
 
+function voidButton(label: string): Html {
+  return html`<p><button class="secondary breakable">${label}</button></p>`
+}
+
 function voidForm(
   shop: AppContext,
   order: OrderRecord,
@@ -235,13 +245,12 @@ function voidForm(
       : kind === 'charged-back'
         ? t('Void chargeback of {amount} ({reference})', values)
         : t('Void refund of {amount} ({reference})', values)
-  const button = html`<p><button class="secondary breakable">${label}</button></p>`
+
   const to = kind === 'paid' ? 'payment-voided' : 'refund-voided'
-  const owed = ['true', t('The customer is still owed this refund')] as const
+  const owed = flagBox('keepsCredit', t('The customer is still owed this refund'))
   const plan = planMoneyVoid({ to, reference }, order)
   const isAsked = to === 'refund-voided' && ('voids' in plan || 'problem' in plan)
-  const choice = isAsked ? [checkable('checkbox', 'keepsCredit', owed, false), anyway] : ''
-  return stepForm(shop, order, to, hidden({ reference }), html`${choice}`, button)
+  return stepForm(shop, order, to, hidden({ reference }), isAsked ? [owed, anyway] : '', voidButton(label))
 }
 
 /**
@@ -269,8 +278,8 @@ function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | '')
           : kind === 'written-off'
             ? t('Void write-off of {amount} ({time})', values)
             : t('Await the return again ({time})', values)
-    const button = html`<p><button class="secondary breakable">${label}</button></p>`
-    return [stepForm(shop, order, 'voided', hidden({ entry: String(index) }), anyway, button)]
+
+    return [stepForm(shop, order, 'voided', hidden({ entry: String(index) }), anyway, voidButton(label))]
   })
 }
 
@@ -280,9 +289,7 @@ function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | '')
  */
 function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState): Html {
   const { paid, balance } = getCashLedger(order)
-  const isLimited = 'ignoreLimits' in (failed.errors ?? {})
-  const label = ['true', t('Void it although its stock is sold or its code is used up')] as const
-  const anyway = isLimited ? checkable('checkbox', 'ignoreLimits', label, false) : ''
+  const anyway = voidAnywayBox(failed)
   const voids = [
     ...listVoidable(order).map((one) => voidForm(shop, order, one, anyway)),
     ...entryVoidForms(shop, order, anyway),
@@ -290,32 +297,21 @@ function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState
   const voidAdvice = t(
     'Void money only if it never moved. An invoice that counts a voided payment or credit is issued anew.',
   )
-  const mistake = html`<p>${voidAdvice}</p>
-    ${voids}`
-  const writeOffAdvice = t(
-    'The order then counts as settled. Its invoice and its tax stay; to lower those, credit it instead.',
-  )
   const writeOff = stepForm(
     shop,
     order,
     'written-off',
-    html`<p>${writeOffAdvice}</p>
-      ${secondaryButton(t('Write off {amount}', { amount: shop.i18n.money(balance, order.currency) }))}`,
+    paragraph(
+      t('The order then counts as settled. Its invoice and its tax stay; to lower those, credit it instead.'),
+    ),
+    secondaryButton(t('Write off {amount}', { amount: shop.i18n.money(balance, order.currency) })),
   )
   const chargeback = moneyForm(shop, order, 'charged-back', failed)
   const isManual = listEventsOf(order, 'paid').some(({ by }) => by === 'admin')
-  const { status: typedStatus } = failed.typed
-  const chargebackPart =
-    paid > 0 && isManual
-      ? disclosure(t('Record a chargeback or a returned debit'), chargeback, typedStatus === 'charged-back')
-      : ''
-  const mistakePart =
-    voids.length > 0
-      ? disclosure(t('Recorded by mistake?'), mistake, typedStatus?.endsWith('voided') === true)
-      : ''
-  const writeOffPart =
-    balance > 0 && !isOpenStatus(order.status) ? disclosure(t('Will it never be paid?'), writeOff) : ''
-  return html`${chargebackPart} ${mistakePart} ${writeOffPart}`
+  const { status = '' } = failed.typed
+  return html`${paid > 0 && isManual && disclosure(t('Record a chargeback or a returned debit'), chargeback, status === 'charged-back')}
+  ${voids.length > 0 && disclosure(t('Recorded by mistake?'), [paragraph(voidAdvice), voids], status.endsWith('voided'))}
+  ${balance > 0 && !isOpenStatus(order.status) && disclosure(t('Will it never be paid?'), writeOff)}`
 }
 
 function describePayment(order: OrderRecord): string {
@@ -355,15 +351,11 @@ export function paymentCard(
   if (number === null || (total === 0 && payment === undefined)) return ''
   const deadline = getDeadline(order)
   const methodHtml =
-    method === undefined
-      ? ''
-      : paragraph(
-          tHtml('Payment method: <strong>{method}</strong>', { method: describeMethod(method, record) }),
-        )
+    method &&
+    paragraph(tHtml('Payment method: <strong>{method}</strong>', { method: describeMethod(method, record) }))
   const expiry =
-    deadline === null
-      ? ''
-      : t('Unless it is paid, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })
+    deadline &&
+    t('Unless it is paid, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })
   const forms = canChange(staff, 'paid')
     ? [formsHtml(shop, order, failed, record, isNext), correctionsHtml(shop, order, failed)]
     : ''

@@ -14,6 +14,7 @@ import {
   strongText,
   table,
   warningNotice,
+  withDetail,
 } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -49,7 +50,7 @@ function packingTable(shop: AppContext, { order, shipment }: Slip): Html {
   }
   const originals = listLines(order)
   const rows = listLines(translateOrder(shop, order)).map((line, index) => [
-    html`${line.title}${original(line.title, originals[index]!.title)}<small>${getCurrentSku(shop, line)}</small>${metadataHtml(shop, line)}`,
+    html`${line.title}${original(line.title, originals[index]!.title)}${smallText(getCurrentSku(shop, line))}${metadataHtml(shop, line)}`,
     line.quantity,
     '☐',
   ])
@@ -76,7 +77,7 @@ function slipHtml(shop: AppContext, slip: Slip): Html {
     </header>
     <address>${addressHtml(shop, order)}</address>
     ${packingTable(shop, slip)} ${note !== undefined && paragraph(i18n.t('sheet.note', { note }))}
-    ${orderFieldsHtml(shop, order)} ${collect !== 0 && html`<p><strong>${due}</strong></p>`}
+    ${orderFieldsHtml(shop, order)} ${collect !== 0 && paragraph(strongText(due))}
     ${from !== undefined && html`<footer>${from}</footer>`}
   </article>`
 }
@@ -151,14 +152,14 @@ function pickListRow(
   { releaseDate, quantity, title, sku, backordered, orders }: PickList['items'][number],
 ): (Html | string)[] {
   const backorder =
-    backordered === 0 ? '' : smallText(t('{count} on backorder when ordered', { count: backordered }))
+    backordered > 0 && smallText(t('{count} on backorder when ordered', { count: backordered }))
   const shares = Object.entries(orders).map(
     ([number, units]) => html`<span class="nowrap">${number} × ${units}</span> `,
   )
   return [
     '☐',
     strongText(quantity),
-    html`${title}<small>${sku}</small> ${backorder} ${releaseWarning(shop, releaseDate)}`,
+    html`${withDetail(title, sku)} ${backorder} ${releaseWarning(shop, releaseDate)}`,
     smallText(shares),
   ]
 }

@@ -14,21 +14,22 @@ import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import {
   alert,
   buttonLink,
-  hidden,
-  table,
   factList,
+  hidden,
+  strongText,
+  table,
   textLink,
   warningNotice,
   withDetail,
 } from '#http/core/ui/components.ts'
 import { formatSignedMoney } from '#http/core/ui/format.ts'
 import {
-  hasErrors,
-  untitledSection,
+  fieldError,
+  flagBox,
   type FormState,
   type FormValues,
-  checkable,
-  fieldError,
+  hasErrors,
+  untitledSection,
 } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -127,8 +128,8 @@ export function unassignedNotice({ shop: { i18n }, staff }: AdminVisit, { order 
   </p>`
 }
 
-function flagBox(typed: FormValues, name: string, label: string): Html {
-  return checkable('checkbox', name, ['true', label], typed[name] === 'true')
+function typedBox(typed: FormValues, name: string, label: string): Html {
+  return flagBox(name, label, typed[name] === 'true')
 }
 
 /**
@@ -171,14 +172,14 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
       .join(' · '),
   )
   const rows = getCurrent(order).lines.map(({ title, line }) => [
-    html`${title}${lineMetadataHtml(shop, order, line)}<small>${details[line]}</small>`,
+    withDetail([title, lineMetadataHtml(shop, order, line)], details[line]),
     unitsInput(state, `quantity-${line}`, title, quantities[line]!),
     values[line] === 0 ? '' : reductionInput(state, `reduction-${line}`, t('Amount off {title}', { title })),
   ])
   if (sum(shares) > 0)
     rows.push([
       withDetail(t('Shipping'), money(sum(shares))),
-      flagBox(state.typed, 'shipping', t('All shipping')),
+      typedBox(state.typed, 'shipping', t('All shipping')),
       reductionInput(state, 'shippingAmount', t('Amount off shipping')),
     ])
   const unassigned = sumUnassigned(order)
@@ -197,8 +198,8 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
       <h2>${t('Items')} <small>${textLink(`${refundHref(order)}?all=true`, t('Select all'))}</small></h2>
       ${table('list amounts returns', heads, rows)}
       ${(hasShipment(order) ? restockChoice : restockCheckbox)(state.typed)}
-      ${isPartiallyShipped(order) && flagBox(state.typed, 'isReturn', returnLabel)}
-      ${unassigned > 0 && flagBox(state.typed, 'alreadyCredited', assignment)}
+      ${isPartiallyShipped(order) && typedBox(state.typed, 'isReturn', returnLabel)}
+      ${unassigned > 0 && typedBox(state.typed, 'alreadyCredited', assignment)}
     </section>
     ${untitledSection(amountFields(state, order))}`
 }
@@ -215,7 +216,7 @@ function manualField(
   if (!isPaidAtGateway(order)) return ''
   if (refundable === 0) return html`${hidden({ manual: 'true' })}`
   const label = t('I’ve sent the money another way. Don’t refund it through {provider}.', { provider })
-  return untitledSection(flagBox(typed, 'manual', label))
+  return untitledSection(typedBox(typed, 'manual', label))
 }
 
 function listRows(order: OrderRecord, { goods, extra, rounding, refund }: RefundDraft): [string, number][] {
@@ -322,7 +323,7 @@ function summaryHtml(
   )
   return html`${factList('totals', rows)}
     <p class="total" role="status">
-      ${refund > 0 ? t('Refund total') : t('Credit total')} <strong>${money(total)}</strong>
+      ${refund > 0 ? t('Refund total') : t('Credit total')} ${strongText(money(total))}
     </p>
     ${gifts} ${refund > 0 ? method : noRefund} ${update}
     <button name="confirm" value="${describeDraft(draft, isAtGateway)}">
@@ -355,7 +356,7 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
           hx-swap="outerMorph"
         >
           ${choicesHtml(shop, order, state)} ${manualField(order, typed, refundable)}
-          ${storeCredit && untitledSection(flagBox(typed, 'isStoreCredit', describeStoreCredit(shop)))}
+          ${storeCredit && untitledSection(typedBox(typed, 'isStoreCredit', describeStoreCredit(shop)))}
         </div>
         <section id="summary" class="box">
           <h2>${t('Summary')}</h2>

@@ -11,7 +11,7 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/adm
 import { check, checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { rowCheckbox, selectedIds, emptyState } from '#http/core/ui/admin-lists.ts'
-import { nextPageLink, table, textLink } from '#http/core/ui/components.ts'
+import { nextPageLink, paragraph, table, textLink, toolbar } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -62,17 +62,13 @@ function ordersHtml(shop: AppContext, { items, next }: OrderPage): Html {
 }
 
 function releaseButtons(review: Review): Html {
-  const isEmpty = review.orders === 0
-  const releaseSelected = isEmpty
-    ? ''
-    : html`<button>${t('Release selected')}</button> <span class="count" role="status"></span>`
-  const finishLabel = isEmpty
-    ? t('Finish the review')
-    : t('Release all ({orders}) and finish', { orders: formatOrders(review) })
-  return html`${isEmpty ? '' : releaseCheckboxes()}
+  const finish = (label: string): Html =>
+    html`<button class="secondary" name="finish" value="true">${label}</button>`
+  if (review.orders === 0) return toolbar(finish(t('Finish the review')))
+  return html`${releaseCheckboxes()}
     <div class="toolbar">
-      ${releaseSelected}
-      <button class="secondary" name="finish" value="true">${finishLabel}</button>
+      <button>${t('Release selected')}</button> <span class="count" role="status"></span>
+      ${finish(t('Release all ({orders}) and finish', { orders: formatOrders(review) }))}
     </div>`
 }
 
@@ -80,31 +76,30 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
   const intro = t(
     'The shop has lost what happened between its backup and the restore. Until you release an older order, it does not expire or ship, and gets no email, invoice or refund.',
   )
-  const compareOrders = t(
-    'Compare each order with your bank statements and your carrier’s list. Payments and refunds at your payment providers appear by themselves within minutes.',
-  )
-  const recordMissing = tHtml(
-    'Open it, and record what it lacks. Do the same for returns and payments of <a>orders that had shipped</a>.',
-    { a: linkTo('/admin/orders?status=shipped') },
-  )
-  const checkMailbox = t(
-    'Look in your mailbox for the copies of lost orders and withdrawals. Their customers may have paid by transfer, or expect a refund.',
-  )
-  const repeatChanges = tHtml(
-    'Repeat your own lost changes. <strong>API keys that you revoked since the backup are back</strong>, and bank details, webhooks, prices, exchange rates, discount codes and stock are as they were then.',
-  )
-  const correctCards = tHtml(
-    '<a>Gift cards</a> have got back what they spent since the backup, so new orders that older cards pay are held too. Take off what your copies of the lost orders name, and let your tills repeat their debits.',
-    { a: linkTo('/admin/gift-cards') },
-  )
-  return html`<p>${intro}</p>
+  const steps = [
+    t(
+      'Compare each order with your bank statements and your carrier’s list. Payments and refunds at your payment providers appear by themselves within minutes.',
+    ),
+    tHtml(
+      'Open it, and record what it lacks. Do the same for returns and payments of <a>orders that had shipped</a>.',
+      { a: linkTo('/admin/orders?status=shipped') },
+    ),
+    t(
+      'Look in your mailbox for the copies of lost orders and withdrawals. Their customers may have paid by transfer, or expect a refund.',
+    ),
+    tHtml(
+      'Repeat your own lost changes. <strong>API keys that you revoked since the backup are back</strong>, and bank details, webhooks, prices, exchange rates, discount codes and stock are as they were then.',
+    ),
+    findTender(shop) &&
+      tHtml(
+        '<a>Gift cards</a> have got back what they spent since the backup, so new orders that older cards pay are held too. Take off what your copies of the lost orders name, and let your tills repeat their debits.',
+        { a: linkTo('/admin/gift-cards') },
+      ),
+    t('Release the orders. Finish the review when nothing is left to record.'),
+  ]
+  return html`${paragraph(intro)}
     <ol>
-      <li>${compareOrders}</li>
-      <li>${recordMissing}</li>
-      <li>${checkMailbox}</li>
-      <li>${repeatChanges}</li>
-      ${findTender(shop) && html`<li>${correctCards}</li>`}
-      <li>${t('Release the orders. Finish the review when nothing is left to record.')}</li>
+      ${steps.map((step) => step && html`<li>${step}</li>`)}
     </ol>
     <form method="post" class="selectable" action="${reviewPath}">
       ${noImplicitSubmit} ${ordersHtml(shop, page)}

@@ -11,7 +11,7 @@ import { largeForm } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { type PageResult, type Page, readForm, seeOther } from '#http/core/routes/page.ts'
 import { selectedIds } from '#http/core/ui/admin-lists.ts'
-import { hidden, textLink } from '#http/core/ui/components.ts'
+import { hidden, paragraph, textLink, titledView } from '#http/core/ui/components.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
@@ -49,9 +49,8 @@ export function revisionField(shop: AppContext, order: OrderRecord): Html[] {
 
 /** Renders the response to a bulk action without any order. */
 export function emptySelectionView(back: string): View {
-  const body = html`<h1>${t('No orders selected')}</h1>
-    <p>${tHtml('Select at least one order. <a>Back to orders</a>', { a: linkTo(back) })}</p>`
-  return { title: t('No orders selected'), body, status: 400 }
+  const text = tHtml('Select at least one order. <a>Back to orders</a>', { a: linkTo(back) })
+  return { ...titledView(t('No orders selected'), paragraph(text)), status: 400 }
 }
 
 /** Defines the route of a form that selects at least one order. */

@@ -5,7 +5,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { check, computeCommandId } from '#http/core/routes/input.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { rowCheckbox, selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
-import { alert, finePrint, table } from '#http/core/ui/components.ts'
+import { alert, finePrint, table, titledView } from '#http/core/ui/components.ts'
 import { datalist, rowError } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -111,14 +111,12 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
   })
   const heads = [selectAllCheckbox(), t('Order'), t('Ship to'), t('Items'), t('Tracking number')]
   const title = errors === undefined ? t('Ship orders') : t('Some orders were not shipped')
-  const body = html`<h1>${title}</h1>
-    ${alert(message)}
-    <form method="post" action="/admin/orders/ship" class="selectable">
-      ${noImplicitSubmit} ${selectionActions(selection, t('Ship'), carrierField(form['carrier']))}
-      ${carrierList()} ${table('list parcels', heads, rows)}
-      ${finePrint(t('Tracking numbers are optional. Enter goes to the next order.'))}
-    </form>`
-  return { title, body }
+  const parcels = html`<form method="post" action="/admin/orders/ship" class="selectable">
+    ${noImplicitSubmit} ${selectionActions(selection, t('Ship'), carrierField(form['carrier']))}
+    ${carrierList()} ${table('list parcels', heads, rows)}
+    ${finePrint(t('Tracking numbers are optional. Enter goes to the next order.'))}
+  </form>`
+  return titledView(title, alert(message), parcels)
 }
 
 async function ship({ shop, staff, form }: OrderSelection, order: OrderRecord): Promise<void> {

@@ -13,6 +13,7 @@ import {
   table,
   textLink,
   warningNotice,
+  withDetail,
 } from '#http/core/ui/components.ts'
 import {
   blankForm,
@@ -132,8 +133,8 @@ function unitsTable(shop: AppContext, order: OrderRecord, state: FormState, hasL
       ? []
       : [
           [
-            html`${title}<small>${getCurrentSku(shop, { variant, sku })}</small>
-              ${lineMetadataHtml(shop, order, line)}`,
+            html`${withDetail(title, getCurrentSku(shop, { variant, sku }))}
+            ${lineMetadataHtml(shop, order, line)}`,
             unitsInput({ ...state, typed }, `ship-${line}`, title, maxima[line]!),
           ],
         ],
@@ -282,7 +283,7 @@ export function collectionCard({ shop, staff }: AdminVisit, order: OrderRecord):
 }
 
 function shipmentForms(
-  { shop }: AdminVisit,
+  shop: AppContext,
   order: OrderRecord,
   shipment: Shipment,
   failed: FormState,
@@ -303,9 +304,9 @@ function shipmentForms(
     'shipment-cancelled',
     number,
     html`<p>
-        ${cancellationEffect} ${shipment.overshipped && t('The overshipped items go back into stock.')}
-      </p>
-      ${secondaryButton(t('Yes, cancel shipment'))}`,
+      ${cancellationEffect} ${shipment.overshipped && t('The overshipped items go back into stock.')}
+    </p>`,
+    secondaryButton(t('Yes, cancel shipment')),
   )
   const restocking = stepForm(
     shop,
@@ -324,31 +325,31 @@ function shipmentForms(
 
 /** Renders a card for each shipment that is not canceled. */
 export function shipmentCards(
-  visit: AdminVisit,
+  { shop, staff }: AdminVisit,
   order: OrderRecord,
   failed: FormState,
   isErased: boolean,
 ): Html {
-  const isEditable = canChange(visit.staff, 'shipped')
+  const isEditable = canChange(staff, 'shipped')
   const cards = listShipments(order).map((shipment) => {
     const { number, at, lines, overshipped = [] } = shipment
     const describe = ({ line, quantity }: LineUnits): Html =>
-      html`${quantity} × ${order.lines[line]!.title}${lineMetadataHtml(visit.shop, order, line)}`
-    const overshippedBadge = badge(t('Overshipped'), 'hold')
+      html`${quantity} × ${order.lines[line]!.title}${lineMetadataHtml(shop, order, line)}`
+
     const items = [
       ...lines.map(describe),
-      ...overshipped.map((units) => html`${describe(units)} ${overshippedBadge}`),
+      ...overshipped.map((units) => html`${describe(units)} ${badge(t('Overshipped'), 'hold')}`),
     ]
     const slip = html`<a href="${orderHref(order.id)}/slip?shipment=${number}" target="_blank"
       >${t('Packing slip')}</a
     >`
     return html`<section class="box shipment-card">
       <h2 class="spread">
-        <span>${t('Shipment {number}', { number })} <small>${relativeTime(visit.shop, at)}</small></span>
+        <span>${t('Shipment {number}', { number })} <small>${relativeTime(shop, at)}</small></span>
         <small>${slip}</small>
       </h2>
       ${trackingHtml(shipment)} ${itemList(items, 'plain-list')}
-      ${isEditable && shipmentForms(visit, order, shipment, failed, isErased)}
+      ${isEditable && shipmentForms(shop, order, shipment, failed, isErased)}
     </section>`
   })
   return html`${cards} ${carrierList()}`

@@ -70,9 +70,8 @@ const paid: Report<'paid'> = (shop, order, number, { amount, giftCards, by }) =>
   const { lines } = getCurrent(order)
   const hasDetails = lines.some((line) => listMetadata(shop, line).length > 0)
   return {
-    subject: i18n.t(balance > 0 ? 'mail.paid.subjectPartial' : 'mail.paid.subject', { number }),
-    title: i18n.t('mail.paid.title'),
-    intro: i18n.t('mail.paid.text', { number, amount: i18n.money(amount, currency) }),
+    ...opening(i18n, 'paid', { number, amount: i18n.money(amount, currency) }),
+    ...(balance > 0 && { subject: i18n.t('mail.paid.subjectPartial', { number }) }),
     blocks: [
       ...table('amounts', listCardRows(i18n, order, giftCards)),
       ...remarks.flatMap(paragraph),

@@ -8,13 +8,14 @@ import type { AppContext } from '#http/core/context.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import {
-  paragraph,
-  section,
-  formatZonedTime,
   type Block,
   type Content,
+  formatZonedTime,
   type MailDraft,
   type MailRule,
+  opening,
+  paragraph,
+  section,
 } from '#http/core/ui/mail/content.ts'
 import { listFields, omitFreeText, hasLink } from '#http/shop/carts/fields.ts'
 import { listLegalTexts } from '#http/shop/content/mail.ts'
@@ -113,8 +114,7 @@ function placed(
   // An order that is still unpaid is not prepared, even if its customer is not asked to pay.
   const unpaid = getAmountToPay(now) > 0 ? 'unpaid' : 'noParcel'
   return {
-    subject: i18n.t('mail.placed.subject', { number }),
-    title: i18n.t('mail.placed.title'),
+    ...opening(i18n, 'placed', { number }),
     intro: i18n.t(`mail.placed.${node.payments.isAwaited(now) ? unpaid : delivery}`, { number }),
     blocks: [
       ...exchanged(i18n, order, earlier),
@@ -159,8 +159,7 @@ const cancelled: Compose = (shop, order, number) => {
   const owesRefund = listCardShares([order]).some(({ amount }) => amount > 0) ? [] : refundDue(i18n, order)
   const owesNothing = paragraph(getLedger(order).paid === 0 ? i18n.t('mail.cancelled.unpaid') : '')
   return {
-    subject: i18n.t('mail.cancelled.subject', { number }),
-    title: i18n.t('mail.cancelled.title'),
+    ...opening(i18n, 'cancelled', { number }),
     intro: i18n.t(`mail.cancelled.${reason}`, { number }),
     blocks: [
       ...(order.exchangeFor ? exchangeCancelled(i18n, order, order.exchangeFor) : owesRefund),

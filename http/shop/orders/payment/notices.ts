@@ -4,11 +4,11 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import {
   buttonLink,
-  paragraph,
-  type Fact,
   factList,
   notice,
+  paragraph,
   quietNotice,
+  strongText,
   textLink,
 } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -37,10 +37,9 @@ export function payButtons(shop: AppContext, order: OrderRecord): Html {
   const { gateways } = shop.node
   const buttons = gateways
     .listOffered({ total: getAmountToPay(order), currency: order.currency })
-    .map((gateway) => {
-      const href = createPaymentPath(shop, order, gateway.id)
-      return buttonLink(href, namePayButton(shop.i18n, gateway), 'pay')
-    })
+    .map((gateway) =>
+      buttonLink(createPaymentPath(shop, order, gateway.id), namePayButton(shop.i18n, gateway), 'pay'),
+    )
   const reason = gateways.listOffered().length === 0 ? 'pay.unavailable' : 'pay.amountRefused'
   if (buttons.length === 0) return html`<span>${shop.i18n.t(reason)}</span>`
   return html`<span class="to-pay row">${buttons}</span>`
@@ -82,11 +81,9 @@ function instructionsHtml(i18n: I18n, order: OrderRecord, way: HowToPay): Html {
   const isTransfer = way.method === 'bank-transfer'
   // An earlier parcel may already have collected a part of the amount, which staff have not recorded yet.
   const next = getAmountToCollect(order) - getUncollectable(order)
-  const nextParcel: Fact[] =
-    next > 0 && next < way.amount ? [[i18n.t('pay.nextParcel'), i18n.money(next, currency)]] : []
   const facts = factList('totals', [
     [i18n.t('pay.due'), i18n.money(way.amount, currency)],
-    ...nextParcel,
+    next > 0 && next < way.amount && [i18n.t('pay.nextParcel'), i18n.money(next, currency)],
     ...listTransferFacts(i18n, way),
   ])
   const qr = createTransferQr(way, currency)
@@ -101,7 +98,7 @@ function instructionsHtml(i18n: I18n, order: OrderRecord, way: HowToPay): Html {
       />
       ${i18n.t('pay.qrText')}
     </p>`
-  const instructions = way.instructions === '' ? '' : html`<p class="instructions">${way.instructions}</p>`
+  const instructions = way.instructions && paragraph(way.instructions, 'instructions')
   return html`<p>${i18n.t(isTransfer ? 'pay.transferText' : 'pay.onDeliveryText')}</p>
     ${facts} ${qrHtml} ${instructions}`
 }
@@ -150,12 +147,8 @@ export function paymentNotice(
       : html`<h2>${i18n.t(`pay.method.${own.method}`)}</h2>
           ${instructionsHtml(i18n, order, own)}`
   const alternative =
-    own.method === 'online' || onlinePath === null
-      ? ''
-      : paragraph(textLink(onlinePath, i18n.t('pay.onlineInstead')))
-  const failure = hasFailedPayment(order)
-    ? html`<p role="alert"><strong>${i18n.t('pay.bounced')}</strong></p>`
-    : ''
+    own.method !== 'online' && onlinePath && paragraph(textLink(onlinePath, i18n.t('pay.onlineInstead')))
+  const failure = hasFailedPayment(order) && html`<p role="alert">${strongText(i18n.t('pay.bounced'))}</p>`
   return html`<div class="notice how-to-pay">
     ${failure} ${main} ${deadlineHtml(i18n, own)} ${alternative} ${access && otherMethodsHtml(shop, access)}
   </div>`

@@ -3,13 +3,15 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import {
+  addressBlock,
   badge,
+  type Fact,
   factList,
   notice,
   paragraph,
   quietNotice,
   textLink,
-  type Fact,
+  totalLine,
 } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import type { I18n, MessageKey } from '#http/core/ui/i18n/messages.ts'
@@ -41,7 +43,7 @@ import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
-import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
   hasParcel,
   isBackordered,
@@ -112,8 +114,8 @@ function nameEvent(order: OrderRecord, event: HistoryEvent) {
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
   if (isCancelledExchange(order)) return badge(i18n.t('order.cancelled'), 'cancelled')
   const isOffset = order.status === 'refunded' && findOffsetRecipient(order)
-  const shipped = () => (isCollected(order) ? 'collected' : nameShipped(order))
-  const name = order.status === 'shipped' ? shipped() : isOffset ? 'exchanged' : order.status
+  const shipped = isCollected(order) ? 'collected' : nameShipped(order)
+  const name = order.status === 'shipped' ? shipped : isOffset ? 'exchanged' : order.status
   const part = isPickup(order)
     ? isCollected(order)
       ? 'partially-collected'
@@ -175,16 +177,14 @@ export function statusNotice(shop: AppContext, order: OrderRecord): Html | '' {
   const { i18n } = shop
   if (order.reason !== undefined)
     return html`<div class="notice" role="alert">
-      <p>${i18n.t(`order.because.${order.reason}`)}</p>
+      ${paragraph(i18n.t(`order.because.${order.reason}`))}
       ${listRefusalDetails(i18n, withCustomerTitles(order, i18n.translate)).map((text) => paragraph(text))}
-      <p>${textLink('/cart', i18n.t('cart.show'))}</p>
+      ${paragraph(textLink('/cart', i18n.t('cart.show')))}
     </div>`
   if (hasHold(order, 'withdrawn') && isSale(order.status)) return quietNotice(describeWithdrawal(i18n, order))
   if (isInReview(order)) return quietNotice(i18n.t('order.inReview'))
   if (hasHold(order, 'cancellation-requested'))
-    return html`<p class="notice" role="status">
-      ${i18n.t(order.exchangeFor ? 'order.cancelPending' : 'order.cancelRequested')}
-    </p>`
+    return notice(i18n.t(order.exchangeFor ? 'order.cancelPending' : 'order.cancelRequested'))
   const delay = describeDelay(shop, order)
   if (delay && !hasShipment(order)) return quietNotice(delay)
   return isExpired(order) ? quietNotice(i18n.t(expiryTexts[explainExpiry(shop, order)])) : ''
@@ -195,8 +195,8 @@ export function statusNotice(shop: AppContext, order: OrderRecord): Html | '' {
  * delivery time is omitted if the order has items that come later.
  */
 export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
-  const method = order.quote?.shippingMethod ?? null
-  if (method === null) return ''
+  const method = order.quote?.shippingMethod
+  if (!method) return ''
   const sold = withSoldTexts(i18n, order)
   return [
     sold.translate(method.name, 'shipping'),
@@ -239,31 +239,29 @@ export function listBalance(i18n: I18n, order: OrderRecord, isAsking = !isWithdr
   if (paid === 0 && offset === 0) return { rows: [], due: [] }
   const row = (key: MessageKey, amount: number, sign = '') =>
     amount === 0 ? [] : [{ label: i18n.t(key), value: sign + i18n.money(Math.abs(amount), order.currency) }]
-  const listCards = (kind: 'paid' | 'refunded') =>
-    listEventsOf(order, kind).flatMap((event) => event.giftCards ?? [])
-  const transferRows = (key: MessageKey, amount: number, giftCards: CardShare[]) => [
-    ...listCardRows(i18n, order, giftCards).map(({ label, value }) => ({
-      label: i18n.labeled(i18n.t(key), label),
+  const transferRows = (kind: 'paid' | 'refunded', amount: number) => {
+    const giftCards = listEventsOf(order, kind).flatMap((event) => event.giftCards ?? [])
+    const cards = listCardRows(i18n, order, giftCards).map(({ label, value }) => ({
+      label: i18n.labeled(i18n.t(`pay.${kind}`), label),
       value,
-    })),
-    ...row(key, amount - sumCards({ giftCards })),
-  ]
+    }))
+    return [...cards, ...row(`pay.${kind}`, amount - sumCards({ giftCards }))]
+  }
   const rows = [
     ...row('order.cancelled', credited - sumCredits(order), '−'),
-    ...transferRows('pay.paid', paid, listCards('paid')),
+    ...transferRows('paid', paid),
     ...row(offset > 0 ? 'pay.fromReturn' : 'pay.forExchange', offset),
-    ...transferRows('pay.refunded', refunded, listCards('refunded')),
+    ...transferRows('refunded', refunded),
     ...row('order.written-off', writtenOff),
   ]
   if (balance > 0 && !isAsking) return { rows, due: [] }
   return { rows, due: row(balance > 0 ? 'pay.due' : 'pay.refundDue', balance) }
 }
 
-function balanceHtml(i18n: I18n, order: OrderRecord): Html {
+function balanceHtml(i18n: I18n, order: OrderRecord): Html[] {
   const { rows, due } = listBalance(i18n, order)
   const facts = rows.map(({ label, value }): Fact => [label, value])
-  return html`${factList('totals', facts)}
-  ${due.map(({ label, value }) => html`<p class="total">${label} <strong>${value}</strong></p>`)}`
+  return [factList('totals', facts), ...due.map(({ label, value }) => totalLine(label, value))]
 }
 
 /**
@@ -410,7 +408,7 @@ export function orderContact(i18n: I18n, order: OrderRecord): Html {
   const addresses = listAddresses(i18n, order).map(
     ({ title, lines }) =>
       html`<h2>${title}</h2>
-        <address>${lines.map((line) => html`${line}<br />`)}</address>`,
+        ${addressBlock(lines)}`,
   )
   const recipient = html`${addresses} ${vatId && vatIdWarning(i18n, vatId)}
     <p>${contacts.join(' · ')}</p>`
@@ -438,13 +436,12 @@ function exchangesHtml(i18n: I18n, order: OrderRecord): Html[] {
     : hasLostOffset(order)
       ? 'returnUnpaid'
       : 'replaces'
-  const texts = [
-    ...(exchangeFor ? [i18n.t(`order.${name}`, { number: exchangeFor.number })] : []),
-    ...listExchanges(order).flatMap(({ number, entry, isVoided }) =>
-      isVoided ? [] : i18n.t('order.replacedBy', { number, items: formatCredited(order, entry) }),
-    ),
-  ]
-  return texts.map((text) => paragraph(text))
+  const replacements = listExchanges(order).flatMap(({ number, entry, isVoided }) =>
+    isVoided ? [] : paragraph(i18n.t('order.replacedBy', { number, items: formatCredited(order, entry) })),
+  )
+  return exchangeFor
+    ? [paragraph(i18n.t(`order.${name}`, { number: exchangeFor.number })), ...replacements]
+    : replacements
 }
 
 /** Renders what an order contains, and how it is shipped and paid. It leaves out the recipient. */

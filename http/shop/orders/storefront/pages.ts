@@ -45,7 +45,7 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedPayment, isResumable } from '#node/shop/orders/ledger/due.ts'
 import { sumCardPayments, isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
-import { isSale, isUnpaid, getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { getLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { isByStaff } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel, isPickup, needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -100,9 +100,7 @@ function confirmation(shop: AppContext, access: OrderAccess, viewer: Viewer, pay
     ? i18n.t('order.arriving')
     : i18n.write('order.arrived', { number: strongText(number) })
   const registerOffer =
-    viewer === 'guest'
-      ? html`<p class="notice no-print">${i18n.write('order.register', { link: register })}</p>`
-      : ''
+    viewer === 'guest' && paragraph(i18n.write('order.register', { link: register }), 'notice no-print')
   return html`<h1>${name === undefined ? i18n.t('order.thanksAll') : i18n.t('order.thanks', { name })}</h1>
     <p role="status">${arrival}</p>
     ${statusNotice(shop, order)} ${paymentNotice(shop, order, access, paying > 0)}
@@ -153,7 +151,7 @@ function pollingAttributes({ shop, context }: Visit, access: OrderAccess, isNew:
 }
 
 function isOpen({ status }: OrderRecord): boolean {
-  return status === 'pending' || status === 'placed' || status === 'paid'
+  return status === 'pending' || isOpenStatus(status)
 }
 
 /** Renders what the order's own shopper can do with it. */
@@ -238,7 +236,7 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
     !hasHold(order, 'withdrawn') &&
     !hasFailedPayment(order)
   const doubt = doubtText(i18n, order)
-  const problem = isDeclined ? i18n.t('pay.declined') : null
+
   const head = isNew
     ? confirmation(shop, access, viewer, paying)
     : html`${headline(shop, order)} ${restoredNotice(i18n, order, query)}
@@ -258,7 +256,10 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
       hx-select="#order"
       hx-swap="outerMorph"
     >
-      <div>${staleNotice(i18n, found)} ${alert(problem)} ${doubt && notice(doubt)} ${head} ${notices}</div>
+      <div>
+        ${staleNotice(i18n, found)} ${isDeclined && alert(i18n.t('pay.declined'))} ${doubt && notice(doubt)}
+        ${head} ${notices}
+      </div>
       <div class="order-contents">${orderContents(shop, order)}</div>
       <div>
         ${orderContact(i18n, order)}${orderFieldsHtml(shop, order)}
@@ -301,18 +302,17 @@ export const addressOfOrder = addressDefaults.fill({
  * Renders the remarks below an order's status in the shopper's order list, such as the payment deadline and
  * the shipping method.
  */
-function statusRemark(shop: AppContext, order: OrderRecord): Html | '' {
+function statusRemark(shop: AppContext, order: OrderRecord): Html[] {
   const { i18n } = shop
-  const deadline = shop.node.payments.listWays(order)[0]?.payBy ?? null
-  const isUnderWay = ['placed', 'paid', 'shipped'].includes(order.status)
+  const deadline = shop.node.payments.listWays(order)[0]?.payBy
   const texts = [
     doubtText(i18n, order),
-    hasHold(order, 'withdrawn') && isSale(order.status) ? i18n.t('withdraw.receiptTitle') : '',
-    hasFailedPayment(order) && getAmountToPay(order) > 0 ? i18n.t('order.payment-failed') : '',
-    deadline === null ? '' : i18n.t('order.payBy', { time: i18n.time(deadline) }),
-    isUnderWay ? shippingMethodText(i18n, order) : '',
+    hasHold(order, 'withdrawn') && isSale(order.status) && i18n.t('withdraw.receiptTitle'),
+    hasFailedPayment(order) && getAmountToPay(order) > 0 && i18n.t('order.payment-failed'),
+    deadline && i18n.t('order.payBy', { time: i18n.time(deadline) }),
+    isSale(order.status) && shippingMethodText(i18n, order),
   ]
-  return html`${texts.filter(Boolean).map((text) => html`<br /><small>${text}</small>`)}`
+  return texts.filter(Boolean).map((text) => html`<br /><small>${text}</small>`)
 }
 
 async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promise<View> {
@@ -347,13 +347,12 @@ function anonymousView({ shop, context }: Visit, message: string | null = null):
   const { i18n } = shop
   const href = `/login${toQueryString({ next: context.req.path })}`
   const link = textLink(href, i18n.t('orders.logOnLink'))
+  const title = i18n.t('orders.title')
   const body = html`<div class="narrow">
-    <h1>${i18n.t('orders.title')}</h1>
-    ${alert(message)}
-    <p>${i18n.write('orders.logOn', { link })}</p>
-    ${lookupForm(shop)}
+    <h1>${title}</h1>
+    ${alert(message)} ${paragraph(i18n.write('orders.logOn', { link }))} ${lookupForm(shop)}
   </div>`
-  return { title: i18n.t('orders.title'), body }
+  return { title, body }
 }
 
 /**

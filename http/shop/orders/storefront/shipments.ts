@@ -6,7 +6,7 @@ import { itemList } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
-import { listTrackingLinks } from '#http/shop/orders/carriers.ts'
+import { trackingLinks } from '#http/shop/orders/carriers.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isPickup, listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -15,10 +15,7 @@ import { listContents, listShipments, type Shipment } from '#node/shop/orders/sh
 /** Renders a shipment's carrier and tracking numbers for the shopper. */
 function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
   const { carrier } = shipment
-  const numbers = listTrackingLinks(shipment).map(({ number, url }, index) => {
-    const linked = url === null ? number : html`<a href="${url}" rel="noopener">${number}</a>`
-    return html`${index > 0 && ', '}${linked}`
-  })
+  const numbers = trackingLinks(shipment).map((link, index) => [index > 0 && ', ', link])
   if (carrier === undefined && numbers.length === 0) return ''
   return html`<p class="shipment">
     ${carrier !== undefined && i18n.t('shipment.carrier', { carrier })}

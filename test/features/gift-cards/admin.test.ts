@@ -163,8 +163,37 @@ describe('an order’s page', () => {
     await callAdmin(app, `orders/${id}/chargebacks`, { reference: 'back', amount: euros(5_000) })
     const page = toWords(await (await AdminClient.at(app)).get(`/admin/orders/${id}`))
     expect(page).toContain('Taken off the gift cards')
-    expect(page).not.toMatch(/Rounding|names no item/)
+    expect(page).not.toMatch(/Rounding|names no item|Void credit/)
   })
+
+  test('a purchase of a card offers to void a credit only until it is paid', async () => {
+    const { app } = await startCardShop()
+    const clerk = await AdminClient.at(app)
+    const { id } = await order(app, { CARD: 1 })
+    await callAdmin(app, `orders/${id}/credits`, { reference: 'less', amount: euros(1_000) })
+    expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('Void credit')
+    await pay(app, id, 4_000)
+    expect((await clerk.get(`/admin/orders/${id}`)).text).not.toContain('Void credit')
+  })
+
+  test.for(['close', 'replace'])(
+    'after “%s”, a refund names the card that gets the money',
+    async (action) => {
+      const { app } = await startCardShop()
+      const clerk = await AdminClient.at(app)
+      const card = await issue(app, 5_000)
+      const { id, token } = await order(app, { BOOK: 1 }, [card.code])
+      const { json } = await callAdmin(app, `gift-cards/${card.id}/${action}`, {}, 'POST')
+      const name = action === 'close' ? 'Store credit' : `Gift card …${String(json['code']).slice(-4)}`
+      const { summary, confirm } = await draftRefund(clerk, id, { 'quantity-0': '1' })
+      expect(summary).toContain(`${name} gets €20.00`)
+      await confirm()
+      expect(toWords(await fetchFrom(app, `/orders/${id}`, { token }))).toContain(`Refunded: ${name} €20.00`)
+      const mail = (await readMails(app)).find(({ text }) => text.includes('refunded €20.00'))!
+      expect(mail.text).toContain(name)
+      expect(mail.text).not.toContain(`…${card.code.slice(-4)}`)
+    },
+  )
 
   test('a card pays through the API only while the order has the revision in If-Match', async () => {
     const { app } = await startCardShop()

@@ -28,6 +28,7 @@ import { saveCode } from '#http/shop/discounts/link.ts'
 import { shortageText } from '#http/shop/orders/storefront/explanations.ts'
 import { unpaidOrderNotices } from '#http/shop/orders/storefront/unpaid.ts'
 import { isPricedByAddress, quoteHooks } from '#http/shop/quotes/hooks.ts'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { legalPageKinds, legalSetting } from '#node/shop/content/legal.ts'
 import { hasRatesByCity } from '#node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
@@ -306,7 +307,9 @@ export function checkoutView(checkout: PricedCheckout, feedback: Feedback = {}):
   const title = i18n.t('checkout.title')
   const { message = null, errors = {}, attemptedHash } = feedback
   const count = Object.keys(errors).length
-  const notice = count > 0 ? i18n.t('checkout.wrong', { count }) : message
+  const problem = count > 0 ? i18n.t('checkout.wrong', { count }) : message
+  const notice =
+    cart.items.length > orderLinesMax ? i18n.t('checkout.tooManyLines', { max: orderLinesMax }) : problem
   // If this page asks the shopper to order again, say there that a gift is gone. The next order confirms
   // that.
   const asksAboutGift = message !== null && cart.items.length > 0 && checkout.lostGifts.length > 0

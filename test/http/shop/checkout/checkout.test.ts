@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest'
+import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { brandSetting } from '#node/shop/theme/settings.ts'
 import { asAdmin, fetchFrom, lamp, stockedShop } from '#test/fixtures/shop.ts'
 import { Shopper, ada } from '#test/fixtures/shopper.ts'
 import { SoukError } from '#util/errors.ts'
+import type { Sku, UserId } from '#util/ids.ts'
 
 async function atCheckout() {
   const { app } = await stockedShop()
@@ -19,6 +21,23 @@ function expectInputPreserved(shopper: Shopper): void {
 }
 
 describe('the checkout', () => {
+  test('says above its form that a cart has more lines than an order can', async () => {
+    const { app, shopper } = await atCheckout()
+    const user = String((await shopper.open('/api/cart')).json['user']) as UserId
+    const warning = /at most 500 different items[^]*<form class="checkout"/
+    const add = (line: number) =>
+      app.node.carts.change(user, {
+        kind: 'add',
+        sku: 'LAMP' as Sku,
+        quantity: 1,
+        metadata: { line: `${line}` },
+      })
+    for (let line = 1; line < orderLinesMax; line += 1) await add(line)
+    expect((await shopper.open('/checkout')).text).not.toMatch(warning)
+    await add(orderLinesMax)
+    expect((await shopper.open('/checkout')).text).toMatch(warning)
+  })
+
   test('places one order with the full shipping details and shows the confirmation', async () => {
     const { shopper, orders } = await atCheckout()
     expect(shopper.text).toMatch(/Brass Lamp[^]*\$129\.99[^]*id="total"[^]*\$129\.99[^]*id="order"/)

@@ -396,3 +396,23 @@ test('a guest asks through the link in an e-mail, and gets the address and the s
   expect((await new Shopper(app).open(`/orders/${id}/return`)).text).not.toContain('Linen Shirt')
   expect((await readMails(app, 'merchant')).at(-1)).toMatchObject({ subject: 'Return for order S-000001' })
 })
+
+test('a guest without a link reaches the form of a return in the way that the order lookup describes', async () => {
+  const { app, id } = await start()
+  vi.spyOn(app.node.mail, 'isConfigured').mockReturnValue(true)
+  const shopper = new Shopper(app)
+  const { email } = contact
+  const { text } = await shopper.post('/find-order', { number: 'S-000001', email })
+  expect(text).toMatch(/open the link in the latest email[^]*confirm that address under <a href="\/orders"/)
+  await shopper.open('/register')
+  await shopper.send('/register', { email, password: 'correct horse battery' })
+  expect((await shopper.open('/orders')).text).not.toContain(id)
+  await shopper.send(/action="([^"]*verif[^"]*)"/.exec(shopper.text)![1]!)
+  const { pathname, search } = new URL(/https:\S+token=\S+/.exec((await readMails(app)).at(-1)!.text)![0])
+  await shopper.open(pathname + search)
+  await shopper.send(/<main[^]*?<form[^>]*action="([^"]+)"/.exec(shopper.text)![1]!)
+  expect((await shopper.open('/orders')).text).toContain(id)
+  await shopper.open(`/orders/${id}/return`)
+  await shopper.send(`/orders/${id}/return`, { 'quantity-0': '1', 'reason-0': 'too-small' })
+  expect(shopper.text).toContain('5 River Street')
+})

@@ -6,7 +6,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { keepResult, readResult } from '#http/core/routes/link-tokens.ts'
 import { visitors } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { finePrint } from '#http/core/ui/components.ts'
+import { textLink, finePrint } from '#http/core/ui/components.ts'
 import { blankForm, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { renderInputs } from '#http/core/ui/forms/input.ts'
 import { InputTypes, createInputs } from '#http/core/ui/forms/inputs.ts'
@@ -70,10 +70,11 @@ async function findOrder({ node }: AppContext, typed: FormValues) {
 export function foundOrderView(shop: AppContext, found: OrderReadResult, documents: Html | '' = ''): View {
   const { i18n } = shop
   const { order } = found
+  const lost = i18n.write('find.lost', { link: textLink('/orders', i18n.t('orders.title')) })
   const body = html`<section class="order" data-status="${order.status}">
     ${staleNotice(i18n, found)} ${headline(shop, order)} ${paymentNotice(shop, order)}
     ${orderContents(shop, order)} ${orderHistory(i18n, order)} ${documents || finePrint(i18n.t('find.less'))}
-    ${finePrint(i18n.t('find.more'))}
+    ${finePrint(shop.node.mail.isConfigured() ? html`${i18n.t('find.more')} ${lost}` : i18n.t('find.moreManual'))}
   </section>`
   return { title: order.number ?? '', body }
 }

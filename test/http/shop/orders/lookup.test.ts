@@ -23,9 +23,11 @@ async function setUp() {
   return { app, order, visitor, lookUp, token }
 }
 
-test('the lookup says where to ask for a return', async () => {
+test('the lookup points to no e-mail for a return if the shop sends none', async () => {
   const { lookUp } = await setUp()
-  expect((await lookUp()).text).toContain('such as a return, open the link in the latest email')
+  expect((await lookUp()).text).toContain(
+    'such as a return, open this order in the browser in which you ordered',
+  )
 })
 
 /** Fills every field that is not for others, and one that a later release may add. */

@@ -109,6 +109,7 @@ export function cardsHtml(
   { total, currency }: { readonly total: number; readonly currency: string },
   cards: readonly PlannedCard[],
   action: string,
+  isEstimate: boolean,
 ): Html | '' {
   if (cards.length === 0) return ''
   const row = (card: PlannedCard): Html => {
@@ -134,5 +135,8 @@ export function cardsHtml(
     </div>`
   }
   return html`<dl class="totals">${cards.map(row)}</dl>
-    <p class="total">${i18n.t('pay.due')} ${strongText(i18n.money(getRest(total, cards), currency))}</p>`
+    <p class="total">
+      ${i18n.t(isEstimate ? 'cart.estimateDue' : 'pay.due')}
+      ${strongText(i18n.money(getRest(total, cards), currency))}
+    </p>`
 }

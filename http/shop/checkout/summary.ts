@@ -240,7 +240,7 @@ export function summaryTotals(checkout: PricedCheckout): Html {
     ${noTaxNote(checkout.shop)} ${isOpen && remark(i18n.t('checkout.taxLater'))}
     ${taxRemark && remark(taxRemark)}
     ${shippingProblem === 'no-rate' && remark(shippingRefusalText(checkout))}
-    ${cardsHtml(i18n, { ...cart, total: quote.total }, checkout.entered.cards, '/checkout#totals')}
+    ${cardsHtml(i18n, { ...cart, total: quote.total }, checkout.entered.cards, '/checkout#totals', isOpen)}
     ${checkout.hasRest && remark(i18n.t('giftCard.first'))}
   </div>`
 }

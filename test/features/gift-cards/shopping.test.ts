@@ -125,7 +125,7 @@ describe('paying', () => {
     const [first, second] = [await issue(app, 1_000), await issue(app, 500)]
     const shopper = await openCheckout(app, { BOOK: 1 })
     for (const { code } of [first, second, first]) await shopper.post('/cart/code', { code })
-    expect(toWords(shopper)).toContain('Amount due €11.90')
+    expect(toWords(shopper)).toContain('Estimated amount due €11.90')
     await shopper.open('/checkout')
     await shopper.send('/checkout', { step: `remove-${first.id}` })
     expect(toWords(shopper)).toContain('Amount due €21.90')

@@ -47,6 +47,7 @@ import { toShownItems } from '#http/shop/catalog/shown-prices.ts'
 import { noTaxNote } from '#http/shop/catalog/storefront/price-notes.ts'
 import { resolveVariant } from '#http/shop/catalog/storefront/product-page.ts'
 import { saveCode } from '#http/shop/discounts/link.ts'
+import { isPricedByAddress } from '#http/shop/quotes/hooks.ts'
 import { quantityMax, type CartChange, type CartItemView, type CartView } from '#node/shop/carts/cart.ts'
 import { normalizeCode } from '#node/shop/discounts/discount.ts'
 import { hasErrorCode, SoukError, isSoukError } from '#util/errors.ts'
@@ -214,7 +215,13 @@ function cartList(shop: AppContext, cart: CartView, estimate: Estimate, { codeEr
   const { quoted, code, note } = estimate
   const action = '/cart/code#discount'
   const isMixed = shop.node.quotes.selectNextOrder(cart).items.length < cart.items.length
-  const cards = cardsHtml(i18n, { ...cart, total: quoted.quote.total }, estimate.cards, action)
+  const cards = cardsHtml(
+    i18n,
+    { ...cart, total: quoted.quote.total },
+    estimate.cards,
+    action,
+    isPricedByAddress(shop),
+  )
   const rows = toShownItems(shop.node, cart).map((shown, index) =>
     itemRow(shop, cart, cart.items[index]!, shown, estimate),
   )

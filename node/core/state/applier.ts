@@ -140,7 +140,7 @@ export class Applier implements StateMachine {
       const entries = parsed.map(({ entry }) => entry)
       shop.setGenerations(extendGenerations(shop.generations(), entries))
       shop.setApplied(parsed.reduce(advanceApplied, this.#applied))
-      const change = parsed.findLast(({ data }) => data !== null && data.isHousekeeping !== true)?.data
+      const change = parsed.findLast(({ data }) => data !== null && !data.isHousekeeping)?.data
       if (change) shop.setLastChange(change.index, change.atMs)
       return done
     }

@@ -453,7 +453,7 @@ export class UserService {
   #acceptsTokensFrom(cluster: string): boolean {
     if (cluster === this.cluster()) return true
     const timelines = this.#context.shop.timelines.all()
-    const recoveries = timelines.slice(timelines.findLastIndex(({ isRecovery }) => isRecovery !== true) + 1)
+    const recoveries = timelines.slice(timelines.findLastIndex(({ isRecovery }) => !isRecovery) + 1)
     return recoveries.some(({ parent }) => parent.startsWith(cluster))
   }
 }

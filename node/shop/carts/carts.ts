@@ -402,13 +402,13 @@ export class CartService {
   async applyOrderOutcome(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
     const own = this.#store.get(user)
     if (own === null && !this.#intentCarts.has(order)) return
-    const forwardedTo = own?.isUnfinished === true ? own.document.forwardedTo : null
+    const forwardedTo = own?.isUnfinished ? own.document.forwardedTo : null
     const concerned = new Set([user, forwardedTo ?? user, ...(this.#intentCarts.get(order) ?? [])])
     this.#intentCarts.delete(order)
     for (const holder of concerned) {
       this.recordSales(holder, getSales(order, outcome))
       const cart = this.#store.get(holder)
-      if (cart?.isUnfinished !== true || !awaitsOutcome(cart.document, order, outcome)) continue
+      if (!cart?.isUnfinished || !awaitsOutcome(cart.document, order, outcome)) continue
       await this.#store.update(holder, ({ document }) => document.recordOutcome(order, outcome))
     }
   }

@@ -310,7 +310,7 @@ export class GuestMerger {
     const isReplicated = await this.#attempt(() => this.#pushReplica(guest, account, copy))
     if (isReplicated === null) this.#late.add(guest)
     else if (this.#store.get(guest)?.hash === hash) this.#late.delete(guest)
-    return isReplicated === true && !hasIntents ? { user: guest, hash } : null
+    return isReplicated && !hasIntents ? { user: guest, hash } : null
   }
 
   /** Deletes the carts and home assignments of guests past the grace period. */

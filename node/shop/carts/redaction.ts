@@ -62,7 +62,7 @@ export class CartRedactor {
   async #redact(user: UserId): Promise<void> {
     using _lock = await this.#store.lock(user)
     const stored = this.#store.get(user)
-    if (stored?.document.hasMetadata() === true) this.#sold.mark(user, stored.document)
+    if (stored?.document.hasMetadata()) this.#sold.mark(user, stored.document)
     if (stored !== null && needsRedaction(stored.document)) {
       using transaction = this.#store.begin(user)
       this.#store.compact(transaction.cart)

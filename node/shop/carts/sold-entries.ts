@@ -99,7 +99,7 @@ export class SoldEntries {
   mark(user: UserId, document: CartDocument): void {
     const unsold = this.#unsold.get(document)
     const { tags } = document.checkout()
-    const unknown = tags.filter((tag) => unsold?.has(tag) !== true)
+    const unknown = tags.filter((tag) => !unsold?.has(tag))
     if (unknown.length === 0) return
     const recent = new Map(
       this.#recent.get(user)?.flatMap((sale) => sale.tags.map((tag) => [tag, sale.order])),

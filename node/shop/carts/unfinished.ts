@@ -55,7 +55,7 @@ export class UnfinishedCarts {
   check(user: UserId): void {
     const { clock, homes, stores } = this.#context
     const cart = this.#store.get(user)
-    if (cart?.isUnfinished !== true || stores.local.carts.isMerged(user, cart.hash))
+    if (!cart?.isUnfinished || stores.local.carts.isMerged(user, cart.hash))
       return void this.#pendingSinceMs.delete(user)
     if (cart.document.pendingIntents().length === 0) this.#pendingSinceMs.delete(user)
     else this.#pendingSinceMs.getOrInsert(user, clock.monotonicMs())

@@ -96,7 +96,7 @@ export function buildCartView(
     hash: encodeCartToken(items, currency),
     complete,
     ordering: ordering.map(({ order, lines: reserved }) => ({ order, items: label(reserved) })),
-    neverOrdered: document?.mayHaveOrders() !== true,
+    neverOrdered: !document?.mayHaveOrders(),
     merged: label(limitToCart(merged, lines)),
     home: members.address(assignment?.home ?? selfId) ?? { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     epoch: assignment?.epoch ?? 0,

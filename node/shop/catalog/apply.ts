@@ -258,7 +258,7 @@ function put(
     hasFurtherCurrencies: batch.tables.currency.listFurther().length > 0,
   })
   if ('reason' in sales) return rejected(handle, sales)
-  if (batch.body.copiesImages === true && hasRemoteImages(fields)) batch.toCopy.add(handle)
+  if (batch.body.copiesImages && hasRemoteImages(fields)) batch.toCopy.add(handle)
   const stored = encodeProduct(
     {
       ...fields,

@@ -69,7 +69,7 @@ export class CollectionService {
    */
   requirePublished(handle: string | undefined): Collection {
     const collection = this.find(handle)
-    return requireFound(collection?.published === true ? collection : null)
+    return requireFound(collection?.published ? collection : null)
   }
 
   /**

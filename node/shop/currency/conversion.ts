@@ -63,7 +63,7 @@ export function toIdentity({ code, digits }: Currency): SellingCurrency {
 export function isFurther(
   currency: SellingCurrency | undefined,
 ): currency is SellingCurrency & { isOwn?: never } {
-  return currency !== undefined && currency.isOwn !== true
+  return currency !== undefined && !currency.isOwn
 }
 
 /** Returns a rate in units of 10^-8. */

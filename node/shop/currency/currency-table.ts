@@ -98,7 +98,7 @@ export class CurrencyTable {
 
   /** Records that amounts are stored in a currency, so that it is never deleted. */
   markUsed(code: string, index: LogIndex): void {
-    if (this.findFurther(code)?.isUsed !== true) this.#change(code, { isUsed: true }, index)
+    if (!this.findFurther(code)?.isUsed) this.#change(code, { isUsed: true }, index)
   }
 
   /** Records that the shop owes goods in a currency. If it is switched off, the dashboard then asks staff. */

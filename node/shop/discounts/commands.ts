@@ -57,7 +57,7 @@ function checkAutomatic(
   fields: DiscountFields,
   before: Discount | null,
 ): ApplyOutcome<never> | null {
-  if (fields.isAutomatic !== true) return null
+  if (!fields.isAutomatic) return null
   const reject = (message: Message, path = 'automatic') =>
     failed('invalid-request', message, { errors: [{ path, message }] })
   if (isUnconditional(fields) && (before === null || !isUnconditional(before)))

@@ -91,14 +91,14 @@ export class DiscountTable {
     const discount = this.get(code)
     const after = before.filter((other) => other.code !== code)
     const changedAt = formatInstant(this.#rows.calendarMs())
-    if (discount?.isAutomatic === true) after.push({ ...discount, uses: 0, changedAt })
+    if (discount?.isAutomatic) after.push({ ...discount, uses: 0, changedAt })
     after.sort(ascending(({ code }) => code))
     if (JSON.stringify(after) !== JSON.stringify(before))
       this.#rows.settings.put(automaticSetting, after, index)
     // Clear the cache explicitly. It is keyed by log index, which stays the same if one log entry changes
     // several codes.
     this.#automatic = null
-    const hasAny = this.list('', automaticDiscountsMax + 1).some(({ isAutomatic }) => isAutomatic !== true)
+    const hasAny = this.list('', automaticDiscountsMax + 1).some(({ isAutomatic }) => !isAutomatic)
     if (hasAny !== this.hasAny()) this.#rows.settings.put(hasAnySetting, hasAny, index)
   }
 

@@ -140,7 +140,7 @@ export function createScope<Line extends ScopeLine>(
   let read: readonly (Item | null)[] | undefined
   let findMembers: ((handle: string) => bigint) | undefined
   const listCovered = ({ collections, excludesReduced }: Limits): readonly Line[] => {
-    if (collections === undefined && excludesReduced !== true) return lines
+    if (collections === undefined && !excludesReduced) return lines
     const items = (read ??= readItems(rows, lines, currency))
     let members = 0n
     findMembers ??= createMemberFinder(rows, items, filters)

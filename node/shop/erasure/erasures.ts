@@ -128,7 +128,7 @@ export class ErasureService {
         await log.submit(eraseOrders, { orders })
       // Erase the other data that is stored under this e-mail address only if the account has verified the
       // address. Otherwise anybody could register with a stranger's address and erase the stranger's data.
-      if (account.isEmailVerified === true) {
+      if (account.isEmailVerified) {
         await this.#visitModules(account.email, async (data, ids) => {
           if (!data.isErasedWithAccount) return
           await data.erase(log, ids)

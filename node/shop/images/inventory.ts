@@ -86,7 +86,7 @@ export class ImageInventory {
    */
   page(cursor: string | null): ImagePage {
     const prefix = `${this.#context.incarnationId}:`
-    const start = cursor?.startsWith(prefix) === true ? Number(cursor.slice(prefix.length)) || 0 : 0
+    const start = cursor?.startsWith(prefix) ? Number(cursor.slice(prefix.length)) || 0 : 0
     const end = Math.min(this.#arrivals.length, start + imagesPerPageMax)
     const images = this.#arrivals.slice(start, end).flatMap((name) => {
       const neededAtMs = this.#neededAtMs.get(name)

@@ -286,13 +286,13 @@ export class ImageSync {
     const latest = this.#wanted.get(name) ?? image
     this.#wanted.delete(name)
     if (this.#inventory.has(name)) return result?.file?.byteLength ?? 0
-    if (result?.isAbsent === true && latest === image) {
+    if (result?.isAbsent && latest === image) {
       this.#absent.set(name, image)
       this.#reviewed = null
       return 0
     }
     this.#wanted.set(name, latest)
-    return result?.isAbsent === true ? 0 : null
+    return result?.isAbsent ? 0 : null
   }
 
   #isReviewDue(): boolean {

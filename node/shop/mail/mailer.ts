@@ -80,7 +80,7 @@ export class MailService {
   async #expire(): Promise<void> {
     const { log, shop, clusterTime } = this.#context
     while (log.mayRunJobs() && listExpiredMails(shop.records, getTrustedMs(clusterTime), 1).length > 0)
-      if ((await log.submit(expireMails, {}).catch(ignoreExpected)) !== true) return
+      if (!(await log.submit(expireMails, {}).catch(ignoreExpected))) return
   }
 
   async flushBeforeStop(): Promise<void> {

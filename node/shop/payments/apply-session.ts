@@ -41,11 +41,11 @@ export function isWanted(
   isOverdue: boolean,
   currency: Currency,
 ): boolean {
-  const isPayable = !isOverdue && order.isPaymentProcessing !== true && order.paymentMethod !== 'on-delivery'
+  const isPayable = !isOverdue && !order.isPaymentProcessing && order.paymentMethod !== 'on-delivery'
   const due = getAmountToPay(order)
   const isOutdated =
     ![due, roundPayment(due, currency)].includes(session.amount) || hasOldAddress(session, order)
-  return isPayable && session.isAbandoned !== true && !isOutdated
+  return isPayable && !session.isAbandoned && !isOutdated
 }
 
 /** Returns the record with a session's new state, or null if the report changes nothing. */

@@ -163,7 +163,7 @@ function stopRefunds(known: PaymentRecord, { disputes, refunds }: PaymentRecord,
     if (dispute.payment !== payment) return false
     const before = known.disputes.find(({ id }) => id === dispute.id)
     if (getChargedBack(dispute) > (before === undefined ? 0 : getChargedBack(before))) return true
-    if (dispute.status === 'open') return dispute.isRefundable !== true
+    if (dispute.status === 'open') return !dispute.isRefundable
     return dispute.status !== 'won' && dispute.status !== before?.status
   })
   const queued = refunds.filter((one) => one.payment === payment && one.status === 'requested' && !one.isSent)

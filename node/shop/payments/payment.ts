@@ -209,7 +209,7 @@ export function isRefundBarred({ disputes }: PaymentRecord, order: OrderRecord):
   return disputes.some(({ status, isRefundable }) =>
     // An `unclear` dispute may never be resolved, so it blocks refunds only while the order is on hold. Staff
     // end that hold once they have checked the payment at the provider.
-    status === 'unclear' ? hasHold(order, 'disputed') : status === 'open' && isRefundable !== true,
+    status === 'unclear' ? hasHold(order, 'disputed') : status === 'open' && !isRefundable,
   )
 }
 
@@ -228,7 +228,7 @@ export function isActive({ status }: SessionReport): boolean {
 
 /** Returns whether a session is the order's current one, so that no other session may be opened. */
 export function isCurrent({ status, isAbandoned }: Session): boolean {
-  return status === 'processing' || (status === 'open' && isAbandoned !== true)
+  return status === 'processing' || (status === 'open' && !isAbandoned)
 }
 
 /** Returns the paid session of a payment. */
@@ -241,7 +241,7 @@ export function findSession({ sessions }: PaymentRecord, payment: string): Sessi
  * money.
  */
 export function isReversal({ disputes }: Pick<PaymentRecord, 'disputes'>, id: string): boolean {
-  return disputes.some(({ reversals }) => reversals?.includes(id) === true)
+  return disputes.some(({ reversals }) => reversals?.includes(id))
 }
 
 /** Returns a report that marks a refund as failed, for when the shop itself gives it up. */
@@ -263,7 +263,7 @@ export function isPending({ status }: Refund): boolean {
  */
 export function canWithdraw(refund: Refund, order: OrderRecord, isGatewayRemoved: boolean): boolean {
   if (isGatewayRemoved) return isPending(refund)
-  return refund.status === 'requested' && (refund.isSent !== true || isInReview(order))
+  return refund.status === 'requested' && (!refund.isSent || isInReview(order))
 }
 
 /** Returns the paid sessions whose refunds the primary must ask about. */

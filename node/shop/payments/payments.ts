@@ -210,7 +210,7 @@ export class GatewayService {
       // Show a pending voucher (instructions to pay, for example in a store) only to the customer, and not to
       // anybody who has a payment link. It can contain the name, the address and the tax number that the
       // payer typed.
-      if (owner !== undefined && page.isPublic === true)
+      if (owner !== undefined && page.isPublic)
         throw forbidden('only the customer may see the payment instructions')
       const isReplaced = current !== undefined && owner === undefined && !isReusable(current, page, gateway)
       if (current === undefined || isReplaced) admit?.()

@@ -326,7 +326,7 @@ export class Reconciler {
     if (canExpire)
       remote = await this.client.request('expire-session', (one) => one.expireSession(session.id))
     if (!isUndecided(remote) || isCapturing(session, clusterTime.nowMs())) return remote
-    if (session.isAbandoned !== true) {
+    if (!session.isAbandoned) {
       if (!(await log.submit(abandonSession, toSessionKey(state.record, session)))) return remote
       // Read the session from the provider again. It is now marked as abandoned, so no node may start to
       // capture it. Only a read after that mark proves that the money was not taken.
@@ -376,14 +376,14 @@ export class Reconciler {
       const isMade = id !== null || existing.some((one) => one.token === token)
       if (isMade || isInReview(state.order) || !log.isExclusivePrimary()) continue
       const request = { order: state.order.id, payment, token: token! }
-      if (isSent !== true && !(await log.submit(sendRefund, request))) continue
+      if (!isSent && !(await log.submit(sendRefund, request))) continue
       const key = toKey('refund', this.shopId, request)
       const created = await this.client.request('create-refund', (gateway) =>
         gateway.createRefund({ payment, amount, currency: state.order.currency, token: request.token }, key),
       )
       // If the provider refuses a refund that was sent before, list the refunds again before recording the
       // failure. The earlier attempt may have just succeeded, and be the reason for the refusal.
-      if (created.id === null && isSent === true) await this.#pullRefunds(state, session)
+      if (created.id === null && isSent) await this.#pullRefunds(state, session)
       await this.#recordRefunds(state, payment, [created])
     }
   }
@@ -397,7 +397,7 @@ export class Reconciler {
     // shop knew the payment, and been dropped.
     const isRequired = pending.length === 0 || this.client.gateway.traits.listsAllChanges
     if (isRequired && !session.hasListedRefunds) return await this.#pullAll(state, session)
-    const isQueued = pending.some(({ status, isSent }) => status === 'requested' && isSent !== true)
+    const isQueued = pending.some(({ status, isSent }) => status === 'requested' && !isSent)
     try {
       if (isQueued && !isInReview(state.order)) return await this.#pullAll(state, session)
     } catch (error) {

@@ -178,7 +178,7 @@ export function applyRefundRequest(
   const record = tables.payments.get(id)
   const known = listEventsOf(order, 'refund-requested').find((event) => event.reference === reference)
   if (known !== undefined) return repeatRequest(record, order, body, known, currency)
-  if (record.refunds.some(({ token }) => token?.startsWith(toTokenPrefix(reference)) === true)) {
+  if (record.refunds.some(({ token }) => token?.startsWith(toTokenPrefix(reference)))) {
     const problem = 'this refund was made before a restore, and is recorded under its id at the provider'
     return reject({ problem, path: 'reference' }, order)
   }

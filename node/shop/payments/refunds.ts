@@ -118,7 +118,7 @@ export class RefundService {
   async awaitResponses(id: OrderId): Promise<void> {
     for (let count = 0; count < responseWait.count; count += 1) {
       const record = await this.#gateways.find(id).catch(ignoreExpected)
-      if (record?.refunds.some(({ status }) => status === 'requested') !== true) return
+      if (!record?.refunds.some(({ status }) => status === 'requested')) return
       await pause(this.#context.clock, responseWait.ms)
     }
   }

@@ -28,7 +28,7 @@ const shippingRules = taxRateSchema.shape.shipping.options
 export function toPostalLine(rate: TaxRate): string {
   const { country, postalPrefix, region, city, taxClass, parts = [] } = rate
   const names = parts.flatMap(({ name, rate: percent, skipsShipping }) =>
-    parts.length === 1 ? name : [name, percent, skipsShipping === true ? 1 : ''],
+    parts.length === 1 ? name : [name, percent, skipsShipping ? 1 : ''],
   )
   const rule = shippingRules.indexOf(rate.shipping)
   return [`${country}${postalPrefix}`, region, city, taxClass, rate.rate, rule, ...names].join('\t')

@@ -100,7 +100,7 @@ export function findTax(rules: TaxRules, destination: Destination): DestinationT
   if (standard !== undefined || country === undefined) return { country: country ?? null, rates: own }
   // The Isle of Man and the United Kingdom are one territory for VAT (Isle of Man Act 1979, section 6).
   const british = country === 'IM' ? matchRates(rules, 'GB', place) : null
-  if (british?.has(null) === true) return { country: 'GB', rates: new Map([...british, ...own]) }
+  if (british?.has(null)) return { country: 'GB', rates: new Map([...british, ...own]) }
   const others = matchRates(rules, otherCountries, {})
   const isHomeExport = country === settings.country && others.get(null)?.exemption?.reason === 'export'
   return { country, rates: isHomeExport ? own : new Map([...others, ...own]) }

@@ -127,7 +127,7 @@ export function* checkTaxRate(rate: TaxRate): Generator<FieldError> {
     yield { path: 'exemption', message: 'only a standard rate of 0% has a reason for no tax' }
   if (rate.exemption?.reason === 'other' && rate.exemption.note === '')
     yield { path: 'exemption.note', message: 'enter the reason as invoices should give it' }
-  if (rate.deductsHomeTax === true && !isExempt)
+  if (rate.deductsHomeTax && !isExempt)
     yield { path: 'deductsHomeTax', message: 'your own tax can come off only with a standard rate of 0%' }
 }
 
@@ -211,7 +211,7 @@ export function normalizeTaxRate(rate: TaxRate): TaxRate {
     ...(parts && { parts: parts.map((part) => ({ ...part, rate: normalizePercent(part.rate) })) }),
     shipping: rate.shipping,
     ...(exemption && { exemption }),
-    ...(deductsHomeTax === true && { deductsHomeTax }),
+    ...(deductsHomeTax && { deductsHomeTax }),
     ...(firstDay && { firstDay }),
   }
 }

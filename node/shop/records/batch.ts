@@ -217,7 +217,7 @@ export class Batch {
         ...pending.flatMap(({ codec, before, after, position }) => codec.describe(before, after, position)),
         ...this.audit,
       ],
-      isHousekeeping: pending.every(({ codec }) => codec.isHousekeeping === true),
+      isHousekeeping: pending.every(({ codec }) => codec.isHousekeeping),
     }
   }
 

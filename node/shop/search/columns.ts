@@ -254,7 +254,7 @@ export class ProductColumns implements Cacheable {
       // generator that has thrown can't be resumed.
       const database = this.#database
       this.#database = null
-      if (this.#fullLoad.next().done === true) this.#fullLoad = null
+      if (this.#fullLoad.next().done) this.#fullLoad = null
       this.#database = database
       return true
     }

@@ -38,7 +38,7 @@ export function computeFilterMisses(
   const { scope } = filters
   if (scope !== undefined && 'handles' in scope) markUnchosen(misses, columns.findIds(scope.handles))
   if (scope !== undefined && 'filter' in scope) markOutOfScope(misses, columns, scope.filter)
-  if (filters.untaxed === true) markTaxed(misses, columns.untaxed)
+  if (filters.untaxed) markTaxed(misses, columns.untaxed)
   const { categories, vendors, tagNames } = columns
   for (const handle of filters.tagHandles ?? [])
     markNoneAmong(misses, filterBits.status, columns.tags, toCodeSet(tagNames, tagNames.findByHandle(handle)))
@@ -51,7 +51,7 @@ export function computeFilterMisses(
   const { minPrice = 0, maxPrice = Infinity } = filters
   const isPriced = filters.minPrice !== undefined || filters.maxPrice !== undefined
   const { available, ...others } = filters
-  if (available === true && !narrowsVariants(others)) markSoldOut(misses, columns)
+  if (available && !narrowsVariants(others)) markSoldOut(misses, columns)
   else if (available !== undefined || filters.options?.length || (isPriced && filtersVariants(filters)))
     markVariants(misses, new VariantFilter(columns, filters))
   else if (isPriced)

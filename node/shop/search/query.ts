@@ -69,7 +69,7 @@ function isPaired(tokens: readonly Token[], at: number): boolean {
  * unit "in" does not count, because in "15 in blue" it may be an ordinary word.
  */
 function isSize(first?: Token, second?: Token): boolean {
-  if (first === undefined || second?.isLinked !== true || first.kind === second.kind) return false
+  if (first === undefined || !second?.isLinked || first.kind === second.kind) return false
   if (isMeasure(first, second)) return second.text !== 'in'
   return first.end === second.start && (first.kind === 'word' ? first : second).text.length === 1
 }

@@ -158,12 +158,11 @@ function guessCompounds(dictionary: TermDictionary, text: string): WordMatch {
 function matchWord(dictionary: TermDictionary, { text, isPrefix, isPart }: QueryWord): WordMatch {
   const { spelled, forms } = findForms(dictionary, text)
   const typed = dictionary.find(text)
-  const prefixes =
-    isPrefix === true
-      ? [...listSpellings(text), ...swapArticles(fold(text)).filter(({ length }) => length > text.length)]
-      : []
+  const prefixes = isPrefix
+    ? [...listSpellings(text), ...swapArticles(fold(text)).filter(({ length }) => length > text.length)]
+    : []
   const findParts = dictionary.language.hasCompounds ? findCompounds : guessCompounds
-  const parts = isPart === true ? findParts(dictionary, text) : []
+  const parts = isPart ? findParts(dictionary, text) : []
   const all: WordMatch = [
     ['typed', typed === undefined ? [] : [typed]],
     ['spelling', spelled],

@@ -30,7 +30,7 @@ function meetsPreconditions(
   { expectedQuantity, mustBeTracked }: StockChange,
   quantity: number | null,
 ): boolean {
-  if (mustBeTracked === true && quantity === null) return false
+  if (mustBeTracked && quantity === null) return false
   return expectedQuantity === undefined || expectedQuantity === quantity
 }
 

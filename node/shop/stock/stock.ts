@@ -191,7 +191,7 @@ export function isLow(level: StockLevel | null): boolean {
  * variant.
  */
 export function getBackorderThreshold(level: StockLevel | null): number | null {
-  return level?.allowsOversell === true ? Math.max(0, level.quantity) : null
+  return level?.allowsOversell ? Math.max(0, level.quantity) : null
 }
 
 /**

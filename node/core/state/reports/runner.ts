@@ -73,7 +73,7 @@ export class ReportRunner {
     try {
       for (;;) {
         const step = await shop.exclusively(runStep)
-        if (step.done === true) return step.value
+        if (step.done) return step.value
         await yieldToEventLoop(clock)
       }
     } finally {

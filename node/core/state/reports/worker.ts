@@ -47,7 +47,7 @@ async function runStep({ id, url, request, isOverdue }: StepRequest): Promise<It
   const endMs = performance.now() + sharedOpeningMs
   for (;;) {
     const step = steps.next(isOverdue)
-    if (step.done === true || performance.now() >= endMs) return step
+    if (step.done || performance.now() >= endMs) return step
   }
 }
 

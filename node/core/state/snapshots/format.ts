@@ -97,7 +97,7 @@ export function createChunkReader(pieces: Iterable<Uint8Array>): (sizeBytes: num
     for (let missing = sizeBytes; missing > 0; missing -= taken.at(-1)?.byteLength ?? 0) {
       while (rest.byteLength === 0) {
         const next = iterator.next()
-        if (next.done === true) return Buffer.concat(taken)
+        if (next.done) return Buffer.concat(taken)
         rest = next.value
       }
       taken.push(rest.subarray(0, missing))

@@ -261,7 +261,7 @@ export class SnapshotTransfer {
         // Give up sooner on a download that a newer snapshot has superseded. Compare the snapshot ids,
         // because this chunk may instead belong to a concurrent backup download, which is never superseded.
         const isSuperseded = this.#receiving?.snapshot === first.snapshot && this.#receiving.isSuperseded
-        const timeoutMs = getStallTimeoutMs(isSuperseded === true ? 0 : spentMs)
+        const timeoutMs = getStallTimeoutMs(isSuperseded ? 0 : spentMs)
         if (isGone || clock.monotonicMs() - startedMs > timeoutMs) throw error
         logger.debug({ from, offset: request.offset, reason: String(error) }, 'retrying a snapshot chunk')
       }

@@ -76,7 +76,7 @@ export class BulkReceiver {
     const sequences = await this.#store.insert(rows, ({ copy }) => this.#writeMetadata(copy))
     const receipt = this.#deferToCursors(sequences, this.#cursors.placement === placement)
     for (const { user, isUnfinished, copy } of sequences.keys())
-      this.inserted.emit(user, isUnfinished && copy.row?.isMerged !== true)
+      this.inserted.emit(user, isUnfinished && !copy.row?.isMerged)
     const results = examined.map((result): CopyResult => {
       if (typeof result === 'string') return result
       return sequences.has(result) ? 'stored' : 'differs'
@@ -139,6 +139,6 @@ export class BulkReceiver {
     const { homes, selfId, stores } = this.#context
     if (assignment !== null) homes.assignments.insert(user, assignment)
     if (assignment?.home === selfId) homes.stalls.recordTakeover(user)
-    if (row?.isMerged === true) stores.local.carts.setMerged(user, hash)
+    if (row?.isMerged) stores.local.carts.setMerged(user, hash)
   }
 }

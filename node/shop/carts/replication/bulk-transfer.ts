@@ -274,7 +274,7 @@ export class BulkTransfer {
       if (isCurrent()) await Promise.all(batch.map(drop))
     }
     if (isCurrent()) this.#finish(page, deliveries)
-    return page.endsFirstPass !== true
+    return !page.endsFirstPass
   }
 
   /**

@@ -26,7 +26,7 @@ export function seal(message: object): Envelope {
  */
 export function unseal<Message>({ content, digest }: Envelope, schema: z.ZodType<Message>): Message {
   const parsed = hash('sha256', content) === digest ? schema.safeParse(tryParseJson(content)) : null
-  if (parsed?.success !== true) throw invalidRequest('an envelope of carts is damaged')
+  if (!parsed?.success) throw invalidRequest('an envelope of carts is damaged')
   return parsed.data
 }
 

@@ -146,7 +146,7 @@ export class CartStream {
    */
   async #deliver(member: MemberId, item: CartTransfer, isUrgent: boolean): Promise<boolean> {
     const ack = (await this.#enqueue(member, item, isUrgent)).get(item.user)
-    const full = ack?.needFull === true ? this.#replicator.createItem(item.user, null) : null
+    const full = ack?.needFull ? this.#replicator.createItem(item.user, null) : null
     const last = full === null ? ack : (await this.#enqueue(member, full, true)).get(item.user)
     return last?.needFull === false
   }
@@ -156,7 +156,7 @@ export class CartStream {
     const earlier = this.#queues.get(member)
     // If the queue already has an edit of this cart, send the queue first. An ack identifies only the user,
     // so one message must not hold two edits of the same cart.
-    if (earlier?.items.has(item.user) === true) this.#flush(member, earlier)
+    if (earlier?.items.has(item.user)) this.#flush(member, earlier)
     const queue = this.#queues.getOrInsertComputed(member, createQueue)
     queue.items.set(item.user, item)
     if (isUrgent && !queue.isUrgent) clock.defer(() => this.#flush(member, queue))

@@ -81,7 +81,7 @@ export class ProgressTable {
     let queue: string | null = `${this.#key} `
     do queue = this.#connection.oneValue(sql, queue)
     while (queue !== null && current.has(queue))
-    return queue?.startsWith(`${this.#key} `) === true ? queue : null
+    return queue?.startsWith(`${this.#key} `) ? queue : null
   }
 
   /** Returns the functions that read the stored deferred events of one reader's run. */

@@ -138,7 +138,7 @@ function checkHeld(
  * left anyway, and nothing prevents reopening.
  */
 function reopensToShip(tables: OrderRows, { to, hasLeft }: TransitionBody, order: OrderRecord): boolean {
-  if (to !== 'shipped' || hasLeft !== true || !canReopen(order)) return false
+  if (to !== 'shipped' || !hasLeft || !canReopen(order)) return false
   const plan = planTransition({ to: 'reopened', hasLeft }, order)
   return !('problem' in plan) && checkCustomer(tables, order) === null
 }

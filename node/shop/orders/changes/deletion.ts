@@ -36,7 +36,7 @@ export function applyDeletion(
       withValues("the order can't be deleted, because {reason}", { reason: nested(reason) }),
       { status },
     )
-  if (before.isDeleted === true && status !== 'placed') return succeeded(null)
+  if (before.isDeleted && status !== 'placed') return succeeded(null)
   const { index, atMs } = position
   // After a restore, staff must review and release orders. Release this order now: a deleted order is not
   // listed, so staff could never release it, and the review could never end.

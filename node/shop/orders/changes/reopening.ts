@@ -114,7 +114,7 @@ export function restartDeadline(
     confirmBy === undefined
       ? startDeadline(tables, { id, terms: omitUndefined({ paymentMethod: method }) }, total, atMs)
       : startConfirmation(tables, id, atMs)
-  if (isPaymentProcessing === true) tables.deadlines.hold(id, true)
+  if (isPaymentProcessing) tables.deadlines.hold(id, true)
   if (!isInReview(order)) return { ...order, ...deadline }
   tables.deadlines.suspend(id)
   return { ...order, ...omitUndefined({ confirmBy }) }

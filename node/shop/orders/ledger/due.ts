@@ -12,7 +12,7 @@ import { canExpire } from './lifecycle.ts'
 
 /** Returns whether the customer has withdrawn from the whole order, and staff have yet to resolve that. */
 export function isWithdrawn(order: OrderRecord): boolean {
-  return hasHold(order, 'withdrawn') && order.isWithdrawalPartial !== true
+  return hasHold(order, 'withdrawn') && !order.isWithdrawalPartial
 }
 
 /**
@@ -20,7 +20,7 @@ export function isWithdrawn(order: OrderRecord): boolean {
  * is 0 after a withdrawal, and while a payment is under way that needs nothing from the customer.
  */
 export function getAmountToPay(order: OrderRecord): number {
-  const isUnderWay = order.isPaymentProcessing === true && order.isShopperActionNeeded !== true
+  const isUnderWay = order.isPaymentProcessing === true && !order.isShopperActionNeeded
   return isUnderWay || isWithdrawn(order) ? 0 : getAmountDue(order)
 }
 
@@ -33,7 +33,7 @@ export function isResumable(order: OrderRecord): boolean {
   return (
     status === 'placed' &&
     (payment === undefined || canExpire(order)) &&
-    isPaymentProcessing !== true &&
+    !isPaymentProcessing &&
     getAmountToPay(order) > 0 &&
     !isInReview(order) &&
     !needsConsentToCancel(order)
@@ -43,7 +43,7 @@ export function isResumable(order: OrderRecord): boolean {
 /** Returns whether a delayed payment has failed, and nobody has paid or chosen another method since. */
 export function hasFailedPayment(order: OrderRecord): boolean {
   const latest = findLatest(order, 'payment-failed', 'paid', 'method-changed', 'reopened')
-  return latest?.kind === 'payment-failed' && order.isPaymentProcessing !== true
+  return latest?.kind === 'payment-failed' && !order.isPaymentProcessing
 }
 
 /**

@@ -60,7 +60,7 @@ type Step = Ledger & {
 }
 
 function replacesLines({ status, keepsLines }: HistoryEntry): boolean {
-  return status === 'edited' && keepsLines !== true
+  return status === 'edited' && !keepsLines
 }
 
 /**

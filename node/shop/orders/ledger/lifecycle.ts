@@ -40,7 +40,7 @@ export function canExpire(order: OrderRecord): boolean {
 
 /** Returns the time at which an order expires without a payment, or null if it can't. */
 export function getDeadline(order: OrderRecord): string | null {
-  return order.isPaymentProcessing !== true && canExpire(order) ? (order.payBy ?? null) : null
+  return !order.isPaymentProcessing && canExpire(order) ? (order.payBy ?? null) : null
 }
 
 /** Returns the time at which an order that is paid on delivery expires unless staff confirm it, or null. */
@@ -69,6 +69,6 @@ export function isUndoneExchange(order: OrderRecord): boolean {
  * check that.
  */
 export function findReasonToKeep(order: OrderRecord) {
-  if (order.isPaymentProcessing === true || listPayments(order).length > 0) return 'it has a payment'
+  if (order.isPaymentProcessing || listPayments(order).length > 0) return 'it has a payment'
   return findLatest(order, 'completed') || listEvents(order).some(isShipment) ? 'it has shipped' : null
 }

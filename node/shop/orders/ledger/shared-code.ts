@@ -82,7 +82,7 @@ export function listHeld(order: OrderRecord): HeldLine[] {
     const max = given + limit(amount - discount, rate)
     // If the order names no code, treat its discounted lines as covered. The oldest stored exchanges have
     // their share of the discount, but not the code.
-    const isCovered = code === undefined ? given > 0 : code.excluded?.includes(variant) !== true
+    const isCovered = code === undefined ? given > 0 : !code.excluded?.includes(variant)
     return isCovered && promotion === undefined
       ? { order: order.id, line, quantity, rate, amount, given, max }
       : []

@@ -344,7 +344,7 @@ function planWriteOff(order: OrderRecord): Plan | Rejection {
 }
 
 function planCancellation({ voidsReturn }: OrderChange, { exchangeFor }: OrderRecord): Plan | Rejection {
-  if (voidsReturn !== true) return {}
+  if (!voidsReturn) return {}
   return exchangeFor ? { voidsReturn } : { problem: 'the order is not an exchange', path: 'voidsReturn' }
 }
 
@@ -404,8 +404,7 @@ function isWithinLimit(change: OrderChange, order: OrderRecord): boolean {
     'return-waived',
   ].includes(change.to)
   const isUndo = ['reopened', 'voided', 'refund-voided', 'shipment-cancelled'].includes(change.to)
-  const max =
-    isUnavoidable || change.hasLeft === true ? unavoidableChangesMax : isUndo ? undoneChangesMax : changesMax
+  const max = isUnavoidable || change.hasLeft ? unavoidableChangesMax : isUndo ? undoneChangesMax : changesMax
   return getRevision(order) < max || isWholeRefund(change, order)
 }
 

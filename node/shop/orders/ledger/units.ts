@@ -37,7 +37,7 @@ function replayCredited(order: LedgerOrder) {
       const returned = entry.isReturn && !isGiftInReturn ? named : Math.max(0, named - unshipped)
       const dropped = isEnd ? unshipped : named - returned
       count.credited = isEnd ? count.quantity : count.credited + named
-      const takenBack = entry.restock === true ? returned : 0
+      const takenBack = entry.restock ? returned : 0
       count.dropped += dropped
       count.takenBack += takenBack
       count.removed += isEnd ? 0 : dropped

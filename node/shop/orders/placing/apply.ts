@@ -56,7 +56,7 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
 
 /** Returns the lines with the unit prices that their quote charges. */
 function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote | undefined): OrderRecord['lines'] {
-  if (quote?.isHomeTaxDeducted !== true) return lines
+  if (!quote?.isHomeTaxDeducted) return lines
   return lines.map((line, index) => ({ ...line, unitPrice: quote.lines[index]!.amount / line.quantity }))
 }
 
@@ -131,7 +131,7 @@ export function applyLateRefusal(
   // Call `withPersonal` before the check for a duplicate. If the user was erased, `withPersonal` makes the
   // voters compact this log entry away, and a duplicate's entry may contain the user's contact too.
   const after = mayBeErased ? marked : withPersonal(tables, marked, { user: before.user, contact }, index)
-  if (before.isRefusedLate === true) return succeeded(null)
+  if (before.isRefusedLate) return succeeded(null)
   if (after.contact !== undefined) tables.orders.setContact(after)
   tables.orders.update(after, index, 'changed')
   return succeeded(null)

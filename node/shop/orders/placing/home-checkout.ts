@@ -95,7 +95,7 @@ export class HomeCheckout {
       return (await proposeOrder(this.#context, proposal.intent, refusalTimeoutMs, proposal.evidence)).order
     }
     const { intent, evidence } = proposal
-    if (request.isStockConfirmed !== true && mayBeSoldOut(this.#context, intent)) {
+    if (!request.isStockConfirmed && mayBeSoldOut(this.#context, intent)) {
       lock.release()
       return await checkSoldOut(this.#context, intent, readTimeoutMs)
     }

@@ -110,10 +110,7 @@ export function checkIntent(tables: OrderRows, intent: OrderIntent, at: string):
   // Check last whether the e-mail address has already used the code. The answer reveals whether that address
   // has ordered before. To find that out about a stranger, one must therefore submit an otherwise valid
   // order, and risk that it is really placed.
-  if (
-    discount?.isOncePerCustomer === true &&
-    tables.discounts.hasEmailUsed(discount, toCustomer(tables, intent))
-  )
+  if (discount?.isOncePerCustomer && tables.discounts.hasEmailUsed(discount, toCustomer(tables, intent)))
     return { reason: 'discount-invalid', discountRefusal: { reason: 'already-used' } }
   return { ...priced, giftCards }
 }

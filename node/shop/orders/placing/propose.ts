@@ -65,7 +65,7 @@ export async function proposeLateRefusal(
   order: OrderRecord,
   timeoutMs: number,
 ): Promise<void> {
-  if (order.isRefusedLate === true) return
+  if (order.isRefusedLate) return
   // Send the contact only for an order that was refused without its lines. An order with lines was stored
   // with its contact, and sending the contact again could undo an erasure.
   const contact = order.lines.length === 0 && order.contact !== undefined ? { contact: order.contact } : {}

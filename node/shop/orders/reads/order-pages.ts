@@ -206,7 +206,7 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   else if (open === 'last-units') filters.push(toListFilter(listLastUnitOrders(reader)))
   else if (open === 'awaiting-return') add('orders_awaiting_return', typeOf('awaitsReturn'), 'true')
   else if (open !== undefined) filters.push(toOpenFilter(open, pickup === 'to-collect'))
-  if (query.review === true) add('orders_in_review', typeOf('publishedRevision'), 'integer')
+  if (query.review) add('orders_in_review', typeOf('publishedRevision'), 'integer')
   if (payment !== undefined) add('orders_by_payment', valueOf('payment'), payment)
   if (status !== undefined) add('orders_by_status', 'status', status)
   if (discount !== undefined)
@@ -299,14 +299,14 @@ function isByTime({ from, to }: Query): boolean {
  * name.
  */
 function listName(query: Query): string {
-  const name = `orders${isByTime(query) ? '-by-time' : ''}${query.oldest === true ? '-oldest' : ''}`
+  const name = `orders${isByTime(query) ? '-by-time' : ''}${query.oldest ? '-oldest' : ''}`
   return query.timeline === null ? name : `${name}@${query.timeline.id}`
 }
 
 /** Returns the log index after which a list in log order continues. */
 function decodeLogIndex(query: Query): LogIndex {
   if (query.cursor !== undefined) return Number(decodeCursor(listName(query), 'number', query.cursor).key)
-  return query.oldest === true ? 0 : Number.MAX_SAFE_INTEGER
+  return query.oldest ? 0 : Number.MAX_SAFE_INTEGER
 }
 
 /**
@@ -332,12 +332,12 @@ function findCandidates(reader: Reader, filters: readonly Filter[], query: Query
 /** Returns the cursor that follows an order, or with null, the cursor that precedes all orders. */
 function encodeCursorAfter(reader: Reader, query: Query, index: LogIndex | null): string {
   if (!isByTime(query)) {
-    const key = index ?? (query.oldest === true ? 0 : Number.MAX_SAFE_INTEGER)
+    const key = index ?? (query.oldest ? 0 : Number.MAX_SAFE_INTEGER)
     return encodeCursor(listName(query), { key, id: '' })
   }
   const sql = `SELECT ${createdAt} AS key, id FROM orders WHERE log_index = ?`
   const position = reader.one<{ key: string; id: string }>(sql, index)
-  return encodeCursor(listName(query), position ?? { key: query.oldest === true ? '' : '~', id: '' })
+  return encodeCursor(listName(query), position ?? { key: query.oldest ? '' : '~', id: '' })
 }
 
 /** Returns the next orders of a list that match the search in this pass. Some may not pass the filters. */

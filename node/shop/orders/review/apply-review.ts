@@ -53,7 +53,7 @@ export function beginReview(tables: OrderRows, intents: Iterable<OrderId>): void
 function publishSince(tables: OrderRows, order: OrderRecord, revision: number): void {
   for (let count = Math.max(1, revision); count < getRevision(order); count += 1)
     publishEntry(tables, getOrderAtRevision(order, count).status, getOrderAtRevision(order, count + 1))
-  if (order.isRefusedLate === true) tables.orders.appendEvent(order, 'changed')
+  if (order.isRefusedLate) tables.orders.appendEvent(order, 'changed')
 }
 
 /**

@@ -108,7 +108,7 @@ function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
 function planCancellation(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const shipment = findLive(order, change.shipmentNumber)
   if ('problem' in shipment) return shipment
-  if (shipment.lines.length === 0 || change.onlyOvershipped === true)
+  if (shipment.lines.length === 0 || change.onlyOvershipped)
     return { shipment: shipment.number, overshipped: [...(shipment.overshipped ?? [])] }
   if (!isSale(order.status))
     return {

@@ -50,7 +50,7 @@ export function visitProductTerms(
   translate: Translate = (text) => text,
 ): void {
   const visit = (text: string, field: number): void =>
-    visitTerms(text, (term, isWeak) => add(term, isWeak === true ? 0 : field), field === fieldBits.title)
+    visitTerms(text, (term, isWeak) => add(term, isWeak ? 0 : field), field === fieldBits.title)
   const join = (texts: Iterable<string>): string => [...texts].join('; ').slice(0, listLengthMax)
   const context = toProductContext(product)
   const values = new Set(product.variants.flatMap((variant) => listVariantTexts(variant, translate, context)))

@@ -167,8 +167,8 @@ export class TextIndex implements Cacheable {
       this.version += 1
       this.#job ??= this.#unchecked.length > 0 ? this.#checkSegment() : this.#updateSegment()
       const { done, value } = this.#job.next()
-      if (done === true) this.#job = null
-      work += done === true ? segmentWork : value
+      if (done) this.#job = null
+      work += done ? segmentWork : value
     }
     this.#isUsable = true
     this.#isOverdue &&= this.#isBehind()

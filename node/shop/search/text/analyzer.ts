@@ -159,7 +159,7 @@ export function visitChains(
   let first = 0
   for (let at = 1; at <= tokens.length; at += 1) {
     const token = tokens[at]
-    if (token?.isLinked === true && token.kind === 'word' && tokens[at - 1]!.kind === 'word') continue
+    if (token?.isLinked && token.kind === 'word' && tokens[at - 1]!.kind === 'word') continue
     if (at - first > 2) {
       const words = tokens.slice(first, at).map(({ text }) => text)
       visit(words.join('').slice(0, termLengthMax), first, at - 1)
@@ -188,8 +188,7 @@ export function visitTerms(
     const isLetter = joinsLetters && next?.kind === 'word' && /^[b-z]$/.test(token.text)
     const isWeak = token.isLinked && token.text.includes('/') && /^\d{1,2}$/.test(tokens[at - 1]!.text)
     if (next !== undefined && (next.isLinked || isLetter)) add(joinTokens(token, next), isWeak)
-    if (token.kind !== 'character' || next?.isLinked !== true || next.kind !== 'character')
-      add(token.text, isWeak)
+    if (token.kind !== 'character' || !next?.isLinked || next.kind !== 'character') add(token.text, isWeak)
     if (token.whole !== token.text) add(token.whole, isWeak)
   }
   visitChains(tokens, (term) => add(term))

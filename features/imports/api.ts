@@ -30,8 +30,7 @@ const importTypes = ['text/csv', workbookType, 'application/jsonl'] as const
 
 /** Returns whether the request has `Prefer: respond-async` (RFC 7240, section 4.1). */
 function wantsAsync(context: Context): boolean {
-  const preferences = (context.req.header('prefer') ?? '').toLowerCase().split(',')
-  return preferences.some((preference) => preference.trim().split(';')[0]?.trim() === 'respond-async')
+  return /(^|,)\s*respond-async\s*([;,]|$)/i.test(context.req.header('prefer') ?? '')
 }
 
 /** The endpoints for catalog import, import progress and catalog export. */

@@ -1,20 +1,24 @@
 /** Splits the product changes of an import into batches and commits each batch as one log entry. */
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import type { EntryChange } from '#features/languages/write.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { Header } from '#http/core/csv/table.ts'
 import { catalogChangeSizeBytesMax } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import type { ImportedProduct } from '#node/shop/stock/stock.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { hasErrorCode, isSoukError, SoukError } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseCommandId, type Handle } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import type { IgnoredColumn, ImportReport } from './schemas.ts'
-import { alreadyCountedWarning, previewBatch, type BatchResult as Result } from './stock.ts'
+import {
+  alreadyCountedWarning,
+  type MergedProduct,
+  previewBatch,
+  type BatchResult as Result,
+} from './stock.ts'
 import { Warnings } from './warnings.ts'
 
 /**
@@ -65,7 +69,7 @@ type RejectedLine = { readonly line: number; readonly reason: Message }
  * A product change with its stock, the input line on which the product starts, and the old URL paths that
  * should redirect to the product.
  */
-export type LineChange = Readonly<ImportedProduct> & {
+export type LineChange = MergedProduct & {
   readonly line: number
   /** The line of each variant in `stock`. By default, it is the product's. */
   readonly stockLines?: readonly number[] | undefined
@@ -171,7 +175,7 @@ export class ImportTally {
     details: readonly IgnoredColumn[] = [],
   ): void {
     for (const column of details) this.#ignoredDetails.push(column)
-    const columns = [...counts].sort(([one], [other]) => one - other)
+    const columns = [...counts].sort(ascending(([column]) => column))
     for (const [column, count] of columns.slice(0, ignoredColumnsMax)) {
       const title = header.describe(column)
       this.ignoredValues.set(title, (this.ignoredValues.get(title) ?? 0) + count)
@@ -207,17 +211,17 @@ export class ImportTally {
       return false
     })
     const lines = new Map(items.map(({ change, line }) => [change.handle, line]))
+    const toSubject = (handle: Handle) => ({ handle, line: lines.get(handle) ?? 0 })
     for (const { handle, title, change, fields } of history)
-      if (change !== 'deleted')
-        this.#differences.push({ handle, title, line: lines.get(handle) ?? 0, change, fields })
+      if (change !== 'deleted') this.#differences.push({ ...toSubject(handle), title, change, fields })
     for (const handle of alreadyCounted)
-      this.warnings.add('assumption', alreadyCountedWarning, { handle, line: lines.get(handle) ?? 0 })
+      this.warnings.add('assumption', alreadyCountedWarning, toSubject(handle))
     const editsByWarning = Map.groupBy(textEdits, ({ corrected, earlier }) =>
       corrected.length === earlier.length ? formattingWarning : largeEditWarning,
     )
     for (const [warning, edits] of editsByWarning)
       for (const handle of new Set(edits.map(({ product }) => product as Handle)))
-        this.warnings.add('assumption', warning, { handle, line: lines.get(handle) ?? 0 })
+        this.warnings.add('assumption', warning, toSubject(handle))
     return retries
   }
 
@@ -228,9 +232,10 @@ export class ImportTally {
     if (this.#needsPriorPrice && result?.exceedsPriorPrice)
       this.warnings.add('prior-price', priorPriceWarning, { handle, line })
     const outcome = result?.outcome === 'unchanged' && result.stockUpdated ? 'updated' : result?.outcome
-    if (outcome === 'rejected') this.rejectedHandles.add(handle)
-    if (outcome === 'rejected') this.reject({ line, reason: result?.reason ?? 'rejected' })
-    else if (outcome === 'created' || outcome === 'updated') this.counts[outcome] += 1
+    if (outcome === 'rejected') {
+      this.rejectedHandles.add(handle)
+      this.reject({ line, reason: result?.reason ?? 'rejected' })
+    } else if (outcome === 'created' || outcome === 'updated') this.counts[outcome] += 1
     else if (result?.stockSkipped === undefined) this.counts.unchanged += 1
   }
 
@@ -268,7 +273,7 @@ async function* splitIntoBatches(lines: AsyncIterable<string>): AsyncGenerator<L
   let variantsCount = 0
   for await (const text of lines) {
     const item = JSON.parse(text) as LineChange
-    const count = item.change.op === 'delete' ? 0 : (item.change.fields.variants?.length ?? 0)
+    const count = item.change.fields.variants?.length ?? 0
     const textSizeBytes = Buffer.byteLength(text)
     const isFull =
       batch.length >= importBatchProductsMax ||
@@ -299,9 +304,6 @@ export type Review = (batch: readonly LineChange[], result: Result, send: Send) 
  */
 export type SendOptions = Readonly<{ by: string; dryRun: boolean; keyHash: string; copiesImages?: boolean }>
 
-/** Errors after which a batch can be retried with the same command id. */
-const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
-
 /**
  * Commits one batch by calling `commit`. An error of the first batch is rethrown, since nothing has changed
  * yet. A later batch is retried for up to `importRetryMs` if its error is temporary.
@@ -315,7 +317,8 @@ export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<
       return await commit()
     } catch (error) {
       if (isFirst || !isSoukError(error)) throw error
-      if (!retryableCodes.has(error.code) || performance.now() > deadlineMs) {
+      const isPassing = hasErrorCode(error, 'no-primary', 'overloaded', 'outcome-unknown', 'behind')
+      if (!isPassing || performance.now() > deadlineMs) {
         const message = withValues(
           'some changes were applied before an error occurred: {reason}; retry with the same Idempotency-Key',
           { reason: nested(error.source.message) },
@@ -344,7 +347,7 @@ function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }
     const handles = changes
       .map(({ handle, ifMatch = '' }) => `${handle}${ifMatch && `@${ifMatch}`}`)
       .join(' ')
-    const id = parseCommandId(`batch:${createHash('sha256').update(keyHash).update(handles).digest('hex')}`)
+    const id = parseCommandId(`batch:${hash('sha256', keyHash + handles)}`)
     const result = await retryBatch(isFirst, () =>
       batch.some(({ stock }) => stock !== undefined)
         ? shop.node.stock.import(products, id, { by, importId, ownVersion, copiesImages })

@@ -19,7 +19,7 @@ const retriesMax = 3
 function addPreconditions(item: LineChange, { product, levels }: Seen): LineChange {
   const change = { ...item.change, ifMatch: product?.catalogVersion ?? ('none' as const) }
   // `ifMatch` applies to the product that has `previousHandle`, so omit that handle if no product has it.
-  if (change.op === 'merge' && change.previousHandle !== product?.handle) delete change.previousHandle
+  if (change.previousHandle !== product?.handle) delete change.previousHandle
   // Omit the overselling that the preview showed as unchanged, so that it can't undo a later edit.
   const stock = item.stock?.map((one, at) =>
     typeof one === 'object' && one !== null && one.allowsOversell === levels[at]?.allowsOversell
@@ -62,7 +62,7 @@ async function toRetry(shop: AppContext, item: LineChange): Promise<LineChange |
 function nameSkipped({ node }: AppContext, item: LineChange, outcome: ProductOutcome, tally: ImportTally) {
   const { change, line, stockLines } = item
   for (const at of outcome.stockSkipped ?? []) {
-    const patch = (change.op !== 'delete' && change.fields.variants?.[at]) || {}
+    const patch = change.fields.variants?.[at] ?? {}
     const label = patch.id && node.catalog.variantLabel(patch.id)
     const name = label ? (label.sku ?? label.title) : describeVariant(patch)
     const reason = withValues('the stock of {name} has changed since the preview', { name })

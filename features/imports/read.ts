@@ -2,8 +2,8 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
-import { redirectsModule } from '#features/redirects/node/module.ts'
 import { toCanonicalPath, urlLengthMax } from '#features/redirects/node/redirect.ts'
+import { redirectsOf } from '#features/redirects/service.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { importProductsMax } from '#http/core/csv/limits.ts'
 import type { Table } from '#http/core/csv/open.ts'
@@ -16,9 +16,10 @@ import { toProductPatch } from '#http/shop/catalog/product-input.ts'
 import { handleField, productPatchBody, variantPatchBody } from '#http/shop/catalog/schemas.ts'
 import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
-import { productChangeSchema, type ProductChange } from '#node/shop/catalog/product.ts'
+import { productChangeSchema, type ProductPatch } from '#node/shop/catalog/product.ts'
 import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { stripBom } from '#util/bom.ts'
 import { SoukError, isSoukError } from '#util/errors.ts'
 import { compiled, omitUndefined } from '#util/id-schemas.ts'
 import type { Sku } from '#util/ids.ts'
@@ -28,7 +29,7 @@ import { readCsvProducts } from './csv/products.ts'
 import { parseExportedStock, selectStock } from './exported-stock.ts'
 import type { FormatContext, ProductLookup } from './formats/format.ts'
 import { Spool, readLines } from './spool.ts'
-import { stockField } from './stock.ts'
+import { type MergeChange, stockField } from './stock.ts'
 import { createTaxClassRule } from './tax-classes.ts'
 import type { Translations } from './translations.ts'
 import type { Warn } from './warnings.ts'
@@ -105,7 +106,7 @@ async function* readJsonLines(
     line += 1
     // Yield here too, because rejected lines never reach the caller.
     if (line % productsPerTick === 0) await setImmediate()
-    const text = line === 1 ? raw.replace(/^\uFEFF/, '') : raw
+    const text = line === 1 ? stripBom(raw) : raw
     if (text.trim() === '') continue
     const product = parseJsonChange(text, shop)
     if ('reason' in product) tally.reject({ line, reason: product.reason })
@@ -174,14 +175,12 @@ function describeFirstIssue(error: z.ZodError): Message {
  * Warns of values that are imported but have no effect: markup that pages don't show, and images without a
  * full URL.
  */
-function warnOfUnused(change: ProductChange, warn: Warn): void {
-  if (change.op === 'delete') return
-  for (const name of findUnsupportedMarkup(change.fields.description ?? ''))
+function warnOfUnused({ description = '', images = [], variants = [] }: ProductPatch, warn: Warn): void {
+  for (const name of findUnsupportedMarkup(description))
     warn(
       'markup',
       withValues("Descriptions have markup that is kept, but that pages don't show: {name}.", { name }),
     )
-  const { images = [], variants = [] } = change.fields
   const sources = [...images.map(({ src }) => src), ...variants.flatMap(({ image }) => image ?? [])]
   if (sources.some((src) => findImageUrl(src) === null))
     warn('unsupported', "Images without a full URL (https://…) were kept, but pages don't show them.")
@@ -193,16 +192,13 @@ const priorPriceAssumption =
 const redirectedAssumption =
   'New products have URLs that redirect to other products. If you have changed their handles in Souk, change them in the file too, or they will exist twice.'
 
-function isRedirected({ node }: AppContext, change: ProductChange): boolean {
-  if (change.op === 'merge' && change.previousHandle !== undefined) return false
-  const target = node
-    .servicesOf(redirectsModule)
-    .redirects.findTarget(toCanonicalPath(productPath(change.handle)))
-  return target?.startsWith('/products/') === true && !node.catalog.hasProduct(change.handle)
+function isRedirected(shop: AppContext, change: MergeChange): boolean {
+  if (change.previousHandle !== undefined) return false
+  const target = redirectsOf(shop).findTarget(toCanonicalPath(productPath(change.handle)))
+  return target?.startsWith('/products/') === true && !shop.node.catalog.hasProduct(change.handle)
 }
 
-function hasReduction(change: ProductChange): boolean {
-  const variants = change.op === 'delete' ? [] : (change.fields.variants ?? [])
+function hasReduction({ variants = [] }: ProductPatch): boolean {
   return variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
 }
 
@@ -223,13 +219,12 @@ export async function spoolChanges(
 ): Promise<void> {
   const applyTaxClassRule = createTaxClassRule(shop)
   // Looking up a redirect costs a hash and a query for each product, which a shop without any can skip.
-  const hasRedirects =
-    (await shop.node.servicesOf(redirectsModule).redirects.list({ limit: 1 })).items.length > 0
+  const hasRedirects = (await redirectsOf(shop).list({ limit: 1 })).items.length > 0
   let count = 0
   for await (const item of readChanges(shop, source, tally)) {
     const { line, stock = [], stockLines, oldPaths } = item
     const { change, warnings } = applyTaxClassRule(item.change)
-    const isNewAndReduced = hasReduction(change) && !shop.node.catalog.hasProduct(change.handle)
+    const isNewAndReduced = hasReduction(change.fields) && !shop.node.catalog.hasProduct(change.handle)
     const wanted = {
       ...change,
       ...(!source.deletesVariants && { keepsOtherVariants: true }),
@@ -244,7 +239,7 @@ export async function spoolChanges(
     else {
       const subject = { handle: change.handle, line }
       for (const message of warnings) tally.warnings.add('assumption', message, subject)
-      warnOfUnused(change, (code, message) => tally.warnings.add(code, message, subject))
+      warnOfUnused(change.fields, (code, message) => tally.warnings.add(code, message, subject))
       if (isNewAndReduced && needsPriorPrice(shop.node))
         tally.warnings.add('assumption', priorPriceAssumption, subject)
       if (hasRedirects && isRedirected(shop, change))

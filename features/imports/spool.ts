@@ -88,8 +88,8 @@ export class Spool {
     }
   }
 
-  async *lines(): AsyncGenerator<string> {
-    yield* readLines(this.chunks(), 'the spool', Number.MAX_SAFE_INTEGER)
+  lines(): AsyncGenerator<string> {
+    return readLines(this.chunks(), 'the spool', Number.MAX_SAFE_INTEGER)
   }
 
   async close(): Promise<void> {

@@ -9,19 +9,20 @@ import type {
   CatalogHistoryEntry,
   Product,
   ProductChange,
+  ProductPatch,
 } from '#node/shop/catalog/product.ts'
 import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
 import { describeVariant, type VariantPatch } from '#node/shop/catalog/variant.ts'
 import {
   applyImportedStock,
   getInitialLevel,
+  type ImportedProduct,
   isSameLevel,
   omitApplied,
-  toStockEdit,
-  type ImportedProduct,
   type StockEdit,
   type StockLevel,
   stockQuantitySchema,
+  toStockEdit,
 } from '#node/shop/stock/stock.ts'
 import { type FieldChange, fieldChange, fieldChangesMax, limitChanges } from '#util/audit.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
@@ -73,8 +74,7 @@ function toField(variant: VariantPatch, name: string): string {
 }
 
 /** Lists the prices of a new product, which the change history omits. */
-function listPrices(change: ProductChange): FieldChange[] {
-  const variants = change.op === 'delete' ? [] : (change.fields.variants ?? [])
+function listPrices({ variants = [] }: ProductPatch): FieldChange[] {
   return variants.slice(0, fieldChangesMax + 1).flatMap((variant) =>
     (['price', 'compareAtPrice'] as const).flatMap((name) => {
       const money = variant[name]
@@ -86,11 +86,10 @@ function listPrices(change: ProductChange): FieldChange[] {
 /**
  * Compares the stock of an imported product with that of the product in the catalog, which it reads at once.
  */
-function compareStock({ node }: AppContext, { change, stock = [] }: ImportedProduct) {
-  const previous =
-    change.op === 'merge' && change.previousHandle && node.catalog.product(change.previousHandle)
+function compareStock({ node }: AppContext, { change, stock = [] }: MergedProduct) {
+  const previous = change.previousHandle && node.catalog.product(change.previousHandle)
   const product = previous || node.catalog.product(change.handle)
-  const patches = change.op === 'delete' ? [] : (change.fields.variants ?? [])
+  const patches = change.fields.variants ?? []
   const earlier = product?.variants ?? []
   const matches = matchVariants(patches, earlier)
   const needsLevels = stock.length > 0 || matches.includes(undefined)
@@ -126,7 +125,7 @@ function compareStock({ node }: AppContext, { change, stock = [] }: ImportedProd
  */
 export async function previewBatch(
   shop: AppContext,
-  products: readonly ImportedProduct[],
+  products: readonly MergedProduct[],
 ): Promise<BatchResult> {
   const { version, outcomes, history } = shop.node.catalog.preview(products.map(({ change }) => change))
   const textEdits = shop.node.servicesOf(languagesModule).textEdits.listLast()
@@ -151,10 +150,14 @@ export async function previewBatch(
       const entry = entries.get(handle)
       const { fields: stock, title = handle } = compared[at]!
       if (outcomes[at]?.outcome === 'rejected' || (entry === undefined && stock.length === 0)) return []
-      const own = entry?.change === 'created' ? listPrices(change) : (entry?.fields ?? [])
-      const given = change.op === 'delete' ? undefined : change.fields.title
+      const own = entry?.change === 'created' ? listPrices(change.fields) : (entry?.fields ?? [])
       const fields = limitChanges([...own, ...stock])
-      return [{ handle, title: given ?? title, change: entry?.change ?? 'updated', fields }]
+      return [{ handle, title: change.fields.title ?? title, change: entry?.change ?? 'updated', fields }]
     }),
   }
 }
+
+/** The only kind of change that imports and bulk edits make. */
+export type MergeChange = Extract<ProductChange, { op: 'merge' }>
+/** Such a change, with the stock that it sets. */
+export type MergedProduct = Readonly<ImportedProduct & { change: MergeChange }>

@@ -2,12 +2,12 @@
 
 import type { AppContext } from '#http/core/context.ts'
 import { quote } from '#http/core/csv/cells.ts'
-import type { ProductChange } from '#node/shop/catalog/product.ts'
 import { chargesTax } from '#node/shop/quotes/checkout-settings.ts'
 import { readPostalKind } from '#node/shop/quotes/postal-rates.ts'
 import { findTaxClass } from '#node/shop/quotes/tax-rate.ts'
 import { unique } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
+import type { MergeChange } from './stock.ts'
 
 const keptWarning =
   'The tax class {name} was kept. The standard rate applies until a tax rate has this class.'
@@ -15,7 +15,7 @@ const draftWarning =
   'No tax rate has the class {name}, so its products are not put on sale. Add the rate under Settings → Tax, and then publish them.'
 
 /** Returns the change to import, and the warnings about its tax classes. */
-type TaxClassRule = (change: ProductChange) => { change: ProductChange; warnings: Message[] }
+type TaxClassRule = (change: MergeChange) => { change: MergeChange; warnings: Message[] }
 
 function listRatedClasses({ quotes }: AppContext['node']): (string | null)[] {
   const lines = quotes.taxRules().postalRates.split('\n')
@@ -31,7 +31,6 @@ export function createTaxClassRule({ node }: AppContext): TaxClassRule {
   const isTaxed = chargesTax(node.quotes.settings().value)
   let rated: (string | null)[] | undefined
   return (change) => {
-    if (change.op !== 'merge') return { change, warnings: [] }
     const { handle, previousHandle = handle, fields } = change
     const unrated = (fields.variants ?? []).filter(
       ({ taxClass }) => taxClass && findTaxClass((rated ??= listRatedClasses(node)), taxClass) === undefined,

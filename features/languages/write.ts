@@ -2,12 +2,13 @@
 
 import type { AppContext } from '#http/core/context.ts'
 import { fieldChange, limitChanges } from '#util/audit.ts'
+import { batches } from '#util/batches.ts'
 import { conflict } from '#util/errors.ts'
 import { getDictionary } from './language.ts'
 import { isMessageContext, toEntryId, toGeneralId, toSharedId } from './node/entry-ids.ts'
 
 /** The limits of one log entry. They keep each write short, so that checkouts don't wait behind an import. */
-const batchLimits = { entries: 500, length: 300_000 }
+const batchLimits = { countMax: 500, sizeBytesMax: 300_000 }
 
 /** A translation to store. `context` and `place` are as in an `Original`. */
 export type EntryChange = {
@@ -18,20 +19,6 @@ export type EntryChange = {
   readonly translation: string
   /** The change is skipped if this returns false. No other write comes between that call and the change. */
   readonly canReplace?: () => boolean
-}
-
-function* toBatches(changes: Iterable<EntryChange>): Generator<EntryChange[]> {
-  let batch: EntryChange[] = []
-  let length = 0
-  for (const change of changes) {
-    batch.push(change)
-    length += change.source.length + change.translation.length
-    if (batch.length < batchLimits.entries && length < batchLimits.length) continue
-    yield batch
-    batch = []
-    length = 0
-  }
-  if (batch.length > 0) yield batch
 }
 
 /**
@@ -50,7 +37,8 @@ export async function writeEntries(
 ): Promise<number> {
   const { kind, table } = getDictionary(shop, locale)
   let count = 0
-  for (const entries of toBatches(changes)) {
+  const measure = ({ source, translation }: EntryChange): number => source.length + translation.length
+  for (const entries of batches(changes, batchLimits, measure)) {
     const written = await shop.node.records.write((batch) => {
       const changed = entries.flatMap(({ source, place, translation, ...change }) => {
         const context = table.toStoredContext(change.context)

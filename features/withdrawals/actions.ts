@@ -6,7 +6,6 @@ import { formatPages } from '#http/core/routes/responses.ts'
 import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import { legalSetting } from '#node/shop/content/legal.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
 import { isGuest, type OrderId } from '#util/ids.ts'
 import { type Statement, withdrawalsPerPageMax } from './node/withdrawal.ts'
 import { statementBody, serializeWithdrawal, withdrawalPatchBody } from './schemas.ts'
@@ -57,7 +56,8 @@ export async function changeWithdrawal(
 ): Promise<void> {
   const order = typeof orderNumber === 'string' ? await requireOrderId(shop, orderNumber) : orderNumber
   await withdrawalsOf(shop).update(id, {
-    ...omitUndefined({ order, isResolved: status && status === 'resolved' }),
+    order,
+    isResolved: status && status === 'resolved',
     periodDays: shop.node.settings.read(legalSetting).value.withdrawalDays,
   })
 }

@@ -7,12 +7,11 @@ import { quote } from '#http/core/csv/cells.ts'
 import { unreadable, type Header } from '#http/core/csv/table.ts'
 import type { SoukError } from '#util/errors.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
-import type { CsvFormat, FormatContext, FormatReader } from './format.ts'
+import type { FormatContext, FormatReader } from './format.ts'
 import { shopifyInventory } from './shopify-inventory.ts'
 import { shopify } from './shopify.ts'
 import { openWooCommerce } from './woocommerce.ts'
 
-const formats: readonly CsvFormat[] = [shopifyInventory, shopify]
 const supported =
   'Souk reads the products, stock, customers and redirects of Shopify and of WooCommerce as CSV, and its own exports'
 
@@ -80,10 +79,8 @@ export function openFormat(header: Header, context: FormatContext): FormatReader
   const other = Object.entries(otherFormats).find(([, signatures]) => signatures.some(hasAll))
   if (other !== undefined && !isProductCsv) throw refuse(other[0])
   if (context.kind === 'woocommerce') return openWooCommerce(header, context)
-  for (const open of formats) {
-    const reader = open(header, context)
-    if (reader !== null) return reader
-  }
+  const reader = shopifyInventory(header, context) ?? shopify(header, context)
+  if (reader !== null) return reader
   if (context.isChosen) throw unreadable('choose the columns of the title and the price, or that of the SKU')
   const why = withValues(
     'the header has no Handle column, and is not that of a known format: it begins with {titles}. {advice}',

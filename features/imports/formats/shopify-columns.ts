@@ -3,9 +3,10 @@
  * export writes, followed by the titles in other versions of the format.
  */
 
-import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import type { Column, Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { mapValues } from '#util/objects.ts'
 import { listMetafields } from './metafields.ts'
 
 /** The most options that a file may have columns for. Shopify itself allows three. */
@@ -112,24 +113,34 @@ export function listOptionFields(
 
 /** The fields for which staff can choose a column. */
 export const shopifyFields: ColumnFields = {
-  handle: { label: msg('Handle'), titles: shopifyTitles.handle },
-  title: { label: msg('Title'), titles: shopifyTitles.title },
-  description: { label: msg('Description'), titles: shopifyTitles.description },
-  status: { label: msg('Status'), titles: shopifyTitles.status },
-  sku: { label: msg('SKU'), titles: shopifyTitles.sku },
-  barcode: { label: msg('Barcode'), titles: shopifyTitles.barcode },
-  price: { label: msg('Price'), titles: shopifyTitles.price },
-  compareAtPrice: { label: msg('Compare-at price'), titles: shopifyTitles.compareAtPrice },
-  cost: { label: msg('Cost'), titles: shopifyTitles.cost },
-  stock: { label: msg('Stock'), titles: shopifyTitles.quantity },
-  grams: { label: msg('Weight in grams'), titles: shopifyTitles.grams },
-  taxClass: { label: msg('Tax class'), titles: shopifyTitles.taxClass },
-  customsCode: { label: msg('Customs code'), titles: shopifyTitles.customsCode },
-  originCountry: { label: msg('Country of origin'), titles: shopifyTitles.originCountry },
-  category: { label: msg('Category'), titles: [...shopifyTitles.type, ...categoryTitles] },
-  tags: { label: msg('Tags'), titles: shopifyTitles.tags },
-  vendor: { label: msg('Vendor'), titles: shopifyTitles.vendor },
-  image: { label: msg('Image'), titles: shopifyTitles.imageSrc },
+  ...labelFields(
+    {
+      ...shopifyTitles,
+      stock: shopifyTitles.quantity,
+      category: [...shopifyTitles.type, ...categoryTitles],
+      image: shopifyTitles.imageSrc,
+    },
+    {
+      handle: msg('Handle'),
+      title: msg('Title'),
+      description: msg('Description'),
+      status: msg('Status'),
+      sku: msg('SKU'),
+      barcode: msg('Barcode'),
+      price: msg('Price'),
+      compareAtPrice: msg('Compare-at price'),
+      cost: msg('Cost'),
+      stock: msg('Stock'),
+      grams: msg('Weight in grams'),
+      taxClass: msg('Tax class'),
+      customsCode: msg('Customs code'),
+      originCountry: msg('Country of origin'),
+      category: msg('Category'),
+      tags: msg('Tags'),
+      vendor: msg('Vendor'),
+      image: msg('Image'),
+    },
+  ),
   ...listOptionFields((index, part) => [getOptionTitles(index)[part === 'name' ? 0 : 1]]),
 }
 
@@ -141,8 +152,7 @@ export type ShopifyColumns = ReturnType<typeof findShopifyColumns>
  * reported as ignored.
  */
 export function findShopifyColumns(header: Header, chosenMetafields?: string) {
-  const entries = Object.entries(shopifyTitles).map(([field, titles]) => [field, header.keep(...titles)])
-  const kept = Object.fromEntries(entries) as { readonly [field in ShopifyField]: Column }
+  const kept = mapValues(shopifyTitles, (titles) => header.keep(...titles)) as Record<ShopifyField, Column>
   const options = Array.from({ length: optionColumnsMax }, (_, index) => {
     const [name, value] = getOptionTitles(index)
     if (!header.has(value)) return []

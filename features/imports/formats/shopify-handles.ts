@@ -18,7 +18,8 @@ export function isListBySku(header: Header): boolean {
   return header.has('Variant SKU') || (header.has(...sku) && header.has(...Object.values(others).flat()))
 }
 
-function readHandle(row: Row, text: string): Handle {
+/** @throws LineError if the text is no valid handle. */
+export function readHandle(row: Row, text: string): Handle {
   const handle = handleSchema.safeParse(text).data
   if (handle !== undefined) return handle
   throw new LineError(

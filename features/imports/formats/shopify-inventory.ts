@@ -4,17 +4,16 @@
  */
 
 import type { ValueReader } from '#features/imports/csv/values.ts'
-import { quote } from '#http/core/csv/cells.ts'
 import { LineError, normalizeTitle, unreadable, type Header, type Row } from '#http/core/csv/table.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { stockQuantityMax } from '#node/shop/stock/stock.ts'
-import { handleSchema } from '#util/id-schemas.ts'
 import { sum } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { CsvFormat, FileProduct, Rows } from './format.ts'
 import { deriveHandle, identifyBySku, readKey } from './names.ts'
 import { getOptionTitles } from './shopify-columns.ts'
+import { readHandle } from './shopify-handles.ts'
 
 /**
  * One layout of the export has a column per location, titled with the location's name. This matches the
@@ -173,11 +172,7 @@ export const shopifyInventory: CsvFormat = (header, context) => {
   const columns = findColumns(header)
   const identify = (row: Row) => {
     const text = row.text(columns.handle)
-    if (!text) return identifyBySku(context, row, columns.sku)
-    const { data: handle } = handleSchema.safeParse(text)
-    if (handle === undefined)
-      throw new LineError(row.line, withValues('{value} is not a valid handle', { value: quote(text) }))
-    return handle
+    return text ? readHandle(row, text) : identifyBySku(context, row, columns.sku)
   }
   const { available, committed, unavailable, onHand, newOnHand, locations } = columns
   return {

@@ -4,9 +4,10 @@
  */
 
 import { findGramsPerUnit } from '#features/imports/csv/values.ts'
-import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { Header, type Column } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { mapValues } from '#util/objects.ts'
 import { listOptionFields } from './shopify-columns.ts'
 
 /**
@@ -80,6 +81,7 @@ const translations = {
   totalMeasure: 'Unit product|Produkteinheit|Produkteinheiten',
 } as const
 type Field = keyof typeof translations
+const titlesByField = mapValues(translations, (all) => all.split('|')) as Record<Field, string[]>
 
 const attributeTranslations = {
   name:
@@ -149,8 +151,7 @@ function translateByOrder(header: Header): string[] {
   const own = titles.slice(0, weight + afterWeight.position + 1)
   const isComplete = own.length > weight + afterWeight.position && !/[\d:]/.test(own.at(-1) ?? '')
   const url = own.findIndex((title) => /URL/i.test(title))
-  const isAt = (field: Field, at: number): boolean =>
-    (header.find(...translations[field].split('|')) ?? at) === at
+  const isAt = (field: Field, at: number): boolean => (header.find(...titlesByField[field]) ?? at) === at
   const isInOrder =
     url === -1
       ? isAt('regularPrice', weight + afterWeight.regularPrice) && isAt('position', own.length - 1)
@@ -158,7 +159,7 @@ function translateByOrder(header: Header): string[] {
   if (!isComplete || !isInOrder || !isAt('id', 0) || !isAt('name', name)) return names
   const place = (start: number, distances: { readonly [field in Field]?: number }): void => {
     for (const [field, distance] of Object.entries(distances))
-      names[start + distance] = translations[field as Field].split('|')[0] ?? ''
+      names[start + distance] = titlesByField[field as Field][0]!
   }
   place(0, { id: 0, type: 1, sku: 2 })
   place(name, afterName)
@@ -203,16 +204,10 @@ const labels = {
   images: msg('Images'),
   language: msg('Language'),
 }
-const titlesByField = { ...translations, title: translations.name, price: translations.regularPrice }
 
 /** The fields for which staff can choose a column. */
 export const wooFields: ColumnFields = {
-  ...Object.fromEntries(
-    Object.entries(labels).map(([name, label]) => [
-      name,
-      { label, titles: titlesByField[name as keyof typeof labels].split('|') },
-    ]),
-  ),
+  ...labelFields({ ...titlesByField, title: titlesByField.name, price: titlesByField.regularPrice }, labels),
   ...listOptionFields(listAttributeTitles),
 }
 
@@ -226,7 +221,7 @@ export function translateWooHeader(given: Header): Header {
 
 /** Returns whether a translated header is WooCommerce's, whatever columns have been added to it. */
 export function isWooCommerce(header: Header): boolean {
-  const has = (field: Field): boolean => header.has(...translations[field].split('|'))
+  const has = (field: Field): boolean => header.has(...titlesByField[field])
   const hasPrice = has('regularPrice') || has('salePrice')
   if (!hasPrice && !(has('type') && has('name') && has('published'))) return false
   if (header.has('Title') && !has('name')) return false
@@ -245,12 +240,10 @@ export type WooColumns = ReturnType<typeof findWooColumns>
 export function findWooColumns(header: Header) {
   // If a title occurs twice, import the first column. Plugins append columns with the same titles as
   // WooCommerce's own.
-  const entries = Object.entries(translations).map(([field, all]) => {
-    const known = all.split('|')
-    // Report the column of positions as ignored. It sorts the variations, but the order of the products is
-    // lost.
-    return [field, field === 'position' ? header.find(...known) : header.keepFirst(...known)]
-  })
+  // Report the column of positions as ignored. It sorts the variations, but the order of the products is lost.
+  const columns = mapValues(titlesByField, (titles, field) =>
+    field === 'position' ? header.find(...titles) : header.keepFirst(...titles),
+  )
   const attributes = Array.from({ length: attributesMax }, (_, index) => {
     const list = (part: keyof typeof attributeTranslations): string[] => listAttributeTitles(index, part)
     if (!header.has(...list('name')) || !header.has(...list('value'))) return []
@@ -259,7 +252,7 @@ export function findWooColumns(header: Header) {
   })
   const weightTitle = header.names.find((title) => /^(weight|gewicht|poids|peso|вес)\s?\(/i.test(title))
   return {
-    ...(Object.fromEntries(entries) as { readonly [field in Field]: Column }),
+    ...(columns as Record<Field, Column>),
     attributes: attributes.flat(),
     weight: weightTitle === undefined ? undefined : header.keepFirst(weightTitle),
     gramsPerUnit: findGramsPerUnit(readUnit(weightTitle) ?? ''),

@@ -7,6 +7,7 @@ import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { variantsMax, type VariantPatch, type Variant } from '#node/shop/catalog/variant.ts'
 import { ascending } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
+import { filterKeys } from '#util/objects.ts'
 import type { FileProduct, FileVariant } from './format.ts'
 import { checkOptionNames } from './names.ts'
 import type { WooColumns } from './woocommerce-columns.ts'
@@ -108,10 +109,6 @@ function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch[
   return row === parent ? undefined : readTaxClass(reading, parent, parent)
 }
 
-function pickValues({ values = {} }: Row, isPicked: (column: number) => boolean): Row['values'] {
-  return Object.fromEntries(Object.entries(values).filter(([column]) => isPicked(Number(column))))
-}
-
 /**
  * Reads what a simple product and a variation have in common. A variation inherits its weight, its cost, its
  * tax status, its customs data and the measures of its unit price.
@@ -123,7 +120,7 @@ export function readVariant(reading: WooReading, row: Row, parent = row): Varian
   const inherited = new Row(
     row.line,
     row.cells.map((cell, at) => cell || (parent.cell(at) ?? '')),
-    row.values && { ...pickValues(parent, (at) => !row.cell(at)), ...row.values },
+    row.values && { ...filterKeys(parent.values ?? {}, (at) => !row.cell(Number(at))), ...row.values },
   )
   const { barcode, pluginBarcode } = columns
   const barcodeColumn = !row.isFilled(barcode) && row.isFilled(pluginBarcode) ? pluginBarcode : barcode

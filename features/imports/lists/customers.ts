@@ -8,13 +8,13 @@ import {
   noteLengthMax,
   type ImportedCustomer,
 } from '#features/customers/node/customer.ts'
-import { customersModule } from '#features/customers/node/module.ts'
+import { customersOf } from '#features/customers/service.ts'
 import type { ImportTally, SendOptions } from '#features/imports/batches.ts'
 import type { Importer } from '#features/imports/jobs.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
-import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { dropZeroDecimals } from '#http/core/csv/small-table.ts'
 import { LineError, unreadable, type Column, type Header, type Row } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -27,6 +27,7 @@ import { forbidden } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
+import { mapValues } from '#util/objects.ts'
 import { addressSchema, type Address } from '#util/postal-address.ts'
 import { truncate } from '#util/unicode.ts'
 import type { ListReader, RowNotes } from './list.ts'
@@ -58,22 +59,30 @@ type Field = keyof typeof titles
 type Cells = { readonly [field in Field]: string }
 
 /** The fields for which staff can choose a column. */
-export const customerFields: ColumnFields = {
-  email: { label: msg('Email'), titles: titles.email },
-  firstName: { label: msg('First name'), titles: titles.firstName },
-  lastName: { label: msg('Last name'), titles: titles.lastName },
-  name: { label: msg('Whole name'), titles: titles.name },
-  company: { label: msg('Company'), titles: titles.company },
-  street: { label: msg('Street'), titles: titles.street },
-  street2: { label: msg('Second address line'), titles: titles.street2 },
-  postalCode: { label: msg('Postal code'), titles: titles.postalCode },
-  city: { label: msg('City'), titles: titles.city },
-  region: { label: msg('Region'), titles: [...titles.region, ...titles.regionName] },
-  country: { label: msg('Country'), titles: [...titles.country, ...titles.countryName] },
-  phone: { label: msg('Phone'), titles: [...titles.addressPhone, ...titles.phone] },
-  tags: { label: msg('Tags'), titles: titles.tags },
-  note: { label: msg('Note'), titles: titles.note },
-}
+export const customerFields: ColumnFields = labelFields(
+  {
+    ...titles,
+    region: [...titles.region, ...titles.regionName],
+    country: [...titles.country, ...titles.countryName],
+    phone: [...titles.addressPhone, ...titles.phone],
+  },
+  {
+    email: msg('Email'),
+    firstName: msg('First name'),
+    lastName: msg('Last name'),
+    name: msg('Whole name'),
+    company: msg('Company'),
+    street: msg('Street'),
+    street2: msg('Second address line'),
+    postalCode: msg('Postal code'),
+    city: msg('City'),
+    region: msg('Region'),
+    country: msg('Country'),
+    phone: msg('Phone'),
+    tags: msg('Tags'),
+    note: msg('Note'),
+  },
+)
 
 const placeFields = [
   'street2',
@@ -155,12 +164,10 @@ function readCustomer(
   // Decode phone numbers and postal codes with `parseCode`. Shopify's export prefixes them with an
   // apostrophe, so that spreadsheets treat them as text.
   const isCode = (field: string): boolean => /phone|postalCode/i.test(field)
-  const cells = Object.fromEntries(
-    Object.entries(columns).map(([field, column]) => {
-      const text = row.text(column) ?? ''
-      return [field, isCode(field) ? dropZeroDecimals(parseCode(text) ?? text) : text]
-    }),
-  ) as Cells
+  const cells = mapValues(columns, (column, field) => {
+    const text = row.text(column) ?? ''
+    return isCode(field) ? dropZeroDecimals(parseCode(text) ?? text) : text
+  }) as Cells
   const email = toStoredEmail(cells.email)
   if (email === '') throw new LineError(row.line, 'the customer has no email address, which an account needs')
   if (!isEmail(email) || email.toLowerCase().length > 254)
@@ -196,7 +203,7 @@ export function isOfCustomers(header: Header): boolean {
  * @throws `invalid-request` without a column of email addresses
  */
 export function openCustomers(
-  { node }: AppContext,
+  shop: AppContext,
   header: Header,
   options: SendOptions & Importer,
   tally: ImportTally,
@@ -204,8 +211,7 @@ export function openCustomers(
   if (!hasPermission(options, 'customers:write'))
     throw forbidden('only an owner or a manager can import customers')
   if (!header.has(...titles.email)) throw unreadable('choose the column of the email address')
-  const entries = Object.entries(titles).map(([field, names]) => [field, header.keepFirst(...names)])
-  const columns = Object.fromEntries(entries) as { [field in Field]: Column }
+  const columns = mapValues(titles, (names) => header.keepFirst(...names)) as Record<Field, Column>
   const consents = consentTitles.map((title) => header.find(title))
   const taxExempt = header.find('Tax Exempt')
   return {
@@ -224,12 +230,12 @@ export function openCustomers(
     },
     toKey: ({ email }) => toComparableEmail(email),
     describeRepeated: (first) => withValues('this email address is also in line {line}', { line: first }),
-    inspect: (customers) => node.servicesOf(customersModule).customers.previewImport(customers),
+    inspect: (customers) => customersOf(shop).previewImport(customers),
     write: async (batch, id) => {
       const customers = batch.map(([, customer]) => customer)
       const created = options.dryRun
-        ? await node.servicesOf(customersModule).customers.previewImport(customers)
-        : await node.servicesOf(customersModule).customers.import(customers, id, options.by)
+        ? await customersOf(shop).previewImport(customers)
+        : await customersOf(shop).import(customers, id, options.by)
       return batch.map(([line], at) => {
         if (created[at] === true) return 'created'
         tally.warnings.add('assumption', 'Customers who have an account already were left as they are.', {

@@ -3,7 +3,7 @@
  * whole file is validated before any item is committed.
  */
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { retryBatch, type ImportTally, type SendOptions } from '#features/imports/batches.ts'
@@ -90,10 +90,7 @@ async function spoolItems<Item>(
       // The reader's own errors come first. They quote no title, which may be an address if there is no header.
       checkErrorValues(header, row)
       if (item !== null) {
-        const first = lines.getOrInsert(
-          createHash('sha256').update(reader.toKey(item)).digest('base64'),
-          line,
-        )
+        const first = lines.getOrInsert(hash('sha256', reader.toKey(item), 'base64'), line)
         if (first !== line) throw new LineError(line, reader.describeRepeated(first))
       }
       for (const [code, message] of warnings) tally.warnings.add(code, message, { handle: '', line })
@@ -138,9 +135,7 @@ export async function writeItems<Item>(
   let isUntouched = isFirst
   const flush = async (): Promise<void> => {
     const lines = batch.map(([line]) => line)
-    const id = parseCommandId(
-      `list:${createHash('sha256').update(keyHash).update(lines.join()).digest('hex')}`,
-    )
+    const id = parseCommandId(`list:${hash('sha256', keyHash + lines.join())}`)
     const outcomes = await retryBatch(isUntouched, () => write(batch, id))
     for (const [at, outcome] of outcomes.entries()) onOutcome(outcome, lines[at]!)
     batch = []

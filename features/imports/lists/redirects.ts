@@ -8,7 +8,6 @@ import type { ImportTally, SendOptions } from '#features/imports/batches.ts'
 import type { Importer } from '#features/imports/jobs.ts'
 import { isShadowed } from '#features/redirects/actions.ts'
 import { addFirstSlash, parseRedirect } from '#features/redirects/input.ts'
-import { redirectsModule } from '#features/redirects/node/module.ts'
 import {
   planImport,
   redirectsPerCommandMax,
@@ -19,7 +18,7 @@ import { leadsToPage } from '#features/redirects/resolve.ts'
 import { redirectsOf } from '#features/redirects/service.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { parseBoolean } from '#http/core/csv/cells.ts'
-import type { ColumnFields } from '#http/core/csv/columns.ts'
+import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { dropZeroDecimals } from '#http/core/csv/small-table.ts'
 import { Header, LineError, unreadable, type Row } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -42,13 +41,13 @@ const titles = {
 }
 
 /** The fields for which staff can choose a column. */
-export const redirectFields: ColumnFields = {
-  from: { label: msg('Redirect from'), titles: titles.from },
-  to: { label: msg('Redirect to'), titles: titles.to },
-  code: { label: msg('HTTP status'), titles: titles.code },
-  matching: { label: msg('Regular expression'), titles: titles.matching },
-  status: { label: msg('Active'), titles: titles.status },
-}
+export const redirectFields: ColumnFields = labelFields(titles, {
+  from: msg('Redirect from'),
+  to: msg('Redirect to'),
+  code: msg('HTTP status'),
+  matching: msg('Regular expression'),
+  status: msg('Active'),
+})
 
 /** The longest chain of redirects within the file that is followed to check whether a target exists. */
 const hopsMax = 10
@@ -60,12 +59,12 @@ const missingTargetWarning =
  * redirects but changes no existing ones. A dry run lists its changes in `tally`, if that is given.
  */
 export function createRedirectWriter(
-  { node }: AppContext,
+  shop: AppContext,
   { dryRun, by }: SendOptions,
   tally: ImportTally | null,
   keepsExisting = false,
 ): ListWriter<RedirectFields> {
-  const { redirects } = node.servicesOf(redirectsModule)
+  const redirects = redirectsOf(shop)
   /** The redirects that the dry run would have written so far, as targets by path. */
   const planned = new Map<string, string>()
   const findTarget = (path: string): string | null => planned.get(path) ?? redirects.findTarget(path)

@@ -84,6 +84,10 @@ async function open(visit: AdminVisit) {
 }
 type Page = Awaited<ReturnType<typeof open>>
 
+function seeSaved({ shop, path, filter }: Page, cursor?: string): Response {
+  return seeOther(shop, path + toQueryString({ ...filter, cursor, done: 'saved' }))
+}
+
 function originalHtml(source: string, isHtml = false): Html {
   const content = isHtml ? safeDescription(source) : html`<span class="plain">${source}</span>`
   return html`<div class="original" tabindex="0">${content}</div>`
@@ -223,15 +227,14 @@ async function keepAll(visit: AdminVisit): Promise<View | Response> {
   const { shop, staff, context } = visit
   const page = await open(visit)
   const { edits } = await readForm(context)
-  const changes: Change[] = []
-  for await (const text of filterTexts(page.progress, { ...page.filter, state: 'outdated' }))
-    changes.push(...[toKept(staff, text) ?? []].flat())
+  const outdated = await Array.fromAsync(filterTexts(page.progress, { ...page.filter, state: 'outdated' }))
+  const changes = outdated.flatMap((text) => toKept(staff, text) ?? [])
   if (String(shop.node.records.revision(editRecords)) !== edits) {
     const message = t('Nothing was kept, because texts have been edited meanwhile. Check the list again.')
     return { ...(await textsView(page, alert(message))), status: 409 }
   }
   await saveChanges(visit, page.locale, changes)
-  return seeOther(shop, page.path + toQueryString({ ...page.filter, done: 'saved' }))
+  return seeSaved(page)
 }
 
 /**
@@ -273,7 +276,7 @@ async function sameButton(page: Page, missing: number): Promise<Content> {
 async function markAsSame(visit: AdminVisit): Promise<Response> {
   const page = await open(visit)
   await saveChanges(visit, page.locale, await listSameChanges(page))
-  return seeOther(visit.shop, page.path + toQueryString({ ...page.filter, done: 'saved' }))
+  return seeSaved(page)
 }
 
 /** Saves the edited fields, or none of them if any is invalid. */
@@ -308,10 +311,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
   if (hasErrors(errors)) return { ...(await refuse(alert(t(correctFields)))), status: 400 }
   return await attempt(async () => {
     await saveChanges(visit, page.locale, changes)
-    return seeOther(
-      visit.shop,
-      page.path + toQueryString({ ...page.filter, cursor: typed['cursor'] ?? page.cursor, done: 'saved' }),
-    )
+    return seeSaved(page, typed['cursor'] ?? page.cursor)
   }, refuse)
 }
 

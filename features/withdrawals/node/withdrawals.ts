@@ -5,7 +5,6 @@ import type { OrderService } from '#node/shop/orders/orders.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { requireFound } from '#util/errors.ts'
 import { createPageSchema, emptySchema } from '#util/id-schemas.ts'
-import type { OrderId, UserId } from '#util/ids.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { withdrawalsOfPerson } from './erasure.ts'
 import { declineReturn, requestReturn } from './return-commands.ts'
@@ -15,7 +14,6 @@ import {
   withdrawalQuerySchema,
   withdrawalSchema,
   withdrawalsPerPageMax,
-  type Statement,
   type Withdrawal,
   type WithdrawalPage,
   type WithdrawalQuery,
@@ -34,25 +32,16 @@ const pageQuery = query('withdrawals', {
 })
 const openCountQuery = query('open-withdrawals', { level: 1, request: emptySchema, response: z.int() })
 
-type Submission = {
-  /** Submissions with the same id are recorded only once. */
-  readonly id: string
-  readonly statement: Statement
+/**
+ * Submissions with the same `id` are recorded only once. If the statement matches no order, deleting the
+ * `account` that was logged in erases the statement.
+ */
+type Submission = Omit<z.output<typeof receiveWithdrawal.body>, 'emailKey' | 'order'> & {
   /** The order number that the statement names, if any. */
   readonly orderNumber: string | null
-  /**
-   * The account that is logged in, if any. If the statement matches no order, deleting this account erases
-   * the statement.
-   */
-  readonly account: UserId | null
-  readonly periodDays: number
 }
 
-type Change = {
-  readonly isResolved?: boolean
-  readonly order?: OrderId | null
-  readonly periodDays: number
-}
+type Change = Omit<z.output<typeof updateWithdrawal.body>, 'id'>
 
 /** Records withdrawals in the log, and reads them from the voters. */
 export class WithdrawalService {

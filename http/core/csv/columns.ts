@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import { invalidField } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
-import type { ByName } from '#util/objects.ts'
+import { type ByName, mapValues } from '#util/objects.ts'
 import { truncate } from '#util/unicode.ts'
 import { quote } from './cells.ts'
 import { normalizeTitle, type Column, type Header } from './table.ts'
@@ -84,4 +84,12 @@ export function mapColumns(header: Header, fields: ColumnFields): ColumnMap {
   })
   const titles = header.titles.slice(0, offeredMax).map((title) => truncate(title, 60))
   return { titles, fields: Object.fromEntries(found) }
+}
+
+/** Defines the fields that staff can choose columns for, in the order of `labels`. */
+export function labelFields<Name extends string>(
+  titles: Record<NoInfer<Name>, readonly string[]>,
+  labels: Record<Name, string>,
+): ColumnFields {
+  return mapValues<string, ColumnField>(labels, (label, name) => ({ label, titles: titles[name as Name] }))
 }

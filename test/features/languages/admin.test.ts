@@ -157,11 +157,11 @@ test('an import names its bad rows, and imports only the others', async () => {
   await reword(app, 'product.soldOut', 'Gone')
   const file = stringify([
     ['ID', 'Original', 'Translation'],
-    [toEntryId(lamp.source), '', 'Lampe'],
-    [toEntryId(lamp.source), '', 'Lanterne'],
-    [toEntryId('Old Lamp'), '', 'Vieille lampe'],
+    [toEntryId(lamp.source, 'product'), '', 'Lampe'],
+    [toEntryId(lamp.source, 'product'), '', 'Lanterne'],
+    [toEntryId('Old Lamp', 'product'), '', 'Vieille lampe'],
     ['product.soldOut', 'Sold out', 'Épuisé'],
-    [toEntryId('Linen Shirt'), '', '#NAME?'],
+    [toEntryId('Linen Shirt', 'product'), '', '#NAME?'],
     ['sheet.holder', '', 'Titulaire'],
   ])
   const { text, confirm } = await preview(app, client, file)
@@ -187,8 +187,11 @@ test('a large import has one audit entry for each batch, and repeating it writes
     tags: tags('a'),
     images: tags('b').map((alt) => ({ src: 'https://example.org/a.png', alt })),
   })
-  const sources = [...tags('a'), ...tags('b'), lamp.source]
-  const file = stringify([['ID', 'Translation'], ...sources.map((source) => [toEntryId(source), 'x'])])
+  const ids = [
+    ...tags('a').map((tag) => toEntryId(tag, 'tag')),
+    ...[...tags('b'), lamp.source].map((source) => toEntryId(source, 'product')),
+  ]
+  const file = stringify([['ID', 'Translation'], ...ids.map((id) => [id, 'x'])])
   const { text, confirm } = await preview(app, client, file)
   expect(text).toContain('501 translations change')
   const audited: number[] = []

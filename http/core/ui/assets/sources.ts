@@ -1,5 +1,7 @@
 /** Declares styles, scripts and fonts. Their source files are next to the pages that use them. */
 
+import { headerIcons, focalPoints, editorIcons } from './generated-styles.ts'
+
 /** Files that are concatenated and served as `/assets/NAME`. `text` is appended without minification. */
 export type AssetSource = {
   readonly name: string
@@ -51,6 +53,8 @@ export const coreAssets = {
     import.meta.resolve('../admin-lists.css'),
     import.meta.resolve('../forms/forms.css'),
   ),
+  generatedShopStyles: { name: 'shop.css', files: [], text: headerIcons + focalPoints },
+  generatedAdminStyles: { name: 'admin.css', files: [], text: editorIcons },
   shopScript: defineAsset(
     'shop.js',
     import.meta.resolve('htmx.org/dist/htmx.min.js'),

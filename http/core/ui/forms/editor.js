@@ -177,8 +177,14 @@ const createElement = (tag, properties) => Object.assign(document.createElement(
  * @param {string} title
  * @param {() => void} run
  */
-function toolButton(text, title, run) {
-  const button = createElement('button', { type: 'button', textContent: text, title, ariaLabel: title })
+function toolButton(text, title, run, className = '') {
+  const button = createElement('button', {
+    type: 'button',
+    className,
+    textContent: text,
+    title,
+    ariaLabel: title,
+  })
   // Prevents the click from clearing the editor's selection.
   button.addEventListener('mousedown', (event) => event.preventDefault())
   button.addEventListener('click', run)
@@ -232,14 +238,8 @@ function attachEditor(area) {
     bar.append(toolButton(text, labels[key], () => document.execCommand(command, false, value)))
   const status = createElement('small', { role: 'status', className: 'subline' })
   bar.append(
-    Object.assign(
-      toolButton('', labels.link, () => editLink(editor, labels)),
-      { className: 'link-tool' },
-    ),
-    Object.assign(
-      toolButton('', labels.image, () => insertImage(editor, labels, status)),
-      { className: 'image-tool' },
-    ),
+    toolButton('', labels.link, () => editLink(editor, labels), 'link-tool'),
+    toolButton('', labels.image, () => insertImage(editor, labels, status), 'image-tool'),
   )
   const source = toolButton('HTML', labels.source, () => {
     if (!field.hidden) editor.innerHTML = sanitize(area.value).html

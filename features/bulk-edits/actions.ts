@@ -38,6 +38,7 @@ import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { nonNegativeInt } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
+import { unique } from '#util/lists.ts'
 import { formatMessage, isMessage, withValues, type Message } from '#util/message.ts'
 import { priceAmountMax, type Money } from '#util/money.ts'
 
@@ -304,7 +305,7 @@ function toProductChange(
  * change could move products between the pages of the list that is being read.
  */
 async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
-  if (listed !== undefined) return [...new Set(listed)]
+  if (listed !== undefined) return unique(listed)
   const handles = new Set<Handle>()
   let cursor: string | undefined
   do {

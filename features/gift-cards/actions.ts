@@ -7,7 +7,7 @@ import { pathId } from '#http/core/routes/input.ts'
 import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, conflict, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { parseOrderId } from '#util/ids.ts'
 import { digestCode } from './codes.ts'
@@ -52,8 +52,10 @@ export function pathCard(context: Context): GiftCard['id'] {
  */
 export async function requireCard(shop: AppContext, code: string): Promise<{ card: GiftCard; hash: string }> {
   const digest = await digestCode(code)
-  const card = digest && (await giftCardsOf(shop).find(digest.hash))
-  if (card === null) throw new SoukError('not-found', 'no gift card has this code')
+  const card = requireFound(
+    digest && (await giftCardsOf(shop).find(digest.hash)),
+    'no gift card has this code',
+  )
   return { card, hash: digest!.hash }
 }
 
@@ -64,7 +66,7 @@ export async function requireCard(shop: AppContext, code: string): Promise<{ car
  */
 export async function issueCard(shop: AppContext, by: string, { email, code, ...fields }: SoldCard) {
   if (!shop.node.settings.read(giftCardSetting).value.isMultiPurpose)
-    throw new SoukError('conflict', 'to sell gift cards, first confirm in their settings how they are taxed')
+    throw conflict('to sell gift cards, first confirm in their settings how they are taxed')
   const digest = code === undefined ? undefined : await digestCode(code)
   if (digest === null) throw invalidField('code', 'a code has 8 to 64 letters and digits')
   const card = { ...fields, code: digest, recipient: email === undefined ? undefined : { email } }

@@ -97,7 +97,7 @@ async function showPurchase({ shop }: Visit, access: OrderAccess): Promise<View 
 
 /** The page that checks a balance, and the page with the cards of an order. */
 export const giftCardPages = [
-  visitors.get(balancePath, { cost: costs.local }, (visit) => balanceForm.show(visit)),
+  visitors.get(balancePath, { cost: costs.local }, balanceForm.show),
   visitors.post(balancePath, { cost: costs.remote }, balanceForm.submit),
   visitors.get('/orders/:id/gift-cards', { cost: costs.orderList }, forCustomer(showPurchase)),
 ]

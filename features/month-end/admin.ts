@@ -19,7 +19,7 @@ import {
 } from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
-import { getAdminLanguage, linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { getAdminLanguage, linkTo, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { barChart, figureHtml } from '#http/shop/dashboard/bars.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
@@ -111,9 +111,7 @@ function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
         },
       ),
     !hasSeller &&
-      tHtml('Orders get no invoice until you <a>add the seller’s details</a>.', {
-        a: linkTo('/admin/checkout'),
-      }),
+      tLink('Orders get no invoice until you <a>add the seller’s details</a>.', '/admin/checkout'),
     awaitingTrustedDate > 0 &&
       tHtml(
         'The documents of {count, plural, one {# order} other {# orders}} are on hold, because <a>the servers’ clocks have jumped</a>.',

@@ -18,7 +18,7 @@ import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
-import { getAdminLanguage, linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { getAdminLanguage, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
@@ -150,7 +150,7 @@ async function reportView({ shop, context }: AdminVisit): Promise<View> {
   const explanation =
     by === 'discount'
       ? t('A row has the whole net sales of its orders. An order with two discounts is in both rows.')
-      : html`${tHtml('The margin uses each order’s <a>cost at the time</a>, also for items that were refunded and not restocked.', { a: linkTo(earlierCostsPath) })}
+      : html`${tLink('The margin uses each order’s <a>cost at the time</a>, also for items that were refunded and not restocked.', earlierCostsPath)}
         ${t('Days of stock say how long today’s stock lasts at this period’s pace.')}`
   return toView(
     formatDays(end, days),

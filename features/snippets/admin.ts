@@ -11,7 +11,7 @@ import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { pair, section } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { Invalid } from '#http/core/ui/forms/input.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { unique } from '#util/lists.ts'
@@ -76,9 +76,9 @@ function listView(visit: AdminVisit): View {
   ])
   const lacksPolicy =
     listConsentPurposes(shop).length > 0 && shop.node.content.findLegalPage('privacy') === null
-  const policyHint = tHtml(
+  const policyHint = tLink(
     'The consent banner should link to your privacy policy. Choose its page under <a>Legal</a>.',
-    { a: linkTo('/admin/legal') },
+    '/admin/legal',
   )
   const policyNotice = quietNotice(policyHint)
   const { protocol, hostname } = new URL(shop.shopUrl)

@@ -202,8 +202,11 @@ async function respond(shop: AppContext, id: OrderId, status: number): Promise<J
   return new JsonResult(body, { ...orderHeaders(shop, order), Location: `/api/orders/${id}` }, status)
 }
 
-async function create(request: AdminRequest, draft: Draft, isDryRun = false): Promise<JsonResult> {
-  const { shop, context, staff } = request
+async function create(
+  { shop, context, staff }: AdminRequest,
+  draft: Draft,
+  isDryRun = false,
+): Promise<JsonResult> {
   requireDraftFields(shop, draft)
   if (isDryRun) return await preview(shop, draft)
   const key = idempotencyKey(context)

@@ -25,9 +25,10 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import type { StockItem } from '#node/shop/stock/stock.ts'
-import { SoukError, ignoreNotFound, isSoukError } from '#util/errors.ts'
+import { SoukError, ignoreNotFound, isSoukError, conflict } from '#util/errors.ts'
 import type { OrderId, Sku } from '#util/ids.ts'
 import { descending } from '#util/lists.ts'
+import { fromKeys } from '#util/objects.ts'
 import { changePaymentMethod, withPaymentMethod, requireDraftFields } from './actions.ts'
 import {
   applyButton,
@@ -87,7 +88,7 @@ async function findCustomers(shop: AppContext, typed: FormValues): Promise<reado
 }
 
 function explain({ rejection }: Preview): string | null {
-  return rejection && describeError(new SoukError('conflict', rejection.problem))
+  return rejection && describeError(conflict(rejection.problem))
 }
 
 async function show(
@@ -169,7 +170,7 @@ async function submit(visit: AdminVisit, kind: Task['kind']): Promise<View | Res
   const typed = isChoice ? withCustomer(shop, sent, await customersOf(shop).get(customer)) : sent
   const outdated = listOutdatedPrices(typed)
   if (outdated.length > 0) {
-    const cleared = { ...typed, ...Object.fromEntries(outdated.map((name) => [name, ''])) }
+    const cleared = { ...typed, ...fromKeys(outdated, () => '') }
     const currency = t('Your own prices were in another currency, and have been cleared. Enter them again.')
     return await show(shop, task, cleared, { status: 200, errors: { currency } })
   }
@@ -213,7 +214,7 @@ async function start(visit: AdminVisit, kind: Task['kind']): Promise<View> {
   const task = await loadTask(visit, kind)
   const { shop, context } = visit
   const problem = task.order && (kind === 'edit' ? findEditProblem : findExchangeProblem)(task.order)
-  if (problem !== null) throw new SoukError('conflict', problem)
+  if (problem !== null) throw conflict(problem)
   const from = context.req.query('from')
   const customer = from === undefined ? null : await customersOf(shop).get(from).catch(ignoreNotFound)
   const prefill = task.kind === 'exchange' && readPrefill(visit, task.order)

@@ -26,7 +26,7 @@ import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { linkTo, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import type { AdminOrder } from '#http/shop/orders/slots.ts'
@@ -129,7 +129,7 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
     ${status === 'open' ? t('No open withdrawals.') : t('No resolved withdrawals.')}
     ${tHtml('Customers send them through the <a>withdrawal function</a>.', legal)}
   </p>`
-  const exportLink = tHtml('Export <a>JSON Lines</a>', { a: linkTo(`${path}/export`) })
+  const exportLink = tLink('Export <a>JSON Lines</a>', `${path}/export`)
   const body = html`${pageHead(t('Withdrawals'), paragraph(exportLink))} ${tabs(t('Status'), links)}
   ${items.length === 0 ? empty : list} ${nextPageLink(path, { status }, next)}`
   return { title: t('Withdrawals'), body }

@@ -9,7 +9,7 @@ import errors from '#http/i18n/admin/errors.de.json' with { type: 'json' }
 import { findTexts } from './messages.ts'
 import { listProductFiles, root } from './sources.ts'
 
-const call = /(?<![\w.])(?:t|tHtml|msg)\(\s*(?:'((?:[^'\\\n]|\\.)*)'|"((?:[^"\\\n]|\\.)*)")/g
+const call = /(?<![\w.])(?:t|tHtml|tLink|msg)\(\s*(?:'((?:[^'\\\n]|\\.)*)'|"((?:[^"\\\n]|\\.)*)")/g
 const sources = listProductFiles()
   .map((path) => readFileSync(join(root, path), 'utf8'))
   .filter((source) => /from '[#./a-z]*i18n\/admin\.ts'/.test(source))
@@ -52,7 +52,9 @@ test('a translation has the same placeholders and HTML tags as its English text'
 })
 
 test('no translatable text is a template literal, which could not be looked up in the translations', () => {
-  expect(sources.flatMap((source) => source.match(/(?<![\w.])(t|tHtml|msg)\(\s*`.*/g) ?? [])).toEqual([])
+  expect(sources.flatMap((source) => source.match(/(?<![\w.])(t|tHtml|tLink|msg)\(\s*`.*/g) ?? [])).toEqual(
+    [],
+  )
 })
 
 const placeholder = /\{\w+\}/g

@@ -51,23 +51,25 @@ export const orderGiftCards = orderCards.fill({
 })
 
 /** Pays what is due of an order with a card, as far as its balance goes. */
-export const payPage = adminPage('payments:write').post('/admin/orders/:id/gift-card', async (visit) => {
-  const { shop, context, staff } = visit
-  const order = pathOrder(context)
-  const { key, code = '' } = await readForm(context)
-  const title = t('Pay with gift card')
-  return await attempt(
-    async () => {
-      const { hash } = await requireCard(shop, code)
-      await giftCardsOf(shop).pay(
-        { order, hash, by: staff.name },
-        computeCommandId('card', [key, order, hash]),
-      )
-      return seeOther(shop, orderHref(order))
-    },
-    (message) => ({
-      title,
-      body: html`${breadcrumb(orderHref(order), t('Back'))} ${pageHead(title)} ${message} ${payForm(order)}`,
-    }),
-  )
-})
+export const payPage = adminPage('payments:write').post(
+  '/admin/orders/:id/gift-card',
+  async ({ shop, context, staff }) => {
+    const order = pathOrder(context)
+    const { key, code = '' } = await readForm(context)
+    const title = t('Pay with gift card')
+    return await attempt(
+      async () => {
+        const { hash } = await requireCard(shop, code)
+        await giftCardsOf(shop).pay(
+          { order, hash, by: staff.name },
+          computeCommandId('card', [key, order, hash]),
+        )
+        return seeOther(shop, orderHref(order))
+      },
+      (message) => ({
+        title,
+        body: html`${breadcrumb(orderHref(order), t('Back'))} ${pageHead(title)} ${message} ${payForm(order)}`,
+      }),
+    )
+  },
+)

@@ -22,7 +22,7 @@ import { readColumnSelects } from '#http/core/ui/forms/columns.ts'
 import { listChecked, type Content } from '#http/core/ui/forms/fields.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { readTableChoice } from '#http/core/ui/forms/table-choices.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { linkTo, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { choiceForms, consentFields } from './choices.ts'
 import { reportHtml, titledTable } from './report.ts'
@@ -184,7 +184,7 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   if (!dryRun && kind) return paragraph(buttonLink(`/admin/${kind}`, t(listTexts[kind].list)))
   if (!dryRun) return paragraph(buttonLink(shop.hosts.homeHref, t('View shop')))
   if (importedAs !== undefined)
-    return paragraph(tHtml('This file has been <a>imported</a>.', { a: linkTo(importHref(importedAs)) }))
+    return paragraph(tLink('This file has been <a>imported</a>.', importHref(importedAs)))
   const count = created + updated
   if (count === 0 && (job.answer?.redirectsCreated ?? job.answer?.translations) === undefined)
     return html`<p>${t('There is nothing to import.')} ${textLink(path, t('Choose another file'))}</p>`

@@ -15,7 +15,7 @@ import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb, toSentence } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { introText, secondaryButton, table } from '#http/core/ui/components.ts'
+import { introText, secondaryButton, table, submitButton } from '#http/core/ui/components.ts'
 import { type Content, section } from '#http/core/ui/forms/fields.ts'
 import {
   handleTableUpload,
@@ -74,7 +74,7 @@ async function respond(visit: AdminVisit, file: Table, preview: TablePreview): P
       changed.length === 0
         ? ''
         : [
-            preview.confirmForm(html`<button>${t('Import translations')}</button>`),
+            preview.confirmForm(submitButton(t('Import translations'))),
             table('list breakable', [t('Original'), t('Before'), t('After')], changed),
           ],
       changes.length > listedMax ? cut : '',
@@ -87,7 +87,7 @@ const route = `${listPath}/:locale/import`
 
 /** The form, the preview and the confirmation of an import. */
 export const importPages = [
-  adminPage('catalog:write').get(route, (visit) => importView(visit)),
+  adminPage('catalog:write').get(route, importView),
   adminPage('catalog:write').post(route, toUploadLimits(fileSizeBytesMax), (visit) =>
     handleTableUpload(visit.context, {
       sizeBytesMax: fileSizeBytesMax,

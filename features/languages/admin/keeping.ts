@@ -15,7 +15,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { largeForm } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { hidden, paragraph, textLink } from '#http/core/ui/components.ts'
+import { hidden, paragraph, textLink, secondaryButton } from '#http/core/ui/components.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { escapeHtml } from '#http/core/ui/format.ts'
 import { checkbox, listChecked } from '#http/core/ui/forms/fields.ts'
@@ -135,7 +135,7 @@ export async function keepNotice(
     ${outdated.length > 1 && paragraph(intro)}
     <div class="edits" ${outdated.length > 1 && html`tabindex="0"`}>${items}</div>
     ${outdated.length > listedMax && more} ${hidden({ back: pathname + search })}
-    ${outdated.some(canKeep) && html`<button class="secondary">${label}</button>`}
+    ${outdated.some(canKeep) && secondaryButton(label)}
   </form>`
 }
 

@@ -3,6 +3,7 @@
 import { productRules, variantRules, type FieldRules, type FieldValues } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { variantTitle } from '#node/shop/catalog/variant.ts'
+import type { ByName } from '#util/objects.ts'
 import { toValueContext, type TextContext } from '#util/text-contexts.ts'
 import type { Original } from './texts.ts'
 
@@ -33,7 +34,7 @@ const allFields = [...productFields, ...variantFields]
 export const kindsByKey = new Map(allFields.flatMap(({ kinds }) => kinds))
 
 /** The context of the names in each field, by the field's name in a product or in the facets of a list. */
-const nameContexts: { readonly [field: string]: TextContext } = {
+const nameContexts: ByName<TextContext> = {
   category: 'category',
   categories: 'category',
   tags: 'tag',

@@ -76,10 +76,9 @@ export function listLookTexts(name: string, value: object): Original[] {
 
 /** Returns the texts of the shipping methods, the taxes and the payment methods, and the note on invoices. */
 export function listCheckoutTexts(
-  settings: Partial<CheckoutSettings>,
+  { shippingRates = [], taxRates = [], seller }: Partial<CheckoutSettings>,
   payments: Partial<PaymentSettings> = {},
 ): Original[] {
-  const { shippingRates = [], taxRates = [], seller } = settings
   const taxNames = taxRates.flatMap(({ parts = [], exemption }) => [
     ...parts.map(({ name }) => name),
     exemption?.note ?? '',

@@ -86,8 +86,7 @@ export const confirmSubscription = command('subscriber.confirm', {
   level: 1,
   body: z.object({ id: subscriberIdSchema, secret: secretSchema }),
   result: z.boolean(),
-  apply(rows: SubscriberRows, { id, secret }, { atMs }) {
-    const { subscribers } = rows
+  apply({ subscribers }: SubscriberRows, { id, secret }, { atMs }) {
     const before = subscribers.get(id)
     if (before?.confirmSecret !== secret) return succeeded(false)
     if (!isOpen(before.request, atMs)) return succeeded(before.status === 'subscribed')

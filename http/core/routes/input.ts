@@ -23,6 +23,8 @@ import {
 } from '#util/field-errors.ts'
 import { isCleanText, parseCommandId, type CommandId } from '#util/ids.ts'
 import { atField, getIssueMessage, nested, withValues, type Message } from '#util/message.ts'
+import type { ByName } from '#util/objects.ts'
+import { truncate } from '#util/unicode.ts'
 import { getRouteOptions } from './options.ts'
 import { parseInput } from './parse-input.ts'
 import { keyField, keyLengthMax } from './request-schemas.ts'
@@ -30,7 +32,7 @@ import { keyField, keyLengthMax } from './request-schemas.ts'
 /** A field name from the client is truncated to this length in error messages. */
 const nameLengthMax = 100
 
-const shorten = (name: string): string => name.slice(0, nameLengthMax).toWellFormed()
+const shorten = (name: string): string => truncate(name, nameLengthMax)
 
 /**
  * Returns one error per invalid field. Unknown fields come first, because a typo also makes a field missing.
@@ -134,7 +136,7 @@ export function readQuery<S extends z.ZodType>(
  * @throws `invalid-request`
  */
 export function checkQuery<S extends z.ZodType>(
-  query: { readonly [name: string]: string | readonly string[] },
+  query: ByName<string | readonly string[]>,
   schema: S,
 ): z.output<S> {
   const message = 'not well-formed text'

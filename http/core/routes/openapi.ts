@@ -84,8 +84,11 @@ function toContent(media: Media): { [type: string]: { schema: z.ZodType } } {
   return mapValues(media, (schema) => ({ schema }))
 }
 
-function requestBody(endpoint: EndpointMetadata): Pick<NonNullable<RouteConfig['request']>, 'body'> {
-  const { body, bodyTypes = ['application/json'], isBodyOptional = false } = endpoint
+function requestBody({
+  body,
+  bodyTypes = ['application/json'],
+  isBodyOptional = false,
+}: EndpointMetadata): Pick<NonNullable<RouteConfig['request']>, 'body'> {
   if (body === undefined) return {}
   const media = fromKeys(bodyTypes, () => body)
   return { body: { required: !isBodyOptional, content: toContent(media) } }

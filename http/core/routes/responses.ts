@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { Context } from 'hono'
 import { type Columns, type DecimalMark, formatHeader, formatRows } from '#http/core/csv/report.ts'
 import { isWorthCompressing, markCompressible } from '#http/core/server/compression.ts'
+import { addNodeHeaders } from '#http/core/server/node-headers.ts'
 import { localizeLinks, type Translator, untranslated } from '#http/core/ui/i18n/translator.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { Problem } from './problems.ts'
@@ -86,9 +87,7 @@ export class ResponseFactory {
     const isSuccess = status === 200 || status === 304
     if (isSuccess && this.#cacheControl !== undefined) headers['Cache-Control'] ??= this.#cacheControl
     else if (body !== null) headers['Cache-Control'] ??= 'no-store'
-    headers['Souk-Node'] = this.#node.self.node
-    headers['Souk-Catalog-Version'] = String(this.#node.catalog.version())
-    return new Response(body, { status, headers })
+    return new Response(body, { status, headers: addNodeHeaders(this.#node, headers) })
   }
 
   /**

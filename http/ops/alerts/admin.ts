@@ -11,7 +11,7 @@ import { section, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, type FormPage } from '#http/core/ui/forms/form-page.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { remedyHtml } from '#http/core/ui/manual-links.ts'
 import { remedies } from '#http/shop/mail/admin/problems.ts'
@@ -27,7 +27,7 @@ function statusHtml({ shop }: AdminVisit, status: AlertStatus): Html {
   const warnings = [
     ...(mailNodes.length > 0
       ? []
-      : [tHtml('No alert can be sent until you <a>set up email</a>.', { a: linkTo('/admin/mail') })]),
+      : [tLink('No alert can be sent until you <a>set up email</a>.', '/admin/mail')]),
     ...(recipients.length > 0 ? [] : [t(noRecipient)]),
   ]
   return html`${warnings.map(warningNotice)}

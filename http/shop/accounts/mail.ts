@@ -33,8 +33,10 @@ function describeReset({ i18n, branding, passwordLinks }: AppContext, event: Sho
  * Returns the email that notifies an account's previous address of a change of address, or null if the
  * previous address has been erased.
  */
-function describeEmailChange({ i18n, branding }: AppContext, event: ShopEvent): MailDraft | null {
-  const { at, previousEmail } = event
+function describeEmailChange(
+  { i18n, branding }: AppContext,
+  { at, previousEmail }: ShopEvent,
+): MailDraft | null {
   if (previousEmail === undefined) return null
   const values = { email: formatEmail(previousEmail), time: formatZonedTime(i18n, at) }
   return {

@@ -84,8 +84,11 @@ function startSession({ shop, context }: AppRequest, authenticated: Authenticate
  * `change` describes that change, such as "the password was changed". If loading the user fails, the error
  * includes this text, so that the client knows that the change took effect.
  */
-async function renewSession(request: ShopperRequest, fresh: Shopper, change: string): Promise<JsonResult> {
-  const { shop, context, session } = request
+async function renewSession(
+  { shop, context, session }: ShopperRequest,
+  fresh: Shopper,
+  change: string,
+): Promise<JsonResult> {
   const described = await shop.node.users
     .describe(fresh.claims.user)
     .catch((error: unknown) => rethrowAfterSideEffect(change, error))

@@ -216,8 +216,11 @@ function regionOptions(i18n: I18n, country: string, chosen: string): Html {
 }
 
 /** Returns the country whose fields a form shows: the typed one if it is offered, or else the default. */
-export function shownCountry(i18n: I18n, typed: FormValues, { countries }: AddressFormOptions = {}): string {
-  const { country = '' } = typed
+export function shownCountry(
+  i18n: I18n,
+  { country = '' }: FormValues,
+  { countries }: AddressFormOptions = {},
+): string {
   return (countries?.includes(country) ?? isCountry(country)) ? country : defaultCountry(i18n, countries)
 }
 

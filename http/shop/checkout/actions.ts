@@ -14,7 +14,7 @@ import type { CartView } from '#node/shop/carts/cart.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PlaceOrderResult } from '#node/shop/orders/requests.ts'
 import { shortageSchema, type Shortage } from '#node/shop/stock/stock.ts'
-import { hasErrorCode, SoukError, type ErrorData } from '#util/errors.ts'
+import { SoukError, rethrowUnless, type ErrorData } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { orderTotalMax } from '#util/money.ts'
@@ -116,7 +116,7 @@ export async function placeOrder(
   const result = await getOrderLimiter(shop)
     .limit({ address, user }, request, () => shop.node.orders.place(user, request))
     .catch((error: unknown) => {
-      if (!hasErrorCode(error, 'out-of-stock')) throw error
+      rethrowUnless(error, 'out-of-stock')
       throw new SoukError(error.code, refusalMessages['out-of-stock'], { shortages: readShortages(error) })
     })
   const { status, number } = result.order

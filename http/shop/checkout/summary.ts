@@ -1,7 +1,7 @@
 /** The parts of the checkout form that depend on its quote. `checkout.js` replaces them by their ids. */
 
 import { html } from 'hono/html'
-import { hidden, textLink } from '#http/core/ui/components.ts'
+import { hidden, textLink, quietNotice } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { privateThumbnail } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -235,7 +235,7 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   const isOpen = isTaxOpen(checkout)
   return html`<div id="totals">
     ${hidden({ hash, shown: JSON.stringify(shown) })}
-    ${lostGifts.length > 0 && html`<p class="notice">${i18n.t('checkout.giftGone')}</p>`}
+    ${lostGifts.length > 0 && quietNotice(i18n.t('checkout.giftGone'))}
     ${totalsHtml(i18n, quote, cart.currency, isOpen ? i18n.t('cart.estimate') : undefined, 'total')}
     ${noTaxNote(checkout.shop)} ${isOpen && remark(i18n.t('checkout.taxLater'))}
     ${taxRemark && remark(taxRemark)}

@@ -8,14 +8,23 @@ import { readForm } from '#http/core/routes/page.ts'
 import { unmatchedRevision } from '#http/core/routes/versions.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import { searchForm, searchInput, pageHead, listTable } from '#http/core/ui/admin-lists.ts'
-import { badge, buttonLink, nextPageLink, smallText, textLink, withDetail } from '#http/core/ui/components.ts'
+import {
+  badge,
+  buttonLink,
+  nextPageLink,
+  smallText,
+  textLink,
+  withDetail,
+  strongText,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { pair, section, selectOptions } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { Invalid, parseInputs } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import {
   discountCodeLengthMax,
@@ -25,6 +34,7 @@ import {
   type DiscountFields,
   type DiscountStatus,
 } from '#node/shop/discounts/discount.ts'
+import { truncate } from '#util/unicode.ts'
 import { pathCode } from './actions.ts'
 import { findObstacle, obstacleTexts } from './dependencies.ts'
 import { describeValue, listConditions, summarize } from './describe.ts'
@@ -44,7 +54,7 @@ const badges: { readonly [status in DiscountStatus]: readonly [style: string, la
 
 /** Renders a discount's current status. If it would be active or scheduled but gives nothing, it says why. */
 function statusBadge(shop: AppContext, discount: Discount): Html {
-  const status = getDiscountStatus(discount, new Date(shop.now()).toISOString())
+  const status = getDiscountStatus(discount, toIsoTime(shop.now()))
   const obstacle = status === 'active' || status === 'scheduled' ? findObstacle(shop, discount) : null
   const [style, label] = badges[status]
   if (obstacle === null) return badge(t(label), style)
@@ -78,7 +88,7 @@ async function findDiscounts({ node: { discounts } }: AppContext, prefix: string
 async function listView(visit: AdminVisit): Promise<View> {
   const { shop, context } = visit
   const { q = '', cursor = '' } = context.req.query()
-  const limit = (text: string): string => text.slice(0, discountCodeLengthMax).toWellFormed()
+  const limit = (text: string): string => truncate(text, discountCodeLengthMax)
   const { items, next } = await findDiscounts(shop, limit(normalizeCode(limit(q))), limit(cursor))
   const rows = items.map((discount) => discountRow(shop, discount))
   const isFiltered = q + cursor !== ''
@@ -124,7 +134,7 @@ function usesHtml({ staff }: AdminVisit, { code, uses }: Discount): Html {
 function summaryHtml(shop: AppContext, discount: Omit<DiscountFields, 'code'> | undefined): Html {
   const obstacle = discount && findObstacle(shop, discount)
   return html`<span
-    >${discount && summarize(shop, discount)}${obstacle && html` <strong>${t(obstacleTexts[obstacle])}</strong>`}</span
+    >${discount && summarize(shop, discount)}${obstacle && strongText(t(obstacleTexts[obstacle]))}</span
   >`
 }
 
@@ -179,7 +189,7 @@ const formPages = editPages({
         pair(fields.subtotalMin, fields.quantityMin, fields.usesMax),
         fields.isOncePerCustomer,
         html`<p class="sale-advice muted">
-          ${tHtml('A percentage needs a minimum. To lower prices for everybody, <a>select products, and start a sale</a>.', { a: linkTo('/admin/products') })}
+          ${tLink('A percentage needs a minimum. To lower prices for everybody, <a>select products, and start a sale</a>.', '/admin/products')}
         </p>`,
       ]),
       section(

@@ -1,7 +1,7 @@
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderReadResult } from '#node/shop/orders/requests.ts'
-import { SoukError } from '#util/errors.ts'
+import { notFound } from '#util/errors.ts'
 import type { UserId } from '#util/ids.ts'
 import { pathOrder } from './schemas.ts'
 
@@ -15,7 +15,7 @@ export async function requireOrder(
   id: OrderRecord['id'],
 ): Promise<OrderReadResult> {
   const found = await shop.node.orders.get(id, user ?? undefined)
-  if (user !== null && found.order.user !== user) throw new SoukError('not-found', 'there is no such order')
+  if (user !== null && found.order.user !== user) throw notFound('there is no such order')
   return found
 }
 

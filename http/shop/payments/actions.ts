@@ -6,8 +6,7 @@ import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.
  * Returns the name and description of a payment method for the checkout. Bank details are omitted: the shopper
  * gets them after ordering, with the order number as the reference.
  */
-export function describeMethod(shop: AppContext, id: PaymentMethod, purchase: Purchase) {
-  const { i18n, node } = shop
+export function describeMethod({ i18n, node }: AppContext, id: PaymentMethod, purchase: Purchase) {
   const own = id === 'on-delivery' ? node.payments.settings().value.onDelivery.instructions : ''
   const description = i18n.translate(own, 'payment') || i18n.t(`pay.about.${id}`)
   if (id !== 'online') return { id, name: i18n.t(`pay.method.${id}`), description }

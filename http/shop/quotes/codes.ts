@@ -51,8 +51,11 @@ export async function quoteWithCode(
 }
 
 /** Returns the message that tells the shopper why a discount code does not apply. */
-export function discountRefusalText(i18n: I18n, refusal: DiscountRefusal, currency: string): string {
-  const { reason, subtotalMin = 0, startsAt } = refusal
+export function discountRefusalText(
+  i18n: I18n,
+  { reason, subtotalMin = 0, startsAt }: DiscountRefusal,
+  currency: string,
+): string {
   const time = startsAt === undefined ? '' : i18n.time(startsAt)
   return i18n.t(`discount.${reason}`, { amount: i18n.money(subtotalMin, currency), time })
 }

@@ -208,7 +208,7 @@ export const loginPages = [
     }
     return await attempt(logIn, (message) => tokenView(request, typed, message))
   }),
-  entryPage.post(`${path}/password`, { cost: credentialCost }, (request) => passwordForm.submit(request)),
+  entryPage.post(`${path}/password`, { cost: credentialCost }, passwordForm.submit),
   entryPage.get(challengePath, { cost: costs.system }, ({ shop }) =>
     shop.responses.json({ challenge: createChallenge(shop) }),
   ),

@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { warningNotice } from '#http/core/ui/components.ts'
-import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { linkTo, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { isOrphaned } from './actions.ts'
 
@@ -16,13 +16,14 @@ export function staffNotices({ shop, staff }: AdminVisit): Html[] {
   const orphans = apiKeys.list().filter((key) => isOrphaned(shop, key))
   const texts = [
     !people.hasOwner() &&
-      tHtml('<a>Create your owner account</a>, to log in with your email address and invite staff.', {
-        a: linkTo('/admin/staff/owner'),
-      }),
+      tLink(
+        '<a>Create your owner account</a>, to log in with your email address and invite staff.',
+        '/admin/staff/owner',
+      ),
     people.needsReview() &&
-      tHtml(
+      tLink(
         'The shop was restored, so people and API keys that you removed may be back. Until you <a>confirm the staff and the API keys</a>, only owners can log in, and the old keys don’t work.',
-        { a: linkTo('/admin/staff') },
+        '/admin/staff',
       ),
     people.listSuspendedKeys().length > 0 &&
       html`${t('While API keys are suspended, no unpaid order is canceled, because a key may record payments.')}`,

@@ -94,8 +94,8 @@ const passwordForm = actionForm({
 
 /** The pages `/admin/forgot` and `/admin/new-password`. */
 export const passwordPages = [
-  entryPage.get(forgotPath, { cost: costs.system }, (request) => forgotForm.show(request)),
-  entryPage.post(forgotPath, { cost: costs.system }, (request) => forgotForm.submit(request)),
+  entryPage.get(forgotPath, { cost: costs.system }, forgotForm.show),
+  entryPage.post(forgotPath, { cost: costs.system }, forgotForm.submit),
   // Opening a link only shows the form, and doesn't use the link up, because e-mail security scanners open
   // links automatically.
   entryPage.get(linkPath, { cost: costs.system, hasLinkToken: true }, async (request) => {

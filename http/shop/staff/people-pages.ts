@@ -234,11 +234,11 @@ function action(name: string, run: (visit: AdminVisit) => Promise<Response | voi
 export const peoplePages = [
   owners.get(path, (visit) => listView(visit, doneNotice(visit, '', { changed: t('Staff updated.') }))),
   owners.get(`${path}/new`, (visit) => inviteForm.show(visit, { role: 'packer', sendEmail: 'true' })),
-  owners.post(`${path}/new`, sensitive, (visit) => inviteForm.submit(visit)),
+  owners.post(`${path}/new`, sensitive, inviteForm.submit),
   owners.get(`${path}/owner`, (visit) =>
     visit.shop.people.hasOwner() ? seeOther(visit.shop, path) : ownerForm.show(visit),
   ),
-  owners.post(`${path}/owner`, sensitive, (visit) => ownerForm.submit(visit)),
+  owners.post(`${path}/owner`, sensitive, ownerForm.submit),
   action('passkeys', async ({ shop, context, staff }) => {
     const { required } = await readForm(context)
     await shop.people.setRequiresPasskeys(required !== 'false', staff)
@@ -248,7 +248,7 @@ export const peoplePages = [
     const { name, role } = getPerson(visit)
     return personForm.show(visit, { name, role })
   }),
-  owners.post(`${path}/:id`, sensitive, (visit) => personForm.submit(visit)),
+  owners.post(`${path}/:id`, sensitive, personForm.submit),
   action(':id/reset', async (visit) => {
     const { sendEmail } = await readForm(visit.context)
     return await seeLink(

@@ -1,4 +1,5 @@
 import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import { tryParseJson } from '#util/json.ts'
 
 /** A keyset pagination position: the sort key and id of a page's last row. */
@@ -8,7 +9,7 @@ export type CursorPosition = { readonly key: string | number; readonly id: strin
 const cursorLengthMax = 2_000
 
 function invalidCursor(): SoukError {
-  return new SoukError('invalid-request', 'the cursor does not belong to this list; start again without it')
+  return invalidRequest('the cursor does not belong to this list; start again without it')
 }
 
 /** Encodes an opaque pagination cursor. `list` names the list and its sort order. */

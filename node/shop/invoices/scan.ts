@@ -1,7 +1,7 @@
 /** Finds the documents of a list. */
 
 import type { Reader, Report } from '#node/core/state/reports/report.ts'
-import { SoukError } from '#util/errors.ts'
+import { invalidRequest } from '#util/field-errors.ts'
 import type { InvoiceQuery } from './invoice.ts'
 import { endOfTime } from './retention.ts'
 
@@ -28,7 +28,7 @@ export function scanInvoices(reader: Reader, query: InvoiceQuery, limit: number)
           'SELECT issued_at AS at, id FROM invoices WHERE number = ?',
           cursor,
         )
-  if (start === undefined) throw new SoukError('invalid-request', 'the cursor is not from this list')
+  if (start === undefined) throw invalidRequest('the cursor is not from this list')
   const given = filters.filter(([name]) => query[name] !== undefined)
   const range = oldest
     ? '(issued_at, id) > (?, ?) AND issued_at < ? ORDER BY issued_at, id'

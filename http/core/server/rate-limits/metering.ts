@@ -16,8 +16,11 @@ export type Handler = (context: Context) => Response | Promise<Response>
  *
  * @throws `too-many-requests` if the client has used up one of the budgets.
  */
-export function admit(shop: AppContext, context: Context, { budget, ms, counts }: Cost): Client {
-  const { limiter, clientIps, auth } = shop
+export function admit(
+  { limiter, clientIps, auth }: AppContext,
+  context: Context,
+  { budget, ms, counts }: Cost,
+): Client {
   // Authenticate only to find the shopper to charge. The route's handler reports invalid credentials.
   const user = counts && auth.findUser(context)
   const client = { address: clientIps.of(context), user }

@@ -96,3 +96,8 @@ export function linkTo(href: string): Tag {
 export function nameLanguage(locale: string): string {
   return new Intl.DisplayNames(getAdminLanguage(), { type: 'language' }).of(locale) ?? locale
 }
+
+/** Like `tHtml`, for a text whose only placeholder is the link `<a>…</a>`. */
+export function tLink(text: string, href: string): Html {
+  return tHtml(text, { a: linkTo(href) })
+}

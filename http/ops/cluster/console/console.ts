@@ -43,7 +43,7 @@ function healthHtml({ condition, faultTolerance }: ClusterView, state: string = 
   )
   return html`<div class="condition ${state}" role="status">
     <h1>${condition.sentence}</h1>
-    ${condition.remedy !== null && html`<p>${remedyHtml(condition.remedy)}</p>`}
+    ${condition.remedy !== null && paragraph(remedyHtml(condition.remedy))}
     ${others.map(({ sentence, remedy }) => html`<p><strong>${sentence}</strong> ${remedyHtml(remedy)}</p>`)}
     ${faultTolerance && paragraph(faultTolerance.sentence)}
   </div>`

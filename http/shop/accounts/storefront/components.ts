@@ -74,8 +74,11 @@ export function usernameField(email: string): Html {
  * Redirects to `path` after a login. Sets the cookies for the new session and the account's name, and the
  * cookie with the cart's item count if the cart loads in time.
  */
-export async function loggedInResponse({ shop, context }: Visit, account: AuthenticatedUser, path: string) {
-  const { user, sessionsSince } = account
+export async function loggedInResponse(
+  { shop, context }: Visit,
+  { user, sessionsSince }: AuthenticatedUser,
+  path: string,
+) {
   const cart = await bestEffort(shop.node.carts.view(user.id))
   const shopper = shop.tokens.issue(user.id, sessionsSince)
   const session = shop.auth.createSessionCookie(context, shopper)

@@ -18,7 +18,7 @@ import {
 } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { alert, buttonLink, hidden, quietNotice, textLink } from '#http/core/ui/components.ts'
+import { alert, buttonLink, hidden, quietNotice, textLink, paragraph } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { privateThumbnail } from '#http/core/ui/image.ts'
@@ -206,7 +206,7 @@ function notices(shop: AppContext, cart: CartView): Html {
 
 /** An incomplete cart may only look empty, so the page does not call it empty. */
 function emptyCart(i18n: I18n, isComplete = true): Html {
-  return html`${isComplete ? html`<p>${i18n.t('cart.empty')}</p>` : ''}
+  return html`${isComplete ? paragraph(i18n.t('cart.empty')) : ''}
     <p>${buttonLink('/', i18n.t('cart.look'))}</p>`
 }
 

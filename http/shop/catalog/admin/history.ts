@@ -48,8 +48,11 @@ async function historyTable(shop: AppContext, items: readonly CatalogHistoryEntr
  * Renders the button that restores the product to this entry's version. `current` is the product's current
  * catalog version, or null if it was deleted.
  */
-function restoreForm(shop: AppContext, entry: CatalogHistoryEntry, current: number | null): Html | '' {
-  const { handle, version } = entry
+function restoreForm(
+  shop: AppContext,
+  { handle, version }: CatalogHistoryEntry,
+  current: number | null,
+): Html | '' {
   if (version === current) return smallText(t('Current version'))
   // Offer no button if the version is no longer available. Nodes retain only about 2,000 catalog versions.
   if (shop.node.catalog.productAt(handle, version) === null) return ''

@@ -11,7 +11,7 @@ import { settingPages } from '#http/core/ui/forms/editor.ts'
 import { pair, section } from '#http/core/ui/forms/fields.ts'
 import { settingsHead } from '#http/core/ui/forms/form-page.ts'
 import { Invalid } from '#http/core/ui/forms/input.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
 import { expectsNetPrices } from '#http/shop/catalog/shown-prices.ts'
@@ -57,19 +57,20 @@ async function refusedSection({ shop, context }: AdminVisit): Promise<{ content:
 async function feedView(visit: AdminVisit): Promise<View> {
   const { shop, context } = visit
   const refused = await refusedSection(visit)
-  const audience = tHtml(
+  const audience = tLink(
     'For clothing, the attributes “Gender” and “Age group”. <a>Say what your own words for them mean</a>.',
-    { a: linkTo('/admin/feed/audience') },
+    '/admin/feed/audience',
   )
   const intro = t(
     'The feed lists every variant of your active products, with its current price and availability.',
   )
-  const firstStep = tHtml('In <a>Merchant Center</a>, add products from a file.', {
-    a: linkTo('https://merchants.google.com/'),
-  })
-  const properties = tHtml(
+  const firstStep = tLink(
+    'In <a>Merchant Center</a>, add products from a file.',
+    'https://merchants.google.com/',
+  )
+  const properties = tLink(
     'The color, size, material and pattern. <a>Choose which options or attributes have them</a>.',
-    { a: linkTo('/admin/attributes') },
+    '/admin/attributes',
   )
   const codes = shop.node.currency.listOffered()
   const urls = listLanguages(shop).flatMap(({ i18n, inOwnLanguage }) =>

@@ -41,8 +41,9 @@ import {
   type ProductSort,
 } from '#node/shop/search/product-query.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { descending } from '#util/lists.ts'
+import { descending, unique } from '#util/lists.ts'
 import { priceAmountMax } from '#util/money.ts'
+import { truncate } from '#util/unicode.ts'
 import { card } from './card.ts'
 import { describeCorrection } from './correction.ts'
 import {
@@ -170,10 +171,10 @@ function getListHeaders({ isWhole, isPartial }: { isWhole: boolean; isPartial: b
 function readListQuery({ shop, query: given, queries }: SharedVisit) {
   const currency = getCurrency(shop)
   const selected = ['option', excessParameter].flatMap((name) => queries?.[name] ?? [])
-  const option = [...new Set(selected)].filter(Boolean)
+  const option = unique(selected).filter(Boolean)
   const options = option.length > 0 && { option: option.slice(0, optionValuesMax) }
   const { q: typed = '' } = given
-  const q = typed.slice(0, queryTextLengthMax).toWellFormed()
+  const q = truncate(typed, queryTextLengthMax)
   const { params, isPriceInvalid } = parseTypedFilters({ ...given, q }, currency)
   const { i18n } = shop
   const problems = [

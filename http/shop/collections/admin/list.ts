@@ -11,7 +11,7 @@ import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { paginate, listPageLength } from '#http/core/ui/forms/record-pages.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import { rowThumbnail } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { collectionsMax, type Collection, requireFound } from '#node/shop/collections/collection.ts'
@@ -64,9 +64,9 @@ function listView(visit: AdminVisit, message: Html | ''): View {
   const { collections } = visit.shop.node
   const { first, shown, links } = paginate(visit, listPath, collections.all)
   const rows = shown.map(({ handle }, index) => row(visit.shop, collections.require(handle), first + index))
-  const intro = tHtml(
+  const intro = tLink(
     'A collection groups products on a page of its own. The shop’s header lists collections in this order, and you can feature them on the <a>home page</a>.',
-    { a: linkTo('/admin/home') },
+    '/admin/home',
   )
   const body = html`${pageHead(t('Collections'), addLink(addPath, t('Add collection')))} ${message}
   ${introText(intro)}

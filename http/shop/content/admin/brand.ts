@@ -9,7 +9,7 @@ import { field, checkbox, section } from '#http/core/ui/forms/fields.ts'
 import { Input } from '#http/core/ui/forms/input.ts'
 import { InputTypes, type InputOptions } from '#http/core/ui/forms/inputs.ts'
 import { requireSmall } from '#http/core/ui/forms/submission.ts'
-import { linkTo, msg, t, tHtml, nameLanguage } from '#http/core/ui/i18n/admin.ts'
+import { linkTo, msg, t, tHtml, nameLanguage, tLink } from '#http/core/ui/i18n/admin.ts'
 import { findLanguage, readLanguage } from '#http/core/ui/i18n/languages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { checkBrand } from '#http/core/ui/theme/checks.ts'
@@ -216,9 +216,9 @@ export const brandPages = editPages({
     const limits = t(
       'Only an owner or a manager can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.',
     )
-    const textsHint = tHtml(
+    const textsHint = tLink(
       'To change the wording of buttons, messages and emails, go to <a>Storefront text</a>.',
-      { a: linkTo('/admin/texts') },
+      '/admin/texts',
     )
     return {
       formClass: 'brand-form',
@@ -228,8 +228,7 @@ export const brandPages = editPages({
         ${logo && section(t('Logo'), [html`<div class="grid">${logo} ${darkLogo}</div>`, favicon])}
         ${footer && section(t('Footer'), footer)}
         <p>
-          ${textsHint}
-          ${tHtml('Colors, fonts and menus are part of the <a>theme</a>.', { a: linkTo('/admin/theme') })}
+          ${textsHint} ${tLink('Colors, fonts and menus are part of the <a>theme</a>.', '/admin/theme')}
         </p>`,
       buttons: [submitButton(t('Save')), textLink(visit.shop.hosts.homeHref, t('View shop'))],
     }

@@ -11,7 +11,7 @@ import { Editor } from '#http/core/ui/forms/editor.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { type FormPage, settingsHead } from '#http/core/ui/forms/form-page.ts'
 import { paginate } from '#http/core/ui/forms/record-pages.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { usages, withUsages } from '#http/core/ui/usages.ts'
 import { legalPageLabels } from '#http/shop/content/legal.ts'
@@ -59,9 +59,9 @@ function listLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
     textLink(`${listPath}/${encodeURIComponent(page.name)}`, page.title),
     textLink(contentPageHref(page), contentPageHref(page)),
   ])
-  const intro = tHtml(
+  const intro = tLink(
     'Add pages such as a shipping and return policy, a legal notice or a privacy policy. The shop’s footer links to the first 20, and to all legal texts. Under <a>Legal</a>, choose which page holds which legal text.',
-    { a: linkTo('/admin/legal') },
+    '/admin/legal',
   )
   const body = (form: Html, message: Content) =>
     html`${settingsHead(shop, listPath)}

@@ -16,7 +16,7 @@ import {
 import { hidden, nextPageLink, smallText, table, textLink, withDetail } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
-import { getAdminLanguage, linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { getAdminLanguage, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatInvoiceTotal } from '#http/shop/invoices/document.ts'
 import { exportInvoices } from '#http/shop/invoices/export.ts'
@@ -83,9 +83,9 @@ function listHtml(shop: AppContext, { items, next }: InvoicePage, isFiltered: bo
   if (hasSeller)
     return emptyState(t('No invoices yet. An order gets its invoice when it is paid or shipped.'))
   return emptyState(
-    tHtml(
+    tLink(
       'No invoices yet. An order gets its invoice when it is paid or shipped, once you <a>add the seller’s details</a>.',
-      { a: linkTo('/admin/checkout') },
+      '/admin/checkout',
     ),
   )
 }

@@ -17,7 +17,7 @@ import {
   narrowView,
 } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { reissueInvoice, requireInvoice } from '#http/shop/invoices/actions.ts'
@@ -84,9 +84,9 @@ async function issueForm(shop: AppContext, order: OrderRecord) {
         'The customer may have one that the restore lost, so neither it nor a credit note is issued automatically.',
       )
     : node.quotes.settings().value.seller === null
-      ? tHtml(
+      ? tLink(
           'To have invoices issued automatically, with your address and tax ID, <a>add the seller’s details</a>.',
-          { a: linkTo('/admin/checkout') },
+          '/admin/checkout',
         )
       : order.status === 'shipped'
         ? ''

@@ -63,7 +63,7 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
 
 /** The admin pages that show an e-mail and send it again. */
 export const mailMessagePages = [
-  adminPage('customers:read').get('/admin/mail/:event/:audience', (visit) => messageView(visit)),
+  adminPage('customers:read').get('/admin/mail/:event/:audience', messageView),
   adminPage('customers:read').get('/admin/mail/:event/:audience/html', async ({ shop, context, staff }) => {
     const { mail } = await requireMail(shop, context, staff)
     // Make the email's links open in a new tab, because the shop's pages refuse to load inside the preview

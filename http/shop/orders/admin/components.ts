@@ -47,7 +47,7 @@ import {
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
-import { isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { getFieldErrors, invalidRequest } from '#util/field-errors.ts'
 import type { OrderId } from '#util/ids.ts'
 
@@ -323,7 +323,7 @@ export const staleMessage = msg('This order has changed since you opened the pag
 
 /** Returns a message that explains why an order change failed. Rethrows anything but a SoukError. */
 export function describeOrderError(error: unknown): string {
-  if (!isSoukError(error)) throw error
+  rethrowUnexpected(error)
   if (error.code === 'precondition-failed') return t(staleMessage)
   const { status } = error.data as { status?: OrderStatus }
   if (getFieldErrors(error)[0]?.path === 'ignoreHolds')
@@ -343,7 +343,7 @@ export type Failure = { readonly status?: number; readonly message?: string; rea
  * it, and otherwise a message for the whole page. Rethrows anything but a SoukError.
  */
 export function describeFailure(shop: AppContext, error: unknown, order?: OrderRecord): Failure {
-  if (!isSoukError(error)) throw error
+  rethrowUnexpected(error)
   const { max } = error.data as { max?: number }
   const path = getFieldErrors(error)[0]?.path
   const status = 409

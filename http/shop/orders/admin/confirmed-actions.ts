@@ -20,7 +20,7 @@ import { getAmountDue, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline, findReasonToKeep } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { sumBy } from '#util/lists.ts'
 import {
   customerHtml,
@@ -98,7 +98,7 @@ const payment: Action = {
     const shown = form[`revision.${order.id}`]
     const revision = readRevision(shop, shown)
     const obstacle = revision === getRevision(order) ? findPaymentObstacle(order) : null
-    if (obstacle !== null) throw new SoukError('conflict', obstacle)
+    if (obstacle !== null) throw conflict(obstacle)
     await shop.node.orders.change(order.id, {
       to: 'paid',
       by: staff.name,

@@ -31,7 +31,8 @@ import {
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
-import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatCount } from '#http/core/ui/layouts/menu-counts.ts'
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
@@ -302,9 +303,10 @@ function emptyText({ next }: OrderPage, filter: FormValues): Html | string {
   if (next !== null) return t('No orders found so far. The next page searches further.')
   const { open, sort: _sort, ...others } = filter
   if (open !== 'to-ship' || Object.keys(others).length > 0) return t('No orders found.')
-  return tHtml('Nothing to ship. <a>View orders that await payment</a>', {
-    a: linkTo(listHref(filter, { open: 'awaiting-payment' })),
-  })
+  return tLink(
+    'Nothing to ship. <a>View orders that await payment</a>',
+    listHref(filter, { open: 'awaiting-payment' }),
+  )
 }
 
 function listHtml(visit: AdminVisit, found: OrderPage, filter: FormValues): Html {
@@ -408,7 +410,7 @@ async function goToNeighbor({ shop, context, staff }: AdminVisit): Promise<Respo
   const isLater = oldest === (context.req.query('direction') !== 'previous')
   // Include the order's own millisecond in the period to search, because other orders may have been created
   // in the same millisecond. The end of a period is exclusive, so add 1 ms.
-  const end = new Date(Date.parse(order.createdAt) + 1).toISOString()
+  const end = toIsoTime(Date.parse(order.createdAt) + 1)
   const period = isLater
     ? { from: from > order.createdAt ? from : order.createdAt, to, oldest: true as const }
     : { from, to: to < end ? to : end }

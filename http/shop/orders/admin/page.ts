@@ -27,7 +27,7 @@ import {
   section,
   untitledSection,
 } from '#http/core/ui/forms/fields.ts'
-import { linkTo, msg, nameLanguage, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, nameLanguage, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import { rowThumbnail } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { buyerLines, vatIdWarning } from '#http/shop/addresses/billing.ts'
@@ -162,9 +162,10 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
   const email = contact?.email
   const paths = customerPaths.list(shop).map(({ find }) => find(visit, order))
   const all = paths.find(Boolean) ?? `/admin/orders${toQueryString({ user, sort: 'newest' })}`
-  const untaxed = tHtml('This place had no tax rate, so the order was not taxed. <a>Set tax rates</a>', {
-    a: linkTo('/admin/tax'),
-  })
+  const untaxed = tLink(
+    'This place had no tax rate, so the order was not taxed. <a>Set tax rates</a>',
+    '/admin/tax',
+  )
   const unusualZip = t(
     'This ZIP code is unusual for the state. Check the address and the tax before you ship.',
   )
@@ -361,7 +362,7 @@ export function orderButtonPage(
 
 /** The admin page of one order, and the route of its forms. */
 export const adminOrderPages = [
-  adminPage('orders:read').get('/admin/orders/:id', (visit) => orderView(visit)),
+  adminPage('orders:read').get('/admin/orders/:id', orderView),
   // This route requires only `orders:read`, because `submitOrderForm` checks the permission for the specific
   // change.
   adminPage('orders:read').post('/admin/orders/:id', submit),

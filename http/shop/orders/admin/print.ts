@@ -17,6 +17,7 @@ import {
   withDetail,
 } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
+import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
@@ -185,7 +186,7 @@ function pickListView(shop: AppContext, { items, orders, leftOut, isComplete }: 
         ${t('Pick list')}
         <small>${t('{count, plural, one {# order} other {# orders}}', { count: orders })}</small>
       </h1>
-      <p>${branding.admin.time(new Date(now()).toISOString())}</p>
+      <p>${branding.admin.time(toIsoTime(now()))}</p>
     </header>
     ${isComplete ? '' : quietNotice(incompleteText)} ${others !== '' && quietNotice(leftOutText)}
     ${items.length === 0 ? t('Nothing to ship.') : tables}

@@ -13,7 +13,7 @@ import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { rowCheckbox, selectedIds, emptyState } from '#http/core/ui/admin-lists.ts'
 import { nextPageLink, paragraph, table, textLink, toolbar } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
-import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { findTender } from '#http/shop/carts/gift-cards.ts'
 import { adminOrdersQuery } from '#http/shop/orders/filters.ts'
@@ -80,9 +80,9 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
     t(
       'Compare each order with your bank statements and your carrier’s list. Payments and refunds at your payment providers appear by themselves within minutes.',
     ),
-    tHtml(
+    tLink(
       'Open it, and record what it lacks. Do the same for returns and payments of <a>orders that had shipped</a>.',
-      { a: linkTo('/admin/orders?status=shipped') },
+      '/admin/orders?status=shipped',
     ),
     t(
       'Look in your mailbox for the copies of lost orders and withdrawals. Their customers may have paid by transfer, or expect a refund.',
@@ -91,9 +91,9 @@ function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage
       'Repeat your own lost changes. <strong>API keys that you revoked since the backup are back</strong>, and bank details, webhooks, prices, exchange rates, discount codes and stock are as they were then.',
     ),
     findTender(shop) &&
-      tHtml(
+      tLink(
         '<a>Gift cards</a> have got back what they spent since the backup, so new orders that older cards pay are held too. Take off what your copies of the lost orders name, and let your tills repeat their debits.',
-        { a: linkTo('/admin/gift-cards') },
+        '/admin/gift-cards',
       ),
     t('Release the orders. Finish the review when nothing is left to record.'),
   ]
@@ -114,9 +114,10 @@ function paymentsHtml(
   if (payments.length === 0) return ''
   const describe = ({ gateway, provider, payment, order, isConfirmed }: UnmatchedPayment): Html => {
     const href = node.gateways.linkToPayment(gateway, payment)
-    const doubt = tHtml('Unknown whether it was paid. If it was, record it on <a>its order</a>.', {
-      a: linkTo(orderHref(order)),
-    })
+    const doubt = tLink(
+      'Unknown whether it was paid. If it was, record it on <a>its order</a>.',
+      orderHref(order),
+    )
     return html`${provider}
     ${href === null ? payment : html`<a href="${href}" rel="noreferrer">${payment}</a>`}
     ${isConfirmed ? '' : html`<br /><small>${doubt}</small>`}`

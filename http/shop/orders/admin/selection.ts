@@ -13,7 +13,7 @@ import { type PageResult, type Page, readForm, seeOther } from '#http/core/route
 import { selectedIds } from '#http/core/ui/admin-lists.ts'
 import { hidden, paragraph, textLink, titledView } from '#http/core/ui/components.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
-import { t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
+import { t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { loadOrders } from '#http/shop/orders/shipping/ready.ts'
@@ -49,7 +49,7 @@ export function revisionField(shop: AppContext, order: OrderRecord): Html[] {
 
 /** Renders the response to a bulk action without any order. */
 export function emptySelectionView(back: string): View {
-  const text = tHtml('Select at least one order. <a>Back to orders</a>', { a: linkTo(back) })
+  const text = tLink('Select at least one order. <a>Back to orders</a>', back)
   return { ...titledView(t('No orders selected'), paragraph(text)), status: 400 }
 }
 

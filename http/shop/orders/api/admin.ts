@@ -32,7 +32,7 @@ import {
 import { describeImpossibleChange, type OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { orderStatusSchema, orderStepSchema, type OrderStep } from '#node/shop/orders/order.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, notFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseUserId, type OrderId } from '#util/ids.ts'
@@ -206,7 +206,7 @@ export const adminOrderRoutes = [
       const user = pathId(context, 'user', parseUserId, 'user')
       const { carts } = shop.node
       const cart = query.local === true ? carts.localView(user) : await carts.view(user, 'inspect')
-      if (cart === null) throw new SoukError('not-found', 'this node has no replica of the cart')
+      if (cart === null) throw notFound('this node has no replica of the cart')
       return serializeCart(shop, cart)
     },
   }),

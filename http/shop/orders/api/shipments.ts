@@ -30,7 +30,7 @@ import {
   trackingRowSchema,
 } from '#http/shop/orders/shipping/tracking-file.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { nonNegativeInt, omitUndefined, positiveInt } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { commit, commitBody, readAuthorship } from './changes.ts'
@@ -208,10 +208,7 @@ export const shipmentRoutes = [
       const selected = await loadSelection(shop, query.orders)
       const other = selected?.find((order) => !needsLabel(shop, order))
       if (other !== undefined)
-        throw new SoukError(
-          'conflict',
-          withValues('the order {id} has no parcel that is ready to ship', { id: other.id }),
-        )
+        throw conflict(withValues('the order {id} has no parcel that is ready to ship', { id: other.id }))
       return await exportAddresses(request, query, selected)
     },
   }),

@@ -5,7 +5,7 @@ import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
 import { warningNotice } from '#http/core/ui/components.ts'
-import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
@@ -104,8 +104,9 @@ export async function replacePart<Part extends object>(
  */
 export function countryReminder({ country }: CheckoutSettings): Html | '' {
   if (country !== null) return ''
-  const text = tHtml('<a>Choose your shop’s country</a> before you add shipping or tax rates.', {
-    a: linkTo('/admin/checkout'),
-  })
+  const text = tLink(
+    '<a>Choose your shop’s country</a> before you add shipping or tax rates.',
+    '/admin/checkout',
+  )
   return warningNotice(text)
 }

@@ -21,7 +21,7 @@ import {
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { untitledSection, type Choice, type Content } from '#http/core/ui/forms/fields.ts'
 import { confirmButton, doneNotice, settingsView, settingsHead } from '#http/core/ui/forms/form-page.ts'
-import { getAdminLanguage, linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { getAdminLanguage, linkTo, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
 import { findTaxGaps } from '#http/shop/quotes/tax-gaps.ts'
@@ -116,9 +116,7 @@ function gapsHtml(shop: AppContext, settings: CheckoutSettings): Html | '' {
       >.
     </li>`
   }
-  const question = html`<li>
-    ${tHtml('Other EU countries: <a>Choose which VAT they pay</a>.', { a: linkTo(euVatPath) })}
-  </li>`
+  const question = html`<li>${tLink('Other EU countries: <a>Choose which VAT they pay</a>.', euVatPath)}</li>`
   return html`<div class="notice warning tax-gaps">
     <p>${t('You sell to places whose tax you have not set.')} ${note}</p>
     <ul>

@@ -22,7 +22,7 @@ import {
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
-import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
 import { listStock, stockQuery, readConflicts } from '#http/shop/stock/actions.ts'
@@ -90,7 +90,7 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
   const emptyText = next === null ? states.find(([name]) => name === state)?.[2] : t('None found so far.')
   const toolbar = html`<div class="toolbar">
     ${buttonLink('/admin/import', t('verb|Import'), 'needs-write secondary outline')}
-    <span>${tHtml('Export <a>CSV</a>', { a: linkTo('/admin/export?format=csv') })}</span>
+    <span>${tLink('Export <a>CSV</a>', '/admin/export?format=csv')}</span>
   </div>`
   const body = html`${product && breadcrumb(productHref(product.handle), product.title)}
     ${pageHead(html`${t('Stock')} ${product && smallText(product.title)}`, hasRoute(visit.shop, '/admin/import') ? toolbar : '')}

@@ -65,7 +65,7 @@ async function importFile(visit: AdminVisit): Promise<View> {
 
 /** The admin pages that export and import the theme. */
 export const archivePages = [
-  adminPage('settings:read').get(path, (visit) => archiveView(visit)),
+  adminPage('settings:read').get(path, archiveView),
   adminPage('settings:write').post(path, { uploadSizeBytesMax: archiveSizeBytesMax }, (visit) =>
     attempt(
       () => importFile(visit),

@@ -8,7 +8,7 @@ import { paragraph } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { asPair, type Choice, section } from '#http/core/ui/forms/fields.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { type Theme, themeLimits } from '#node/shop/theme/schema/theme.ts'
@@ -51,7 +51,7 @@ export const productRowPages = editPages({
   inputs: (input, { shop, stored }) => ({ productRows: rowsInput(input, shop, stored.value.productRows) }),
   layout: async ({ productRows }, visit) => {
     const intro = t('Each row unfolds a page below the description, such as a size guide or care advice.')
-    const write = paragraph(tHtml('Write them under <a>Pages</a>.', { a: linkTo('/admin/pages') }))
+    const write = paragraph(tLink('Write them under <a>Pages</a>.', '/admin/pages'))
     return {
       ...editorForm(visit, '/admin/home', pageLinks(visit, path), await findExamplePath(visit.shop)),
       fields: section(t('Folding rows'), [productRows, write], intro),

@@ -231,7 +231,7 @@ export const sectionPages = (
     ['/admin/theme/pages/:page', 'settings:read', 'settings:write'],
   ] as const
 ).flatMap(([path, read, write]) => [
-  adminPage(read).get(path, (visit) => listView(visit)),
+  adminPage(read).get(path, listView),
   adminPage(write).post(path, moveSection),
   ...sectionForm(path, read, write),
 ])

@@ -7,7 +7,7 @@ import { smallText } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import { type Choice, pair, section } from '#http/core/ui/forms/fields.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
-import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { computePalette } from '#http/core/ui/theme/colors.ts'
 import { builtInFonts } from '#http/core/ui/theme/fonts.ts'
@@ -133,9 +133,7 @@ const editor = new Editor({
   inputs: (input, { shop }) => styleInputs(input, readDraft(shop).theme),
   layout: (fields, visit) => {
     const { theme } = readDraft(visit.shop)
-    const upload = smallText(
-      tHtml('To use your own font, <a>upload it</a>.', { a: linkTo('/admin/theme/css') }),
-    )
+    const upload = smallText(tLink('To use your own font, <a>upload it</a>.', '/admin/theme/css'))
     return {
       ...editorForm(visit, path, [warningList(listColorProblems(theme)), presetForm(theme)]),
       fields: [

@@ -30,7 +30,7 @@ import {
 } from '#node/shop/orders/stored-order.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { sum } from '#util/lists.ts'
+import { sum, unique } from '#util/lists.ts'
 import { listLastUnitOrders } from './last-units.ts'
 
 /**
@@ -246,7 +246,9 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
         WHERE ${expression} = ? AND ${range}`
       return keys.flatMap((key) => reader.numbers(sql, key, start, limit))
     })
-  return [...new Set(found)].sort((one, other) => (oldest ? one - other : other - one)).slice(0, limit)
+  return unique(found)
+    .sort((one, other) => (oldest ? one - other : other - one))
+    .slice(0, limit)
 }
 
 /**

@@ -28,7 +28,7 @@ import {
 import { toQueryString, slugify } from '#http/core/ui/format.ts'
 import { type Errors, hasErrors, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
-import { linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { withUsages } from '#http/core/ui/usages.ts'
@@ -183,9 +183,10 @@ function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: Pr
     rows.length === 0
       ? paragraph(t('The saved product matches this form.'))
       : table('striped', [t('Field'), t('Saved version'), t('Your version')], rows)
-  const advice = tHtml('Save again to overwrite their changes, or <a>discard yours</a>.', {
-    a: linkTo(productHref(saved.handle)),
-  })
+  const advice = tLink(
+    'Save again to overwrite their changes, or <a>discard yours</a>.',
+    productHref(saved.handle),
+  )
   const message = html`${t('Not saved.')} ${describeProductConflict()} ${t('See the history below.')}
   ${differences} ${advice}`
   return { source: toSource(shop, saved), draft, message, status: 412 }

@@ -15,7 +15,6 @@ import type { ShopEvent } from '#node/api.ts'
 import type { withdrawalsModule } from './node/module.ts'
 import type { Statement, Withdrawal } from './node/withdrawal.ts'
 import { describeItems, getReturnAddress, listShown } from './returns.ts'
-import { getReturnState } from './schemas.ts'
 import { listReceiptFacts } from './storefront.ts'
 
 type Rule = MailRule<ShopEvent<typeof withdrawalsModule>>
@@ -38,7 +37,7 @@ function describeReceipt(
   withdrawal: Withdrawal,
   typed: Statement,
 ): Content | Promise<MailDraft> {
-  if (withdrawal.return) return draftReturn(shop, withdrawal)
+  if (withdrawal.return) return draftReturn(shop, withdrawal, 'requested')
   const { i18n } = shop
   const isFull = withdrawal.receipt === 'full'
   // Repeat the typed text only if the e-mail address matches a paid or shipped order. Anybody can enter any
@@ -94,14 +93,19 @@ function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement:
 
 /**
  * Returns the e-mail about a return to its customer: where to send the parcel, or why staff have declined it. It
- * goes to the order's current address, because its link opens the order.
+ * goes to the order's current address, because its link opens the order. `state` is that of the e-mail's event,
+ * because the admin shows and resends the e-mail after the return has moved on.
  */
-async function draftReturn(shop: AppContext, withdrawal: Withdrawal): Promise<MailDraft> {
+async function draftReturn(
+  shop: AppContext,
+  withdrawal: Withdrawal,
+  state: 'requested' | 'declined',
+): Promise<MailDraft> {
   const { i18n } = shop
   const { order } = await shop.node.orders.get(withdrawal.order!.id)
-  const state = getReturnState(withdrawal)
   const title = i18n.t(`withdraw.return.${state}`)
-  const blocks = factsTable(describeItems(shop, order, listShown(withdrawal)))
+  const items = state === 'declined' ? listShown(withdrawal) : withdrawal.return!.items
+  const blocks = factsTable(describeItems(shop, order, items))
   if (state === 'requested') {
     blocks.push(...paragraph(i18n.t('withdraw.sendTo')), ...paragraph(getReturnAddress(shop)))
     const url = getOrderLinks(shop).url(order, undefined, i18n).replace('?', `/return?slip=${withdrawal.id}&`)
@@ -112,7 +116,7 @@ async function draftReturn(shop: AppContext, withdrawal: Withdrawal): Promise<Ma
     subject: i18n.labeled(title, order.number!),
     title,
     intro:
-      withdrawal.statement?.reply ??
+      (state === 'declined' && withdrawal.statement?.reply) ||
       i18n.t('withdraw.returnOf', {
         number: order.number!,
         time: formatZonedTime(i18n, withdrawal.receivedAt),
@@ -147,7 +151,8 @@ export const withdrawalMails: readonly Rule[] = [
   {
     on: 'withdrawal.declined',
     to: 'customer',
-    draft: (shop, { withdrawal }) => (withdrawal?.statement?.reply ? draftReturn(shop, withdrawal) : null),
+    draft: (shop, { withdrawal }) =>
+      withdrawal?.statement?.reply ? draftReturn(shop, withdrawal, 'declined') : null,
     findLocale,
   },
   { on: 'withdrawal.received', to: 'merchant', draft: withStatement(describeWithdrawal) },

@@ -347,11 +347,12 @@ describe('staff', () => {
     expect((await callAdmin(app, path, { orderNumber: null }, 'PATCH')).status).toBe(409)
     for (const _ of [1, 2]) await callAdmin(app, `${path}/decline`, { message: 'They were worn, Ada.' })
     expect((await read())['items']).toMatchObject([{ state: 'declined', message: 'They were worn, Ada.' }])
-    expect((await readMails(app)).filter(({ text }) => text.includes('They were worn')).at(-1)).toMatchObject(
-      {
-        to: contact.email,
-        subject: 'Return declined: S-000001',
-      },
+    const mails = await readMails(app)
+    expect(mails.filter(({ text }) => text.includes('They were worn'))).toMatchObject([
+      { to: contact.email, subject: 'Return declined: S-000001' },
+    ])
+    expect(mails.at(-2)!.subject, 'the earlier e-mail, as the admin shows it').toBe(
+      'Return requested: S-000001',
     )
     const { events } = await app.node.feed.read({ after: null, types: ['withdrawal'], limit: 10 })
     expect(events.map(({ type }) => type)).toEqual(['withdrawal.received', 'withdrawal.declined'])

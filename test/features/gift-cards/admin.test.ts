@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
+import { setBrand } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, guest, type TestNode, followLink } from '#test/fixtures/shop.ts'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
@@ -98,6 +99,17 @@ describe('an order’s page', () => {
     expect((await confirm({ reference: 'back' })).status).toBe(303)
     expect(await readBalance(app, card.id)).toBe(5_000)
     expect((await readMails(app)).at(-1)!.text).toMatch(new RegExp(`…${card.code.slice(-4)}\\W+€50.00`))
+  })
+
+  test('the cards’ shares have the shop’s format of prices, like the amounts beside them', async () => {
+    const { app } = await startCardShop()
+    await setBrand(app, { locale: 'de' })
+    const clerk = await AdminClient.at(app)
+    const { id } = await order(app, { JACKET: 1 }, [(await issue(app, 5_000)).code])
+    await pay(app, id, 10_000)
+    expect(toWords(await clerk.get(`/admin/orders/${id}`))).toMatch(/Gift card …\w+: 50,00 €/)
+    const { summary } = await draftRefund(clerk, id, { 'quantity-0': '1' })
+    expect(summary).toContain('gets 50,00 €. Send only the other 100,00 €')
   })
 
   test('a refund goes to Stripe first, and then to the card, also if the form is sent twice', async () => {

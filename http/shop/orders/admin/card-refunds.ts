@@ -10,7 +10,7 @@ import { listCardRows, offersStoreCredit, previewCardRefund } from '#http/shop/o
 import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
-import { stepForm, toTypedMoney } from './components.ts'
+import { getAdminFormats, stepForm, toTypedMoney } from './components.ts'
 
 /** Returns what staff confirm by choosing store credit. */
 export function describeStoreCredit({ node }: AppContext): string {
@@ -23,14 +23,18 @@ export function describeStoreCredit({ node }: AppContext): string {
 
 /** Renders what a refund gives to each card, and the `manual` rest that staff must send themselves. */
 export function cardSharesHtml(
-  { branding: { admin } }: AppContext,
+  shop: AppContext,
   order: OrderRecord,
   shares: CardShare[],
   manual = 0,
 ): Html[] {
-  const texts = listCardRows(admin, order, shares).map((row) => t('{label} gets {value}.', row))
+  const texts = listCardRows(getAdminFormats(shop), order, shares).map((row) =>
+    t('{label} gets {value}.', row),
+  )
   if (texts.length > 0 && manual > 0)
-    texts.push(t('Send only the other {amount} yourself.', { amount: admin.money(manual, order.currency) }))
+    texts.push(
+      t('Send only the other {amount} yourself.', { amount: shop.i18n.money(manual, order.currency) }),
+    )
   return texts.map((text) => paragraph(text))
 }
 

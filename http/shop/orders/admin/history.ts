@@ -20,6 +20,7 @@ import { isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
+import { getAdminFormats } from './components.ts'
 
 /**
  * The label of each kind of event in an order's history. If the list shows the event's amount, a factor
@@ -149,7 +150,7 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
           ? t('Shipment {number}', { number: event.shipment })
           : describeGoods(shop, order, lines, event)
     const showsReference = reference !== undefined && kind !== 'refund-requested' && kind !== 'edited'
-    const cards = listCardRows(admin, order, 'giftCards' in event ? event.giftCards : []).map(
+    const cards = listCardRows(getAdminFormats(shop), order, 'giftCards' in event ? event.giftCards : []).map(
       ({ label, value }) => admin.labeled(label, value),
     )
     const [, sign] = labels[kind]

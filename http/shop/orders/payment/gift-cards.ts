@@ -9,7 +9,11 @@ import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 
 /** Returns a row with the name and the amount of each card of a payment or a refund. */
-export function listCardRows(i18n: I18n, { currency }: OrderRecord, shares: readonly CardShare[] = []) {
+export function listCardRows(
+  i18n: Pick<I18n, 't' | 'money'>,
+  { currency }: OrderRecord,
+  shares: readonly CardShare[] = [],
+) {
   return shares.map(({ last4 = '', amount, isStoreCredit }) => ({
     label: i18n.t(isStoreCredit ? 'giftCard.storeCredit' : 'giftCard.named', { last4 }),
     value: i18n.money(amount, currency),

@@ -12,6 +12,16 @@ export function sumBy<Item>(items: Iterable<Item>, getNumber: (item: Item) => nu
   return total
 }
 
+/** Returns the sum of the items' property `key`, or 0 if there are no items. */
+export function sumOf<Key extends string>(
+  items: Iterable<Readonly<Record<NoInfer<Key>, number>>>,
+  key: Key,
+): number {
+  let total = 0
+  for (const item of items) total += item[key]
+  return total
+}
+
 /**
  * Returns the items by the value of their property `key`. If two items have the same value, the later item is
  * kept.

@@ -18,7 +18,7 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { allocateTaxes, sumTax } from '#node/shop/quotes/totals.ts'
-import { sum, sumBy } from '#util/lists.ts'
+import { sum, sumOf } from '#util/lists.ts'
 import { listEnabled } from './actions.ts'
 
 type Line = Pick<CartItemView, 'variant' | 'title' | 'quantity'>
@@ -97,7 +97,7 @@ export function describePurchase(visited: SharedContext, order: OrderRecord): Sn
   const { lines, quote } = getCurrent(order)
   const total = toDecimal(shop, quote.total)
   const tax = toDecimal(shop, sumTax(quote.taxes))
-  const shipping = sumBy(quote.shipping, ({ amount }) => amount)
+  const shipping = sumOf(quote.shipping, 'amount')
   const included = quote.pricesIncludeTax ? allocateTaxes(quote) : null
   const nets = quote.lines.map(({ amount, discount }, at) => amount - discount - (included?.lines[at] ?? 0))
   const items = lines.map((line, at) => {

@@ -22,7 +22,7 @@ import { formatRevision } from '#http/shop/orders/serializers.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { sum, sumBy } from '#util/lists.ts'
+import { sum, sumOf } from '#util/lists.ts'
 import { listUnsettled } from './node/returns.ts'
 import { statementLengthsMax, type Withdrawal } from './node/withdrawal.ts'
 import { describeItems, listShown } from './returns.ts'
@@ -46,7 +46,7 @@ function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withd
   // Select the shipping if the customer keeps nothing, not even a replacement.
   const isAll =
     listExchanges(order).every(({ isVoided }) => isVoided) &&
-    sumBy(refunded, ({ quantity }) => quantity) === sum(getRemainder(order).quantities)
+    sumOf(refunded, 'quantity') === sum(getRemainder(order).quantities)
   const exchange = exchanged.map(({ line, quantity, exchangeFor }) => ({
     [`returned-${line}`]: `${quantity}`,
     [`variant-${line}`]: exchangeFor!,

@@ -10,7 +10,7 @@ import { responseObject } from '#http/core/routes/response-schemas.ts'
 import type { Setting, ShopEvent } from '#node/api.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { nonNegativeInt } from '#util/id-schemas.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import type { withdrawalsModule } from './node/module.ts'
 import {
   requestedItemSchema,
@@ -94,7 +94,7 @@ export function getReturnState({ resolvedAt, return: request }: Withdrawal) {
 export function serializeReturn(withdrawal: Withdrawal): z.input<typeof returnResponse> | undefined {
   const items = withdrawal.return?.items.map(({ credits, ...item }) => ({
     ...item,
-    settled: sumBy(credits, ({ quantity }) => quantity),
+    settled: sumOf(credits, 'quantity'),
   }))
   return (
     items && {

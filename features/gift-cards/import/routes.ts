@@ -24,7 +24,7 @@ import {
 } from '#http/core/ui/forms/table-upload.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import { cardFields, fileSizeBytesMax, importCards, openCardFile, readCardFile } from './file.ts'
 
 const path = `${listPath}/import`
@@ -58,11 +58,7 @@ async function respond(visit: AdminVisit, table: Table, preview: TablePreview): 
   if (preview.isConfirmed) return seeOther(shop, `${listPath}?done=imported`)
   const sums = Array.from(
     Map.groupBy(created, ({ currency }) => currency),
-    ([currency, cards]) =>
-      shop.i18n.money(
-        sumBy(cards, ({ amount }) => amount),
-        currency,
-      ),
+    ([currency, cards]) => shop.i18n.money(sumOf(cards, 'amount'), currency),
   )
   const facts = factList('totals', [
     [t('New cards'), counts.created],

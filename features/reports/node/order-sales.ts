@@ -13,7 +13,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PlainOrder } from '#node/shop/orders/stored-order.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { sumGross, type Totals } from '#node/shop/quotes/totals.ts'
-import { sum, sumBy } from '#util/lists.ts'
+import { sum, sumOf } from '#util/lists.ts'
 
 type Line = OrderRecord['lines'][number]
 
@@ -50,10 +50,7 @@ function listNetValues({ lines, pricesIncludeTax }: Pick<Totals, 'lines' | 'pric
  */
 function divideRefunded(order: OrderRecord, values: number[]): number[] {
   const plain = listStoredCredits(order).flatMap(({ unassigned = [] }) => unassigned)
-  const refunded = Math.min(
-    sum(values),
-    sumBy(plain, ({ net }) => net),
-  )
+  const refunded = Math.min(sum(values), sumOf(plain, 'net'))
   return refunded > 0 ? allocate(refunded, values) : []
 }
 
@@ -63,7 +60,7 @@ function toOrderSales(
   charged: Totals['taxes'],
 ): OrderSales {
   const taxes = toBookTaxes(charged, conversion)
-  return { catalogVersion, lines, netSales: sumBy(taxes, ({ net }) => net), grossSales: sumGross(taxes) }
+  return { catalogVersion, lines, netSales: sumOf(taxes, 'net'), grossSales: sumGross(taxes) }
 }
 
 /** Returns the sales of a sale that still has all its units. */

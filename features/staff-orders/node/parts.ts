@@ -16,7 +16,7 @@ import { sumByLine } from '#node/shop/orders/shipments/shipments.ts'
 import { valueKept } from '#node/shop/quotes/credits.ts'
 import { allocate, scale } from '#node/shop/quotes/rounding.ts'
 import type { VariantId } from '#util/ids.ts'
-import { sum, sumBy } from '#util/lists.ts'
+import { sum, sumBy, sumOf } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
 import { isSameProduct, priceOtherVariant } from './variants.ts'
 
@@ -58,7 +58,7 @@ export type Part = Omit<Draft['lines'][number], 'line'> & {
 /** Units of an order's line that a draft's line takes over. */
 type Claim = { readonly origin: number; readonly units: number }
 
-const sumUnits = (claims: readonly Claim[]): number => sumBy(claims, ({ units }) => units)
+const sumUnits = (claims: readonly Claim[]): number => sumOf(claims, 'units')
 
 const unclaimed = { origin: -1, taken: 0, staying: 0, given: 0, reduction: 0 }
 
@@ -145,9 +145,7 @@ function withShares(order: OrderRecord, parts: readonly Part[]): Part[] {
   const remainder = getRemainder(order)
   const staying = order.lines.map((_line, line) => {
     const own = parts.filter(({ origin }) => origin === line)
-    return (
-      sumBy(own, (part) => part.staying) || remainder.quantities[line]! - sumBy(own, ({ taken }) => taken)
-    )
+    return sumOf(own, 'staying') || remainder.quantities[line]! - sumOf(own, 'taken')
   })
   const going = staying.map((units, line) => remainder.quantities[line]! - units)
   // Value the units that leave a line with the same rounding as a credit for them. Otherwise changing an

@@ -26,7 +26,7 @@ import { type Quote, type QuoteResult, getBuyerExemption } from '#node/shop/quot
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { computeTotals, sumGross, totalsSchema, type Totals } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { sum, sumBy } from '#util/lists.ts'
+import { sum, sumOf } from '#util/lists.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
 import type { Subject } from './draft.ts'
 import { dropsTerms, findPromotion, listParts, type Part } from './parts.ts'
@@ -357,7 +357,7 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
   })
   const method = rated.shippingMethod && {
     ...rated.shippingMethod,
-    price: sumBy(shipping, ({ amount }) => amount),
+    price: sumOf(shipping, 'amount'),
   }
   const {
     inheritedCode: _before,

@@ -10,7 +10,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import type { CardShare } from '#node/shop/orders/order.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 
 /** A gift card's code in a request, as it was typed. */
 export const cardCodeField = z.string().max(100)
@@ -92,7 +92,7 @@ export const toRemovalStep = ({ id }: Pick<PlannedCard, 'id'>): string => `remov
 
 /** Returns what is left to pay of `total`. */
 export function getRest(total: number, cards: readonly CardPayment[] = []): number {
-  return total - sumBy(cards, ({ amount }) => amount)
+  return total - sumOf(cards, 'amount')
 }
 
 /** Returns what a card is called, and what it keeps or why it pays nothing. */

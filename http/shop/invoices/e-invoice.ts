@@ -14,7 +14,7 @@ import { getTaxIds, hasVatIdForm } from '#http/shop/addresses/seller.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
-import { sum, sumBy } from '#util/lists.ts'
+import { sum, sumOf } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import type { Address } from '#util/postal-address.ts'
 import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
@@ -314,7 +314,7 @@ function toSettlement(
   const format = (amount: number): string => formatSignedPrice(amount, source.digits)
   const account = source.payment?.account
   const isInvoice = kind === 'invoice'
-  const net = sumBy(taxes, (line) => line.net)
+  const net = sumOf(taxes, 'net')
   const due = isInvoice ? source.amountDue : total
   // In France, the due date of a paid invoice is the day of payment (rule BR-FR-CO-09).
   const dueAt = billingMode?.endsWith('2') === true ? source.paidAt : findDueAt(source)

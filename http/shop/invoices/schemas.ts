@@ -26,7 +26,7 @@ import { bankAccountSchema } from '#util/bank-account.ts'
 import type { Currency } from '#util/currencies.ts'
 import { idSchema, omitUndefined } from '#util/id-schemas.ts'
 import { parseOrderId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, sumOf } from '#util/lists.ts'
 
 const numberPattern = new RegExp(`^[A-Z0-9-]{1,${invoiceNumberLengthMax}}$`)
 const numberField = z.string().regex(numberPattern, 'the number of an invoice or credit note')
@@ -177,7 +177,7 @@ export function getListAmount({ quantity, unitPrice, amount }: Invoice['lines'][
 /** Returns the sum of a document's lines before the discount, and the discount. */
 export function sumLines({ lines }: Invoice): { subtotal: number; discount: number } {
   const subtotal = sumBy(lines, getListAmount)
-  return { subtotal, discount: subtotal - sumBy(lines, ({ amount }) => amount) }
+  return { subtotal, discount: subtotal - sumOf(lines, 'amount') }
 }
 
 /** Returns the start of the day on which an invoice is due, or undefined if it has no due date. */

@@ -25,7 +25,7 @@ import { restate } from '#node/shop/quotes/credits.ts'
 import { allocateTaxes, getAdjustment, sumGross, sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import type { Address } from '#util/postal-address.ts'
 import { toOrderQuery } from './filters.ts'
 import { type orderExportQuery } from './schemas.ts'
@@ -131,7 +131,7 @@ const orderedColumns: Columns<Row> = {
   'Discount code': ({ order }) => (order.quote?.discountCode ?? order.quote?.inheritedCode)?.code,
   Discount: amountColumn(({ quote }) => quote.discount),
   'Shipping method': ({ order }) => order.quote?.shippingMethod?.name,
-  Shipping: amountColumn(({ quote }) => sumBy(quote.shipping, ({ amount }) => amount)),
+  Shipping: amountColumn(({ quote }) => sumOf(quote.shipping, 'amount')),
   'Shipping tax': amountColumn(({ taxes }) => taxes.shipping),
   Tax: amountColumn(({ quote }) => sumTax(quote.taxes)),
   Credited: amountColumn(({ credited }) => credited),

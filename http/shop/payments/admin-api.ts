@@ -20,7 +20,7 @@ import {
 import { bankAccountSchema } from '#util/bank-account.ts'
 import { countryCodes } from '#util/countries.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import { preparePaymentSettings } from './settings.ts'
 
 const source = { gateway: z.string(), provider: z.string().describe('The name of the gateway’s provider') }
@@ -136,7 +136,7 @@ async function readStatus({ node }: AppContext, only?: string) {
   const toOrders = (items: Backlog['openDisputes']) =>
     keep(items).map((item) => encode(orderField, item, resolve(item.currency)))
   const backlog = all && {
-    openOrders: sumBy(keep(all.openOrders), ({ count }) => count),
+    openOrders: sumOf(keep(all.openOrders), 'count'),
     pendingRefunds: toOrders(all.pendingRefunds),
     failedRefunds: toOrders(all.failedRefunds),
     openDisputes: toOrders(all.openDisputes),

@@ -5,7 +5,7 @@ import { listCurrentPromotions, type Quote } from '#node/shop/quotes/quote.ts'
 import type { ShippingOption } from '#node/shop/quotes/shipping.ts'
 import { sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import type { HookAnswer } from './hooks.ts'
 
 /** A cart's quote with its `hash`, shipping options and problems. */
@@ -36,7 +36,7 @@ export function serializeTotals(quote: Quote, currency: Currency) {
   const { pricesIncludeTax, shippingMethod, taxes, exemption, isHomeTaxDeducted } = quote
   // Sum the shipping amounts instead of using the method's price. After staff have edited an order, it may
   // have been charged for two shipping methods, one of which was credited.
-  const price = sumBy(quote.shipping, ({ amount }) => amount)
+  const price = sumOf(quote.shipping, 'amount')
   return {
     pricesIncludeTax,
     subtotal: serializeMoney(quote.subtotal, currency),

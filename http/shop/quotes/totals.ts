@@ -4,7 +4,7 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listCurrentPromotions, type Quote } from '#node/shop/quotes/quote.ts'
 import { getAdjustment, listNamedTaxes } from '#node/shop/quotes/totals.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, sumOf } from '#util/lists.ts'
 
 /** The admin omits `translate`, because staff read the stored names of taxes and shipping methods. */
 type Formats = Pick<I18n, 't' | 'money' | 'percent'> & Partial<Pick<I18n, 'translate'>>
@@ -47,11 +47,11 @@ export function listTotals(
     const value = given === 0 ? i18n.t(withoutAmount) : `−${money(given)}`
     added.push({ label: i18n.t('totals.discount', { code: code.code }), value })
   }
-  const byStaff = reduction - sumBy(promotions, ({ amount }) => amount)
+  const byStaff = reduction - sumOf(promotions, 'amount')
   if (byStaff > 0) added.push({ label: i18n.t('sheet.reduction'), value: `−${money(byStaff)}` })
   if (shippingMethod !== null) {
     const name = translate(shippingMethod.name, 'shipping')
-    const price = sumBy(quote.shipping, ({ amount }) => amount)
+    const price = sumOf(quote.shipping, 'amount')
     const value = price === 0 ? i18n.t('totals.free') : money(price)
     added.push({ label: i18n.t('totals.shipping', { name }), value })
   }

@@ -4,7 +4,7 @@ import type { CartTable } from '#node/shop/carts/carts-table.ts'
 import { batches } from '#util/batches.ts'
 import type { Clock } from '#util/clock.ts'
 import type { MemberId, NodeName, UserId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import { TimeSlice, pause } from '#util/timing.ts'
 import { backupCartsRpc, type CartCopy } from './messages.ts'
 
@@ -56,7 +56,7 @@ export async function readCartPage(
       state: state.toBase64(),
       edits: edits.map((edit) => edit.toBase64()),
     })
-    sizeBytes += state.byteLength + sumBy(edits, (edit) => edit.byteLength)
+    sizeBytes += state.byteLength + sumOf(edits, 'byteLength')
   }
   const isEnd = users.length < cartsScannedMax
   return { carts: copies, through: isEnd ? null : (users.at(-1) ?? null) }
@@ -138,9 +138,9 @@ export class CartExport {
 }
 
 function totalSizeBytes(copies: readonly CartCopy[]): number {
-  return sumBy(
+  return sumOf(
     copies.flatMap(({ state, edits }) => [state, ...edits]),
-    ({ length }) => length,
+    'length',
   )
 }
 

@@ -9,7 +9,7 @@ import { z } from 'zod'
 import { positiveInt, text } from '#util/id-schemas.ts'
 import { imageSizeBytesMax, type ImageName, type ImageSize } from '#util/image.ts'
 import { tryParseJson } from '#util/json.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 
 const lengthSizeBytes = 4
 /** Maximum size of an image file's JSON header, which takes about 90 bytes per resolution. */
@@ -91,7 +91,7 @@ export async function readSize(name: ImageName, width: number, read: ReadRange):
   const wide = head.findIndex((part) => part.width >= width)
   const index = wide === -1 ? head.length - 1 : wide
   const part = head[index]!
-  const from = endsAt + sumBy(head.slice(0, index), ({ sizeBytes }) => sizeBytes)
+  const from = endsAt + sumOf(head.slice(0, index), 'sizeBytes')
   const to = from + part.sizeBytes
   const bytes = to <= start.byteLength ? start.subarray(from, to) : await read(from, part.sizeBytes)
   return bytes === null || sha256Hex(bytes) !== part.hash ? null : { ...part, bytes }

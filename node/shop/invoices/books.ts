@@ -3,7 +3,7 @@
 import { toBookAmount, type BookRate } from '#node/shop/currency/conversion.ts'
 import type { TaxLine } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, sumOf } from '#util/lists.ts'
 import type { Invoice } from './invoice.ts'
 
 /** Converts the net amount and the tax at each rate. Each named tax, such as GST, is rounded by itself. */
@@ -11,7 +11,7 @@ export function toBookTaxes(taxes: readonly TaxLine[], at: BookRate | undefined)
   if (at === undefined) return taxes
   return taxes.map(({ rate, net, tax, parts: named }) => {
     const parts = named?.map((part) => ({ ...part, tax: toBookAmount(part.tax, at) }))
-    const bookTax = parts ? sumBy(parts, (part) => part.tax) : toBookAmount(tax, at)
+    const bookTax = parts ? sumOf(parts, 'tax') : toBookAmount(tax, at)
     return { rate, net: toBookAmount(net, at), tax: bookTax, ...omitUndefined({ parts }) }
   })
 }
@@ -26,8 +26,8 @@ export function addTaxes(taxes: readonly TaxLine[], sign: 1 | -1, others: readon
     }))
     return {
       rate,
-      net: net + sign * sumBy(same, (line) => line.net),
-      tax: tax + sign * sumBy(same, (line) => line.tax),
+      net: net + sign * sumOf(same, 'net'),
+      tax: tax + sign * sumOf(same, 'tax'),
       ...omitUndefined({ parts }),
     }
   })

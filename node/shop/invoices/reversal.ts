@@ -4,7 +4,7 @@
  */
 
 import { sumGross } from '#node/shop/quotes/totals.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import { addTaxes } from './books.ts'
 import type { Invoice } from './invoice.ts'
 
@@ -19,6 +19,6 @@ export function computeReversal(
 ): Pick<Invoice, 'taxes' | 'adjustment' | 'total'> {
   const credited = creditNotes.flatMap(({ taxes }) => taxes)
   const taxes = addTaxes(invoice.taxes, -1, credited)
-  const deducted = invoice.pricesIncludeTax ? sumGross(credited) : sumBy(credited, ({ net }) => net)
+  const deducted = invoice.pricesIncludeTax ? sumGross(credited) : sumOf(credited, 'net')
   return { taxes, adjustment: invoice.adjustment - deducted, total: sumGross(taxes) }
 }

@@ -5,7 +5,7 @@ import { getCashLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import { awaitsDispute, listOpenFailures, sumFailedRefunds } from './failed-refunds.ts'
 import { isPending, listedMax, type Backlog, type PaymentRecord, type Session } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
@@ -31,7 +31,7 @@ const findFailedRefund: Finder = (record, order) => {
 const findOpenDispute: Finder = ({ disputes }) => {
   const open = disputes.filter(({ status }) => status === 'open')
   const first = open.find(({ turn = 'merchant' }) => turn === 'merchant') ?? open[0]
-  return first && { ...first, amount: sumBy(open, ({ amount }) => amount) }
+  return first && { ...first, amount: sumOf(open, 'amount') }
 }
 
 const findUnclear: Finder = ({ disputes }, order) =>
@@ -42,7 +42,7 @@ const findWaiting: Finder = ({ sessions }) =>
 
 const findTestPayment: Finder = ({ sessions }, order) => {
   const paid = sessions.filter(({ status, isLive }) => status === 'paid' && !isLive)
-  const amount = sumBy(paid, (session) => session.amount) - getCashLedger(order).refunded
+  const amount = sumOf(paid, 'amount') - getCashLedger(order).refunded
   return amount > 0 ? { ...paid[0]!, amount } : undefined
 }
 

@@ -17,7 +17,7 @@ import {
   positiveInt,
   text,
 } from '#util/id-schemas.ts'
-import { sum, sumBy } from '#util/lists.ts'
+import { sum, sumOf } from '#util/lists.ts'
 import { currencySchema } from '#util/money.ts'
 
 /** The id of an object at the provider. */
@@ -284,7 +284,7 @@ export function listRefundable({
   return sessions.toReversed().flatMap(({ status, payment, amount: paid }) => {
     const taken = refunds.filter((refund) => refund.payment === payment && refund.status !== 'failed')
     const lost = disputes.filter((dispute) => dispute.payment === payment).map(getChargedBack)
-    const amount = paid - sumBy(taken, (refund) => refund.amount) - sum(lost)
+    const amount = paid - sumOf(taken, 'amount') - sum(lost)
     return status === 'paid' && payment !== null && amount > 0 ? [{ payment, amount }] : []
   })
 }

@@ -10,7 +10,7 @@ import {
   rethrowUnexpected,
 } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending, sumBy, unique } from '#util/lists.ts'
+import { ascending, sumBy, sumOf, unique } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackValue } from '#util/read-set.ts'
 import { overloaded, repeatingTask } from '#util/timing.ts'
@@ -95,7 +95,7 @@ export class GatewayService {
       gauge(
         'payment_open_orders',
         'Orders with an open session or refund at a payment provider, on voters.',
-        sumBy(open, ({ count }) => count),
+        sumOf(open, 'count'),
       )
       gauge(
         'payment_problems',

@@ -20,7 +20,7 @@ import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import { toOutcomeFields } from './apply-refunds.ts'
 import {
   canWithdraw,
@@ -206,7 +206,7 @@ export function applyRefundRequest(
   const entry = { ...createEntry('refund-requested', body, position.atMs), reference }
   const money = {
     ...plan,
-    amount: sumBy(added, (refund) => refund.amount),
+    amount: sumOf(added, 'amount'),
     ...omitUndefined({ restock }),
   }
   tables.payments.put({

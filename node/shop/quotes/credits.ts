@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { sum, sumBy } from '#util/lists.ts'
+import { sum, sumBy, sumOf } from '#util/lists.ts'
 import { allocate, scale } from './rounding.ts'
 import { computeTaxes, sumGross, taxLineSchema, withSums, type TaxLine, type Totals } from './totals.ts'
 
@@ -100,7 +100,7 @@ function toAmounts(totals: Totals, taxes: readonly TaxLine[]): Amounts {
   return totals.taxes.map(({ rate, parts: names }) => {
     const lines = byRate.get(rate) ?? []
     const named = names?.map((_, at) => sumBy(lines, ({ parts }) => parts?.[at]?.tax ?? 0))
-    return [...(named ?? [sumBy(lines, ({ tax }) => tax)]), sumBy(lines, ({ net }) => net)]
+    return [...(named ?? [sumOf(lines, 'tax')]), sumOf(lines, 'net')]
   })
 }
 

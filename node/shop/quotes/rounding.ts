@@ -1,6 +1,6 @@
 /** Exact arithmetic on amounts in minor units. No step uses binary fractions. */
 
-import { sum, sumBy } from '#util/lists.ts'
+import { sum, sumBy, sumOf } from '#util/lists.ts'
 
 /** 100% in the unit of `parsePercent`. */
 export const wholePercent = 1_000_000
@@ -53,7 +53,7 @@ export function allocate(amount: number, weights: readonly number[], step = 1): 
     const exact = BigInt(amount) * BigInt(weight)
     return { share: Number(exact / total), remainder: exact % total }
   })
-  const left = amount - sumBy(parts, ({ share }) => share)
+  const left = amount - sumOf(parts, 'share')
   const byRemainder = parts.toSorted((one, other) => Number(other.remainder - one.remainder))
   for (const part of byRemainder.slice(0, left)) part.share += 1
   return parts.map(({ share }) => share)

@@ -24,7 +24,7 @@ import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import type { CartItemView, CartLineView, CartView } from '#node/shop/carts/cart.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 
 type LineSelector = VariantSelector & Pick<CartItemView, 'metadata'>
 
@@ -157,7 +157,7 @@ export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuo
  * shoppers.
  */
 export function itemCountCookie(shop: AppContext, context: Context, cart: Pick<CartView, 'items'>): string {
-  const count = sumBy(cart.items, ({ quantity }) => quantity)
+  const count = sumOf(cart.items, 'quantity')
   return shop.cookies.create(context, 'souk_items', String(count), {
     httpOnly: false,
     sameSite: 'Lax',
@@ -190,7 +190,7 @@ export async function addedNotice(
   const { quote, items } = shop.node.quotes.estimate(cart)
   const isSubtotal = isPricedByAddress(shop) || quote.discount > 0 || hasCode
   const totalKey = isSubtotal ? 'cart.subtotalNow' : 'cart.totalNow'
-  const total = sumBy(toShownItems(shop.node, { ...cart, items }), ({ lineTotal }) => lineTotal)
+  const total = sumOf(toShownItems(shop.node, { ...cart, items }), 'lineTotal')
   const content = html`${productImage(item?.image, '', 'thumbnail')}
     <p>
       <strong>${i18n.t('cart.added')}</strong><br />

@@ -60,7 +60,7 @@ import { isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
 import { sumTax } from '#node/shop/quotes/totals.ts'
-import { sum, sumBy } from '#util/lists.ts'
+import { sum, sumOf } from '#util/lists.ts'
 import { cardSharesHtml, describeStoreCredit } from './card-refunds.ts'
 import {
   cellAttributes,
@@ -220,7 +220,7 @@ function manualField(
 }
 
 function listRows(order: OrderRecord, { goods, extra, rounding, refund }: RefundDraft): [string, number][] {
-  const items = sumBy(goods.lines, ({ amount }) => amount)
+  const items = sumOf(goods.lines, 'amount')
   const shipping = goods.shipping ?? 0
   const fee = goods.fee ?? 0
 

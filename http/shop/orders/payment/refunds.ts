@@ -18,7 +18,7 @@ import {
   type PaymentRecord,
 } from '#node/shop/payments/payment.ts'
 import { ignoreExpected } from '#util/errors.ts'
-import { sumBy, unique } from '#util/lists.ts'
+import { sumOf, unique } from '#util/lists.ts'
 
 /**
  * Returns the record of an order's sessions, refunds and disputes at payment gateways. Returns null if the
@@ -50,7 +50,7 @@ export function getRefundable(record: PaymentRecord | null): Refundable {
   if (record === null) return { amount: 0, provider: '' }
   const payments = listRefundable(record)
   const names = payments.map(({ payment }) => findSession(record, payment)!.provider)
-  return { amount: sumBy(payments, ({ amount }) => amount), provider: unique(names).join(', ') }
+  return { amount: sumOf(payments, 'amount'), provider: unique(names).join(', ') }
 }
 
 /**

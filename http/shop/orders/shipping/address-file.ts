@@ -9,7 +9,7 @@ import type { OrderPage } from '#node/shop/orders/requests.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { listUnshippedLines, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import { conflict } from '#util/errors.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, sumOf } from '#util/lists.ts'
 import { customsColumns, listCustomsItems, needsCustoms, type CustomsItem } from './customs.ts'
 import { splitStreet } from './house-number.ts'
 import { isReadyToShip, readOrdersToShip, awaitsRelease } from './ready.ts'
@@ -74,7 +74,7 @@ const columns: Columns<ReturnType<typeof toRow> & { readonly item?: CustomsItem 
   Email: ({ contact }) => contact.email,
   Phone: ({ contact }) => toPrinted(contact.phone?.replace(/^\+/, '00')),
   'Shipping method': ({ method }) => method?.name,
-  Units: ({ lines }) => ({ value: String(sumBy(lines, ({ quantity }) => quantity)) }),
+  Units: ({ lines }) => ({ value: String(sumOf(lines, 'quantity')) }),
   // Leave the weight empty if any item's weight is unknown. A partial sum would make the merchant buy too
   // little postage.
   'Weight (kg)': ({ grams }) => (Number.isNaN(grams) ? null : { value: (grams / 1_000).toFixed(3) }),

@@ -20,7 +20,7 @@ import {
 import type { TaxRules } from '#node/shop/quotes/tax.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { sumBy, unique } from '#util/lists.ts'
+import { sumOf, unique } from '#util/lists.ts'
 import { requireRevision } from '#util/revisions.ts'
 import { forEachInTurns, type TaxTable } from './read.ts'
 
@@ -74,7 +74,7 @@ async function rebuild(
       field,
       t('the rates by postal code are too large; shorten or remove their names and cities'),
     )
-  const count = sumBy(groups.values(), (lines) => lines.length)
+  const count = sumOf(groups.values(), 'length')
   const countries = unique(starts.map((start) => start.slice(0, 2)))
   return { text, summary: count === 0 ? null : { count, countries, hash: hash('sha256', text) } }
 }

@@ -4,7 +4,7 @@ import { matchesTypeFilter, type FeedEvent } from '#node/shop/events/event.ts'
 import type { EventRow, FeedRows } from '#node/shop/events/events-table.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import { CoalescedTask, noPrimary, overloaded } from '#util/timing.ts'
 import type { Checkpoint, Delivery, Progress, ReaderState, ReceiverResponse, Run } from './delivery.ts'
 import { timeAttempt } from './history.ts'
@@ -203,7 +203,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
     const nowMs = this.#context.clusterTime.nowMs()
     const failing = queues.map(({ failingSinceMs }) => (failingSinceMs === 0 ? 0 : nowMs - failingSinceMs))
     return {
-      waiting: sumBy(queues, ({ pendingCount }) => pendingCount),
+      waiting: sumOf(queues, 'pendingCount'),
       failingMs: Math.max(0, ...failing),
     }
   }
@@ -344,7 +344,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
     const { connectionsMax, countsSlow } = this.#channel.connectionLimit()
     const attemptsMax = (this.#channel.attemptsPerTick * (others.length || 1)) / this.#subscriptions.size
     const waiting = subscriptions.map((own) => ({ own, busyCount: own.queue.countBusy(nowMs, countsSlow) }))
-    let freeCount = connectionsMax - sumBy(waiting, ({ busyCount }) => busyCount)
+    let freeCount = connectionsMax - sumOf(waiting, 'busyCount')
     while (freeCount > 0 && waiting.length > 0) {
       waiting.sort((a, b) => a.busyCount - b.busyCount || a.own.attemptCount - b.own.attemptCount)
       const { own, busyCount } = waiting.shift()!

@@ -10,7 +10,7 @@ import {
 } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { computeTotals } from '#node/shop/quotes/totals.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, sumOf } from '#util/lists.ts'
 import { getCredit, listEvents, type HasHistory } from './events.ts'
 import { findFirstCurrent, isAborted, replayCurrent, type LedgerOrder } from './ledger.ts'
 
@@ -41,7 +41,7 @@ export function listStoredCredits(order: HasHistory, revision?: number): Credit[
 
 /** Returns the sum of an order's stored credits. */
 export function sumCredits(order: HasHistory): number {
-  return sumBy(listStoredCredits(order), ({ total }) => total)
+  return sumOf(listStoredCredits(order), 'total')
 }
 
 /** Returns an order's total after its edits, but before its other credits. */

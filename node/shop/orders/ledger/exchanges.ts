@@ -6,7 +6,7 @@
 
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, sumOf } from '#util/lists.ts'
 import { getEditedTotal } from './credits.ts'
 import { listEventsOf, listEvents } from './events.ts'
 import { listCardShares, sumCards } from './gift-cards.ts'
@@ -148,7 +148,7 @@ export function hasLostOffset(order: OrderRecord): boolean {
 
 /** Returns an exchange's offset: how much of it is paid by the original order, in minor units. */
 export function sumOffset(order: OrderRecord): number {
-  return sumBy(listOwnOffsets(order), ({ amount }) => amount)
+  return sumOf(listOwnOffsets(order), 'amount')
 }
 
 /** Returns the offsets between an exchange and its original order. */

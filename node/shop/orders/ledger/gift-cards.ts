@@ -4,7 +4,7 @@
  */
 
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, sumOf } from '#util/lists.ts'
 import { listEventsOf, type HasHistory } from './events.ts'
 
 /** Returns whether an order buys gift cards. It then has no other items, and is no sale of goods. */
@@ -18,7 +18,7 @@ export function sumCards({
 }: {
   readonly giftCards?: readonly CardShare[] | undefined
 }): number {
-  return sumBy(giftCards, ({ amount }) => amount)
+  return sumOf(giftCards, 'amount')
 }
 
 /** Returns what gift cards have paid for an order, even if they have got it back since. */

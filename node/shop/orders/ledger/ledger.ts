@@ -12,7 +12,7 @@ import {
   type OrderStatus,
 } from '#node/shop/orders/order.ts'
 import { hasShipment, isUnshipping } from '#node/shop/orders/shipments/shipments.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, sumOf } from '#util/lists.ts'
 import { listEventsOf, listEvents, type HasHistory, type HistoryEvent } from './events.ts'
 
 /** The fields of an order from which its ledger is computed. */
@@ -93,7 +93,7 @@ export function isAborted(before: OrderStatus, after: OrderStatus): boolean {
 }
 
 function countUnits(lines: readonly { readonly quantity: number }[]): number {
-  return sumBy(lines, ({ quantity }) => quantity)
+  return sumOf(lines, 'quantity')
 }
 
 const statuses = new Set<string>(orderStatusSchema.options)

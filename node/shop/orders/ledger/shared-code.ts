@@ -7,7 +7,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { scale, allocate } from '#node/shop/quotes/rounding.ts'
 import { computeDiscount, type Reduction, sumByRate } from '#node/shop/quotes/totals.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending, sumBy, unique } from '#util/lists.ts'
+import { ascending, sumOf, unique } from '#util/lists.ts'
 import { getCurrent } from './current.ts'
 import { listEventsOf, listEvents, getCredit } from './events.ts'
 import { listExchanges, listRelated, type ReadOrder, findFirst } from './exchanges.ts'
@@ -52,9 +52,9 @@ export type Covered = {
 export type HeldLine = Covered & { readonly order: OrderId; readonly line: number }
 
 /** Returns the total discount that a code gives on these lines. */
-export const sumGiven = (lines: readonly Covered[]): number => sumBy(lines, ({ given }) => given)
-const sumAmounts = (lines: readonly Covered[]): number => sumBy(lines, ({ amount }) => amount)
-const sumUnits = (lines: readonly Covered[]): number => sumBy(lines, ({ quantity }) => quantity)
+export const sumGiven = (lines: readonly Covered[]): number => sumOf(lines, 'given')
+const sumAmounts = (lines: readonly Covered[]): number => sumOf(lines, 'amount')
+const sumUnits = (lines: readonly Covered[]): number => sumOf(lines, 'quantity')
 
 /**
  * Returns an order's current lines that its discount code covers, each with its share of the discount. A code
@@ -234,10 +234,7 @@ export function divideByRate(
     return {
       rate,
       lines,
-      share: Math.min(
-        sumGiven(pick(divided, rate)),
-        sumBy(lines, ({ max }) => max),
-      ),
+      share: Math.min(sumGiven(pick(divided, rate)), sumOf(lines, 'max')),
     }
   })
 }
@@ -264,7 +261,7 @@ export function divideCode(
     if (sumGiven(lines) === share) continue
     const first = lines.filter((line) => own.includes(line))
     const rest = share - sumGiven(lines.filter((line) => !first.includes(line)))
-    const fits = rest >= 0 && rest <= sumBy(first, ({ max }) => max)
+    const fits = rest >= 0 && rest <= sumOf(first, 'max')
     const changing = fits ? first : lines
     const parts = allocate(
       Math.min(fits ? rest : share, sumAmounts(changing)),

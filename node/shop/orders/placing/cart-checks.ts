@@ -6,7 +6,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell, lowQuantityMax, type Shortage } from '#node/shop/stock/stock.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { computeSubtotal } from './intent.ts'
 import { checkUnpaidUnits } from './unpaid-limits.ts'
@@ -95,7 +95,7 @@ function checkCardLines({ pricing }: OrderRows, { lines }: OrderIntent): Refusal
   if (cards.length === 0) return null
   if (cards.length < lines.length || cards.some(({ unitPrice }) => unitPrice === 0))
     return { reason: 'cart-changed' }
-  return sumBy(cards, ({ quantity }) => quantity) > boughtCardsMax ? { reason: 'too-large' } : null
+  return sumOf(cards, 'quantity') > boughtCardsMax ? { reason: 'too-large' } : null
 }
 
 /** Refuses an intent whose cart can't be bought as the shopper saw it. */

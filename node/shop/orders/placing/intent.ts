@@ -22,7 +22,7 @@ import {
   userIdSchema,
 } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
-import { sumBy } from '#util/lists.ts'
+import { sumBy, sumOf } from '#util/lists.ts'
 import { currencySchema, priceAmountMax } from '#util/money.ts'
 
 /** The fields of an order's terms that the shopper chooses. */
@@ -99,7 +99,7 @@ export function computeSubtotal({ lines }: OrderIntent): number {
 
 /** Returns what an intent's gift cards leave of a total. */
 export function getRest({ terms }: Pick<OrderIntent, 'terms'>, total: number): number {
-  return total - sumBy(terms.giftCards ?? [], ({ amount }) => amount)
+  return total - sumOf(terms.giftCards ?? [], 'amount')
 }
 
 /** Returns the payment method of a valid intent as a field of its order. An order has none if it is free, or if gift cards pay all of its `total`. */

@@ -10,7 +10,7 @@ import type { UnpaidLimit } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
 import type { VariantId } from '#util/ids.ts'
-import { sumBy, unique } from '#util/lists.ts'
+import { sumOf, unique } from '#util/lists.ts'
 import type { UnpaidItem } from './unpaid-table.ts'
 
 /**
@@ -36,7 +36,7 @@ export function listUnpaidItems(
 export function checkUnpaidUnits(tables: OrderRows, intent: OrderIntent): UnpaidLimit | null {
   const { client } = intent.terms
   if (client === undefined) return null
-  const wanted = sumBy(listUnpaidItems(tables, intent), ({ count }) => count)
+  const wanted = sumOf(listUnpaidItems(tables, intent), 'count')
   if (wanted === 0) return null
   const { unpaidUnitsMax: max } = tables.pricing.settings().value
   const taken = tables.unpaid.countUnits(client)

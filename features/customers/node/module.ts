@@ -46,7 +46,7 @@ export const customersModule = defineModule({
       run: `UPDATE staff_notes SET subject = new.successor WHERE subject = new.user`,
     },
   ],
-  rows: ({ connection }) => ({ notes: new NoteTable(connection) }),
+  rows: (database) => ({ notes: new NoteTable(database) }),
   commands: [addNote, deleteNote, importCustomers],
   create: (core) => ({ customers: new CustomerService(core) }),
 })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { Describe } from '#util/audit.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
@@ -19,32 +19,26 @@ export type NoteRows = OrderRows & { readonly notes: NoteTable }
  * order's e-mail address is changed, its notes about the customer move to another order that still has the
  * old address.
  */
-export class NoteTable {
-  readonly #connection: Connection
-
-  constructor(connection: Connection) {
-    this.#connection = connection
-  }
-
+export class NoteTable extends Table {
   get(id: number): Note | null {
-    return this.#connection.oneJson('SELECT json FROM staff_notes WHERE id = ?', id)
+    return this.connection.oneJson('SELECT json FROM staff_notes WHERE id = ?', id)
   }
 
   /** Returns the notes of an order or an account, newest first. */
   list(subject: string): Note[] {
     const sql = 'SELECT json FROM staff_notes WHERE subject = ? ORDER BY id DESC'
-    return this.#connection.allJson(sql, subject)
+    return this.connection.allJson(sql, subject)
   }
 
   /** Returns an unused negative id. One command imports many notes, so their ids can't be log indexes. */
   nextImportedId(): number {
-    const lowest = this.#connection.number('SELECT id FROM staff_notes ORDER BY id LIMIT 1')
+    const lowest = this.connection.number('SELECT id FROM staff_notes ORDER BY id LIMIT 1')
     return Math.min(lowest, 0) - 1
   }
 
   insert(note: Note): void {
     const { id, subject } = note
-    this.#connection.run(
+    this.connection.run(
       'INSERT INTO staff_notes (id, subject, json) VALUES (?, ?, ?)',
       id,
       subject,
@@ -53,7 +47,7 @@ export class NoteTable {
   }
 
   delete(id: number): void {
-    this.#connection.run('DELETE FROM staff_notes WHERE id = ?', id)
+    this.connection.run('DELETE FROM staff_notes WHERE id = ?', id)
   }
 }
 

@@ -1,4 +1,5 @@
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Database } from '#node/core/module.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { normalizeEmail } from '#util/email.ts'
@@ -24,23 +25,22 @@ const cardPageSql = {
 }
 
 /** Tables `gift_cards`, `gift_card_codes` and `gift_card_movements`. */
-export class GiftCardTable {
+export class GiftCardTable extends Table {
   readonly appendEvent: AppendEvent<typeof giftCardEventTypes>
-  readonly #connection: Connection
 
-  constructor(connection: Connection, appendEvent: AppendEvent<typeof giftCardEventTypes>) {
-    this.#connection = connection
+  constructor(database: Database, appendEvent: AppendEvent<typeof giftCardEventTypes>) {
+    super(database)
     this.appendEvent = appendEvent
   }
 
   get(id: OrderId): StoredCard | null {
-    return this.#connection.oneJson(`${selectCard} WHERE id = ?`, id)
+    return this.connection.oneJson(`${selectCard} WHERE id = ?`, id)
   }
 
   /** Returns the card that a code pays with. With `orReplaced`, a code that staff have replaced counts too. */
   find(hash: string, orReplaced = false): StoredCard | null {
     const sql = `${selectCard} JOIN gift_card_codes ON id = card WHERE hash = ? AND is_replaced <= ?`
-    return this.#connection.oneJson(sql, hash, Number(orReplaced))
+    return this.connection.oneJson(sql, hash, Number(orReplaced))
   }
 
   /** Stores a card, except for its balance. */
@@ -55,7 +55,7 @@ export class GiftCardTable {
     const sql = `INSERT INTO gift_cards (id, due_at, json) VALUES (?, ?, ?)
       ON CONFLICT (id) DO UPDATE SET due_at = excluded.due_at, json = excluded.json
         WHERE json != excluded.json OR due_at IS NOT excluded.due_at`
-    this.#connection.run(sql, card.id, dueAt, json)
+    this.connection.run(sql, card.id, dueAt, json)
     return card
   }
 
@@ -64,27 +64,27 @@ export class GiftCardTable {
     const { id, currency } = card
     const balance = card.balance + movement.amount
     assert(balance >= 0, 'a gift card is never overdrawn')
-    const number = this.#connection.number('SELECT max(number) FROM gift_card_movements') + 1
+    const number = this.connection.number('SELECT max(number) FROM gift_card_movements') + 1
     const json = JSON.stringify({ number, card: id, currency, balance, ...movement })
     const sql = 'INSERT INTO gift_card_movements (number, card, reference, json) VALUES (?, ?, ?, ?)'
-    if (movement.amount !== 0) this.#connection.run(sql, number, id, movement.reference ?? null, json)
+    if (movement.amount !== 0) this.connection.run(sql, number, id, movement.reference ?? null, json)
     const moved = this.put({ ...card, balance })
-    this.#connection.run('UPDATE gift_cards SET balance = ? WHERE id = ?', balance, id)
+    this.connection.run('UPDATE gift_cards SET balance = ? WHERE id = ?', balance, id)
     return moved
   }
 
   findMovement(card: OrderId, reference: string): Movement | null {
     const sql = 'SELECT json FROM gift_card_movements WHERE card = ? AND reference = ?'
-    return this.#connection.oneJson(sql, card, reference)
+    return this.connection.oneJson(sql, card, reference)
   }
 
   addCode(card: OrderId, hash: string): void {
-    this.#connection.run('INSERT INTO gift_card_codes (hash, card) VALUES (?, ?)', hash, card)
+    this.connection.run('INSERT INTO gift_card_codes (hash, card) VALUES (?, ?)', hash, card)
   }
 
   /** Ends all codes of a card. Their hashes stay, so that a repeated import does not issue them again. */
   replaceCodes(card: OrderId): void {
-    this.#connection.run('UPDATE gift_card_codes SET is_replaced = 1 WHERE card = ?', card)
+    this.connection.run('UPDATE gift_card_codes SET is_replaced = 1 WHERE card = ?', card)
   }
 
   /** Returns a page of cards, newest first. */
@@ -104,7 +104,7 @@ export class GiftCardTable {
 
   #page<Item>(sql: string, { limit, cursor }: MovementQuery, value: string | undefined) {
     const values = [Number(cursor ?? Number.MAX_SAFE_INTEGER), ...(value === undefined ? [] : [value])]
-    const rows = this.#connection.all<{ number: number; json: string }>(sql, ...values, limit + 1)
+    const rows = this.connection.all<{ number: number; json: string }>(sql, ...values, limit + 1)
     const items = rows.slice(0, limit).map(({ json }) => JSON.parse(json) as Item)
     return { items, next: rows.length > limit ? String(rows[limit - 1]!.number) : null }
   }
@@ -113,18 +113,18 @@ export class GiftCardTable {
   listDue(at: string, limit: number, skipped: readonly string[]): OrderId[] {
     const sql = `SELECT id FROM gift_cards WHERE due_at <= ?
       AND id NOT IN (SELECT value FROM json_each(?)) ORDER BY due_at LIMIT ?`
-    return this.#connection.column(sql, at, JSON.stringify(skipped), limit)
+    return this.connection.column(sql, at, JSON.stringify(skipped), limit)
   }
 
   /** Returns whether any card has a balance in a currency. */
   hasOpen(currency: string): boolean {
     const sql = `SELECT 1 FROM gift_cards WHERE json ->> '$.currency' = ? AND balance > 0 LIMIT 1`
-    return this.#connection.exists(sql, currency)
+    return this.connection.exists(sql, currency)
   }
 
   /** Returns a sorted page of the ids of the cards with a recipient. */
   listIdsByEmail(emailKey: string, afterId: string, limit: number): OrderId[] {
     const sql = `SELECT id FROM gift_cards WHERE json ->> '$.emailKey' = ? AND id > ? ORDER BY id LIMIT ?`
-    return this.#connection.column(sql, emailKey, afterId, limit)
+    return this.connection.column(sql, emailKey, afterId, limit)
   }
 }

@@ -51,8 +51,8 @@ export const giftCardsModule = defineModule({
         AND json ->> '$.order' = (SELECT id || '' FROM orders WHERE log_index = old.log_index)`,
     },
   ],
-  rows({ connection }, rows) {
-    const giftCards = new GiftCardTable(connection, rows.events.createAppender(giftCardEventTypes))
+  rows(database, rows) {
+    const giftCards = new GiftCardTable(database, rows.events.createAppender(giftCardEventTypes))
     // The core adds `giftCards` to `rows` before any hook runs.
     rows.orders.giftCards = createHooks(rows as typeof rows & GiftCardRows)
     rows.currency.guardSwitchOff((code) =>

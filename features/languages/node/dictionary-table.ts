@@ -1,7 +1,8 @@
 /** Reads the dictionaries from the table `records`, for commands and for pages alike. */
 
 import type { LogRows } from '#node/core/log/rows.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Database } from '#node/core/module.ts'
+import { Table } from '#node/core/state/table.ts'
 import { fromPermanentId, toPermanentId } from '#node/shop/records/product-ids.ts'
 import type { RecordRows, RecordsTable } from '#node/shop/records/records-table.ts'
 import type { ByName } from '#util/objects.ts'
@@ -30,18 +31,14 @@ function toFallbackId(id: string): string {
 }
 
 /** The dictionaries of all languages, and the edits. */
-export class DictionaryTable {
+export class DictionaryTable extends Table {
   /** Increases when a snapshot replaces the table. Revisions can then go back. */
   generation = 0
-  readonly #connection: Connection
   readonly #records: RecordsTable
 
-  constructor(
-    connection: Connection,
-    { replaced, records }: Pick<LogRows & RecordRows, 'replaced' | 'records'>,
-  ) {
+  constructor(database: Database, { replaced, records }: Pick<LogRows & RecordRows, 'replaced' | 'records'>) {
+    super(database)
     this.#records = records
-    this.#connection = connection
     replaced.on(() => (this.generation += 1))
   }
 
@@ -50,7 +47,7 @@ export class DictionaryTable {
     const sql = 'SELECT min(kind) FROM records WHERE kind > ?'
     const locales = []
     for (let kind = kindPrefix; ;) {
-      kind = this.#connection.oneValue<string>(sql, kind) ?? ''
+      kind = this.connection.oneValue<string>(sql, kind) ?? ''
       if (!kind.startsWith(kindPrefix)) return locales
       locales.push(kind.slice(kindPrefix.length))
     }
@@ -83,7 +80,7 @@ export class DictionaryTable {
   findId(locale: string, id: string): string | undefined {
     const sql = 'SELECT 1 FROM records WHERE kind = ? AND id = ?'
     return [id, toFallbackId(id)].find(
-      (one) => this.#connection.numbers(sql, toKindName(locale), one).length > 0,
+      (one) => this.connection.numbers(sql, toKindName(locale), one).length > 0,
     )
   }
 
@@ -91,7 +88,7 @@ export class DictionaryTable {
   listHaving(locales: readonly string[], id: string): string[] {
     const sql =
       'SELECT DISTINCT kind FROM records WHERE kind IN (SELECT value FROM json_each(?)) AND id IN (?, ?)'
-    const kinds = this.#connection.column<string>(
+    const kinds = this.connection.column<string>(
       sql,
       JSON.stringify(locales.map(toKindName)),
       id,
@@ -109,7 +106,7 @@ export class DictionaryTable {
     const sql = `SELECT key FROM json_each(?) AS hash WHERE EXISTS (SELECT 1 FROM records
       WHERE kind IN (SELECT value FROM json_each(?)) AND id BETWEEN hash.value AND hash.value || ';')`
     const hashes = texts.map(({ source, context }) => toEntryId(source, context === 'payment' ? context : ''))
-    return this.#connection
+    return this.connection
       .numbers(sql, JSON.stringify(hashes), JSON.stringify([editsKind, ...locales.map(toKindName)]))
       .map((at) => texts[at]!)
   }
@@ -121,7 +118,7 @@ export class DictionaryTable {
 
   getEntry(locale: string, id: string | undefined): Entry | null {
     const sql = 'SELECT details FROM records WHERE kind = ? AND id = ?'
-    const details = id && this.#connection.oneValue<string>(sql, toKindName(locale), id)
+    const details = id && this.connection.oneValue<string>(sql, toKindName(locale), id)
     return details ? (JSON.parse(details) as Entry) : null
   }
 
@@ -140,7 +137,7 @@ export class DictionaryTable {
 
   getEdit(id: string): Edit | null {
     const sql = 'SELECT json FROM records WHERE kind = ? AND id = ?'
-    return JSON.parse(this.#connection.oneValue<string>(sql, editsKind, id) ?? 'null') as Edit | null
+    return JSON.parse(this.connection.oneValue<string>(sql, editsKind, id) ?? 'null') as Edit | null
   }
 
   /**
@@ -160,7 +157,7 @@ export class DictionaryTable {
     const sql = `SELECT ifnull((SELECT details FROM records WHERE kind = ? AND id = ?),
       (SELECT details FROM records WHERE kind = ? AND id = ?)), (SELECT json FROM records WHERE kind = ? AND id = ?)`
     const kind = toKindName(locale)
-    const [details, json] = this.#connection.values(sql, kind, id, kind, toFallbackId(id), editsKind, id)!
+    const [details, json] = this.connection.values(sql, kind, id, kind, toFallbackId(id), editsKind, id)!
     const own = JSON.parse((details as string | null) || 'null') as Entry | null
     if (own !== null) return own.isDeleted ? null : { ...own, isOutdated: false, isShown: true }
     const edit = JSON.parse((json as string | null) ?? 'null') as Edit | null
@@ -233,7 +230,7 @@ export class DictionaryTable {
     const rows: string[] = []
     for (const changesText of [1, 0])
       rows.push(
-        ...this.#connection.column<string>(sql, ...values, changesText, countMax - rows.length).reverse(),
+        ...this.connection.column<string>(sql, ...values, changesText, countMax - rows.length).reverse(),
       )
     return rows.map((json) => JSON.parse(json) as Edit)
   }
@@ -245,16 +242,12 @@ export class DictionaryTable {
       WHERE kind = ? AND revision > ? AND revision <= (SELECT max(revision) FROM
         (SELECT revision FROM records WHERE kind = ? AND revision > ? ORDER BY revision LIMIT ?))
       ORDER BY revision`
-    return this.#connection.all(sql, kind, revision, kind, revision, pageLength)
+    return this.connection.all(sql, kind, revision, kind, revision, pageLength)
   }
 
   /** Like `listChanged`, but returns all changes after `revision`, without reading the entries' texts. */
   listSlots(kind: string, revision: number): Pick<ChangedRow, 'slot' | 'id'>[] {
-    return this.#connection.all(
-      'SELECT slot, id FROM records WHERE kind = ? AND revision > ?',
-      kind,
-      revision,
-    )
+    return this.connection.all('SELECT slot, id FROM records WHERE kind = ? AND revision > ?', kind, revision)
   }
 
   /** Yields the entries of a dictionary in pages, each with the JSON of its `Entry`. */
@@ -262,7 +255,7 @@ export class DictionaryTable {
     const sql = `SELECT slot, id, details FROM records
       WHERE kind = ? AND slot > ? AND id IS NOT NULL ORDER BY slot LIMIT 100`
     for (let after: number | undefined = -1; after !== undefined;) {
-      const page: { slot: number; id: string; details: string }[] = this.#connection.all(
+      const page: { slot: number; id: string; details: string }[] = this.connection.all(
         sql,
         toKindName(locale),
         after,

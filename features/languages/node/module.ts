@@ -19,8 +19,8 @@ const documentKeysSql = `SELECT id FROM records WHERE kind = ? AND id > 'sheet.'
 export const languagesModule = defineModule({
   name: 'languages',
   needs: [settingsModule, searchModule, collectionsModule, ordersModule],
-  rows({ connection }, rows) {
-    const dictionaries = new DictionaryTable(connection, rows)
+  rows(database, rows) {
+    const dictionaries = new DictionaryTable(database, rows)
     return { dictionaries, textEdits: new EditRecorder(dictionaries, rows) }
   },
   observe: (rows, command) => rows.textEdits.observe(rows, command),

@@ -22,7 +22,7 @@ export const redirectsModule = defineModule({
       CREATE INDEX redirects_by_revision ON redirects (revision, id);`,
     ],
   },
-  rows: ({ connection, meta }) => ({ redirects: new RedirectTable(connection, meta) }),
+  rows: (database) => ({ redirects: new RedirectTable(database) }),
   changes: [redirectChanges],
   rpcs: [brokenLinksRpc],
   commands: [putRedirect, deleteRedirect, importRedirects],

@@ -1,6 +1,5 @@
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { Meta } from '#node/core/sqlite/meta.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { SettingRows } from '#node/shop/settings/settings-table.ts'
 import type { LogIndex } from '#util/ids.ts'
 import { toRedirectId, type Redirect, type RedirectRow } from './redirect.ts'
@@ -9,21 +8,12 @@ import { toRedirectId, type Redirect, type RedirectRow } from './redirect.ts'
 export type RedirectRows = SettingRows & { readonly redirects: RedirectTable }
 
 /** The table `redirects`, which every node has. */
-export class RedirectTable {
-  readonly #connection: Connection
-  readonly #meta: Meta
-  readonly #newest: CachedMax
-
-  constructor(connection: Connection, meta: Meta) {
-    this.#connection = connection
-    this.#meta = meta
-    this.#newest = new CachedMax(connection, 'SELECT max(revision) FROM redirects')
-  }
+export class RedirectTable extends Table {
+  readonly #newest = new CachedMax(this.connection, 'SELECT max(revision) FROM redirects')
 
   get(id: string): Redirect | null {
     return (
-      this.#connection.one<Redirect>('SELECT * FROM redirects WHERE id = ? AND target IS NOT NULL', id) ??
-      null
+      this.connection.one<Redirect>('SELECT * FROM redirects WHERE id = ? AND target IS NOT NULL', id) ?? null
     )
   }
 
@@ -32,20 +22,20 @@ export class RedirectTable {
 
   /** Returns the path of a redirect, even of a deleted one. */
   findPath(id: string): string | null {
-    return this.#connection.oneValue('SELECT path FROM redirects WHERE id = ?', id)
+    return this.connection.oneValue('SELECT path FROM redirects WHERE id = ?', id)
   }
 
   /** Returns the redirects whose paths follow `after`, in order. */
   page(after: string, limit: number): Redirect[] {
     const sql = 'SELECT * FROM redirects WHERE target IS NOT NULL AND path > ? ORDER BY path LIMIT ?'
-    return this.#connection.all(sql, after, limit)
+    return this.connection.all(sql, after, limit)
   }
 
   /**
    * Returns the number of redirects. The count is stored only on voters, so don't call this on other nodes.
    */
   count(): number {
-    return this.#meta.get('redirect_count', 0)
+    return this.meta.get('redirect_count', 0)
   }
 
   /** Sets the target of a canonical path, in a command. Null deletes the redirect. */
@@ -53,12 +43,12 @@ export class RedirectTable {
     const before = this.findTarget(path)
     if (before === target) return
     this.put({ id: toRedirectId(path), path, target, revision })
-    this.#meta.set('redirect_count', this.count() + Number(before === null) - Number(target === null))
+    this.meta.set('redirect_count', this.count() + Number(before === null) - Number(target === null))
   }
 
   put({ id, path, target, revision }: RedirectRow): void {
     const sql = 'INSERT OR REPLACE INTO redirects (id, path, target, revision) VALUES (?, ?, ?, ?)'
-    this.#connection.run(sql, id, path, target, revision)
+    this.connection.run(sql, id, path, target, revision)
     this.#newest.invalidate()
   }
 
@@ -68,6 +58,6 @@ export class RedirectTable {
 
   since(afterIndex: LogIndex, limit: number): RedirectRow[] {
     const sql = 'SELECT * FROM redirects WHERE revision > ? ORDER BY revision, id LIMIT ?'
-    return this.#connection.all(sql, afterIndex, limit)
+    return this.connection.all(sql, afterIndex, limit)
   }
 }

@@ -2,8 +2,8 @@
 
 import { z } from 'zod'
 import { formatInstant } from '#node/core/log/outcome.ts'
-import { command, failed, succeeded } from '#node/core/module.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { command, failed, succeeded, type Database } from '#node/core/module.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
 import { listReplacedCosts, type Variant } from '#node/shop/catalog/variant.ts'
@@ -20,12 +20,11 @@ const getSql = `SELECT id, variant, until_version AS untilVersion, until, cost,
   FROM earlier_costs own WHERE id = ?`
 
 /** The table `earlier_costs`. It follows the catalog, whichever command changes a product. */
-export class EarlierCostTable {
-  readonly #connection: Connection
+export class EarlierCostTable extends Table {
   readonly #rows: CatalogRows
 
-  constructor(connection: Connection, rows: CatalogRows) {
-    this.#connection = connection
+  constructor(database: Database, rows: CatalogRows) {
+    super(database)
     this.#rows = rows
     rows.variants.changedByCommand.on((before, after) => this.#keepReplaced(before, after))
   }
@@ -44,11 +43,11 @@ export class EarlierCostTable {
     const until = formatInstant(rows.calendarMs())
     const sql = 'INSERT INTO earlier_costs (variant, until_version, until, cost) VALUES (?, ?, ?, ?)'
     for (const { id, cost } of listReplacedCosts({ variants: replaced }, { variants }).toReversed())
-      this.#connection.run(sql, id, version, until, cost!.amount)
+      this.connection.run(sql, id, version, until, cost!.amount)
   }
 
   get(id: number): EarlierCost | null {
-    return this.#connection.one<EarlierCost>(getSql, id) ?? null
+    return this.connection.one<EarlierCost>(getSql, id) ?? null
   }
 
   /** Returns a page of earlier costs, newest first. `hasMore` says whether older ones follow. */
@@ -57,14 +56,14 @@ export class EarlierCostTable {
     const ownSql =
       'SELECT id FROM earlier_costs WHERE variant = ? AND +id < ? ORDER BY until_version DESC LIMIT ?'
     const ids = variants
-      ? variants.flatMap((variant) => this.#connection.numbers(ownSql, variant, beforeId, limit + 1))
-      : this.#connection.numbers(allSql, beforeId, limit + 1)
+      ? variants.flatMap((variant) => this.connection.numbers(ownSql, variant, beforeId, limit + 1))
+      : this.connection.numbers(allSql, beforeId, limit + 1)
     const newest = ids.toSorted(descending((id) => id)).slice(0, limit)
     return { items: newest.map((id) => this.get(id)!), hasMore: ids.length > limit }
   }
 
   setCost(id: number, cost: number): void {
-    this.#connection.run('UPDATE earlier_costs SET cost = ? WHERE id = ?', cost, id)
+    this.connection.run('UPDATE earlier_costs SET cost = ? WHERE id = ?', cost, id)
   }
 }
 

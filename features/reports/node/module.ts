@@ -44,7 +44,7 @@ export const reportsModule = defineModule({
       },
     ],
   },
-  rows: ({ connection }, rows) => ({ earlierCosts: new EarlierCostTable(connection, rows) }),
+  rows: (database, rows) => ({ earlierCosts: new EarlierCostTable(database, rows) }),
   commands: [correctEarlierCosts],
   create: ({ log, reports, stores }) => {
     log.handleQuery(earlierCostsQuery, (request) => stores.shop.earlierCosts.page(request))

@@ -33,8 +33,8 @@ export const subscribersModule = defineModule({
       CREATE INDEX subscriber_requests ON subscribers (requested_at, number) WHERE requested_at IS NOT NULL;`,
     ],
   },
-  rows: ({ connection }, { events }) => ({
-    subscribers: new SubscriberTable(connection, events.createAppender(subscriberEventTypes)),
+  rows: (database, { events }) => ({
+    subscribers: new SubscriberTable(database, events.createAppender(subscriberEventTypes)),
   }),
   commands: [
     requestSubscription,

@@ -50,8 +50,8 @@ export const withdrawalsModule = defineModule({
           WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index)`,
     },
   ],
-  rows({ connection }, { events, orders }) {
-    const withdrawals = new WithdrawalTable(connection, events.createAppender(withdrawalEventTypes))
+  rows(database, { events, orders }) {
+    const withdrawals = new WithdrawalTable(database, events.createAppender(withdrawalEventTypes))
     orders.settleReturns = (...change) => settleReturns(withdrawals, ...change)
     return { withdrawals }
   },

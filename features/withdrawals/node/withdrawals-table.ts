@@ -1,5 +1,7 @@
 import { parseInstant, formatInstant } from '#node/core/log/outcome.ts'
-import type { Connection, Value } from '#node/core/sqlite/connection.ts'
+import type { Database } from '#node/core/module.ts'
+import type { Value } from '#node/core/sqlite/connection.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { invalidRequest } from '#util/field-errors.ts'
@@ -70,17 +72,16 @@ function listChangeable({ order, isLate, resolvedAt, statement, return: request 
  * The `withdrawals` table. When an order's contact is erased, a SQL trigger erases the statements of its
  * withdrawals too.
  */
-export class WithdrawalTable {
-  readonly #connection: Connection
+export class WithdrawalTable extends Table {
   readonly #appendEvent: AppendEvent<typeof withdrawalEventTypes>
 
-  constructor(connection: Connection, appendEvent: AppendEvent<typeof withdrawalEventTypes>) {
-    this.#connection = connection
+  constructor(database: Database, appendEvent: AppendEvent<typeof withdrawalEventTypes>) {
+    super(database)
     this.#appendEvent = appendEvent
   }
 
   get(id: string): Withdrawal | null {
-    const row = this.#connection.one<WithdrawalRow>(`${select} WHERE id = ?`, id)
+    const row = this.connection.one<WithdrawalRow>(`${select} WHERE id = ?`, id)
     return row === undefined ? null : toWithdrawal(row)
   }
 
@@ -93,7 +94,7 @@ export class WithdrawalTable {
     const { id, receivedAt, receipt } = withdrawal
     const sql = `INSERT INTO withdrawals (id, received_at_ms, receipt, email_key, account,
       "order", order_number, is_late, resolved_at_ms, statement, request) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
-    this.#connection.run(
+    this.connection.run(
       sql,
       id,
       parseInstant(receivedAt),
@@ -109,7 +110,7 @@ export class WithdrawalTable {
   update(withdrawal: Withdrawal, event: (typeof withdrawalEventTypes)[number] = 'withdrawal.updated'): void {
     const sql = `UPDATE withdrawals SET "order" = ?, order_number = ?, is_late = ?, resolved_at_ms = ?,
       statement = ?, request = ? WHERE id = ?`
-    this.#connection.run(sql, ...listChangeable(withdrawal), withdrawal.id)
+    this.connection.run(sql, ...listChangeable(withdrawal), withdrawal.id)
     this.#appendEvent(event, withdrawal.id)
   }
 
@@ -126,12 +127,12 @@ export class WithdrawalTable {
     const [before] =
       cursor === undefined
         ? [Number.MAX_SAFE_INTEGER]
-        : this.#connection.numbers('SELECT number FROM withdrawals WHERE id = ?', cursor)
+        : this.connection.numbers('SELECT number FROM withdrawals WHERE id = ?', cursor)
     if (before === undefined) throw invalidRequest('cursor: there is no such withdrawal')
     const rows =
       order === undefined
-        ? this.#connection.all<WithdrawalRow>(pageSql[status ?? 'any'], before, limit + 1)
-        : this.#connection
+        ? this.connection.all<WithdrawalRow>(pageSql[status ?? 'any'], before, limit + 1)
+        : this.connection
             .all<WithdrawalRow>(
               `${select} WHERE "order" = ? AND number < ? ORDER BY number DESC`,
               order,
@@ -148,25 +149,25 @@ export class WithdrawalTable {
    */
   listIdsByEmail(emailKey: string, afterId: string, limit: number): OrderId[] {
     const sql = 'SELECT id FROM withdrawals WHERE email_key = ? AND id > ? ORDER BY id LIMIT ?'
-    return this.#connection.column(sql, emailKey, afterId, limit)
+    return this.connection.column(sql, emailKey, afterId, limit)
   }
 
   countOpen(max: number): number {
     const sql = `SELECT 1 FROM withdrawals INDEXED BY open_withdrawals
       WHERE resolved_at_ms IS NULL AND number > 0 LIMIT ?`
-    return this.#connection.numbers(sql, max).length
+    return this.connection.numbers(sql, max).length
   }
 
   countOfAccount(account: UserId): number {
-    return this.#connection.numbers('SELECT 1 FROM withdrawals WHERE account = ?', account).length
+    return this.connection.numbers('SELECT 1 FROM withdrawals WHERE account = ?', account).length
   }
 
   /** Counts the receipts of one kind since a time: those to one address, or all if `emailKey` is null. */
   countReceipts(receipt: 'full' | 'short', emailKey: string | null, sinceMs: number): number {
     const sql = "SELECT 1 FROM withdrawals WHERE receipt != 'none' AND receipt = ? AND received_at_ms > ?"
     return emailKey === null
-      ? this.#connection.numbers(sql, receipt, sinceMs).length
-      : this.#connection.numbers(`${sql} AND email_key = ?`, receipt, sinceMs, emailKey).length
+      ? this.connection.numbers(sql, receipt, sinceMs).length
+      : this.connection.numbers(`${sql} AND email_key = ?`, receipt, sinceMs, emailKey).length
   }
 
   /**
@@ -177,11 +178,11 @@ export class WithdrawalTable {
     const sql = `${erase} WHERE id = ? AND NOT EXISTS (SELECT 1
       FROM orders JOIN order_contacts USING (log_index)
       WHERE orders.id = withdrawals."order" AND is_erasure_pending = 1)`
-    this.#connection.run(sql, id)
+    this.connection.run(sql, id)
   }
 
   /** Erases the statements that an account submitted, and that matched no order. */
   eraseOfAccount(account: UserId): void {
-    this.#connection.run(`${erase} WHERE account = ?`, account)
+    this.connection.run(`${erase} WHERE account = ?`, account)
   }
 }

@@ -14,7 +14,7 @@ export const extensionsModule = defineModule({
   name: 'extensions',
   needs: [recordsModule, eventsModule],
   meta: { extension_progress: 'voters' },
-  rows: ({ connection, meta }) => ({ extensions: new ProgressTable(connection, meta, 'extension_progress') }),
+  rows: (database) => ({ extensions: new ProgressTable(database, 'extension_progress') }),
   fields: [extensionsHeartbeat],
   rpcs: [handlerSenderRpcs.assign, handlerSenderRpcs.permit],
   commands: [saveHandlerProgress],

@@ -1,7 +1,7 @@
 import type { Core } from '#node/core/core.ts'
+import type { Database } from '#node/core/module.ts'
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { Meta } from '#node/core/sqlite/meta.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import { emptyDigest } from '#util/digest.ts'
@@ -42,58 +42,52 @@ const sessionsSince = `json_extract(json, '$.sessionsSince')`
 const purgeBatchSize = 4
 
 /** Tables `accounts`, `erased_accounts`, `replaced_accounts` and `revoked_tokens`. */
-export class AccountTable {
-  readonly #connection: Connection
+export class AccountTable extends Table {
   readonly #appendEvent: AppendEvent<typeof accountEventTypes>
-  readonly #meta: Meta
   readonly #erasures: ErasureTable
-  readonly #newestErased: CachedMax
+  readonly #newestErased = new CachedMax(this.connection, 'SELECT max(erased_index) FROM erased_accounts')
   readonly #newestLoggedOut: CachedMax
-  readonly #newestRevoked: CachedMax
+  readonly #newestRevoked = new CachedMax(this.connection, 'SELECT max("index") FROM revoked_tokens')
 
   constructor(
-    connection: Connection,
-    meta: Meta,
+    database: Database,
     erasures: ErasureTable,
     appendEvent: AppendEvent<typeof accountEventTypes>,
   ) {
-    this.#connection = connection
+    super(database)
     this.#appendEvent = appendEvent
-    this.#meta = meta
     this.#erasures = erasures
     const loggedOut = `SELECT max(
       ifnull((SELECT max(${sessionsSince}) FROM accounts WHERE ${sessionsSince} IS NOT NULL), 0),
       ifnull((SELECT max(replaced_index) FROM replaced_accounts), 0))`
-    this.#newestErased = new CachedMax(connection, 'SELECT max(erased_index) FROM erased_accounts')
-    this.#newestLoggedOut = new CachedMax(connection, loggedOut)
-    this.#newestRevoked = new CachedMax(connection, 'SELECT max("index") FROM revoked_tokens')
+    this.#newestLoggedOut = new CachedMax(this.connection, loggedOut)
   }
 
   digest(): Digest {
-    return this.#meta.get('accounts_digest', emptyDigest)
+    return this.meta.get('accounts_digest', emptyDigest)
   }
 
   setDigest(digest: Digest): void {
-    this.#meta.set('accounts_digest', digest)
+    this.meta.set('accounts_digest', digest)
   }
 
   get(id: UserId): AccountRecord | null {
-    return this.#connection.oneJson('SELECT json FROM accounts WHERE id = ?', id)
+    return this.connection.oneJson('SELECT json FROM accounts WHERE id = ?', id)
   }
 
   byEmail(email: string): AccountRecord | null {
-    return this.#connection.oneJson('SELECT json FROM accounts WHERE email_key = ?', normalizeEmail(email))
+    return this.connection.oneJson('SELECT json FROM accounts WHERE email_key = ?', normalizeEmail(email))
   }
 
   /** Returns a page of accounts ordered by id, starting after `id` (null: at the beginning). */
   after(id: UserId | null, limit: number): AccountRecord[] {
     const sql = 'SELECT json FROM accounts WHERE id > ? ORDER BY id LIMIT ?'
-    return this.#connection.allJson(sql, id ?? '', limit)
+    return this.connection.allJson(sql, id ?? '', limit)
   }
 
   put(account: AccountRecord): void {
     const before = this.get(account.id)
-    this.#connection.run(
+    this.connection.run(
       `INSERT INTO accounts (id, email_key, json) VALUES (?, ?, ?)
        ON CONFLICT (id) DO UPDATE SET email_key = excluded.email_key, json = excluded.json`,
       account.id,
@@ -112,7 +106,7 @@ export class AccountTable {
 
   /** Returns the cluster times of the account's recent password reset requests, oldest first. */
   getResetRequestTimes(id: UserId): readonly number[] {
-    const times = this.#connection.oneValue<string>(
+    const times = this.connection.oneValue<string>(
       'SELECT reset_request_times AS times FROM accounts WHERE id = ?',
       id,
     )
@@ -122,7 +116,7 @@ export class AccountTable {
   /** Returns the client that last requested a password reset for the account, if it is known. */
   getResetClient(id: UserId): string | null {
     const sql = 'SELECT reset_client AS client FROM accounts WHERE id = ?'
-    return this.#connection.oneValue(sql, id)
+    return this.connection.oneValue(sql, id)
   }
 
   /**
@@ -137,7 +131,7 @@ export class AccountTable {
   ): void {
     const account = this.get(id)
     if (account === null) return
-    this.#connection.run(
+    this.connection.run(
       'UPDATE accounts SET reset_request_times = ?, reset_client = ? WHERE id = ?',
       JSON.stringify(timesMs),
       client,
@@ -148,8 +142,8 @@ export class AccountTable {
 
   /** Deletes the account and leaves a permanent tombstone, because any node may still hold data of it. */
   delete(id: UserId, index: LogIndex): void {
-    this.#connection.run('DELETE FROM accounts WHERE id = ?', id)
-    this.#connection.run('INSERT INTO erased_accounts (user, erased_index) VALUES (?, ?)', id, index)
+    this.connection.run('DELETE FROM accounts WHERE id = ?', id)
+    this.connection.run('INSERT INTO erased_accounts (user, erased_index) VALUES (?, ?)', id, index)
     this.#newestLoggedOut.invalidate()
     this.#newestErased.invalidate()
     this.#appendEvent('account.deleted', id)
@@ -161,8 +155,8 @@ export class AccountTable {
    */
   replace(id: UserId, successor: UserId, index: LogIndex): void {
     const sql = 'INSERT INTO replaced_accounts (user, successor, replaced_index) VALUES (?, ?, ?)'
-    this.#connection.run(sql, id, successor, index)
-    this.#connection.run('DELETE FROM accounts WHERE id = ?', id)
+    this.connection.run(sql, id, successor, index)
+    this.connection.run('DELETE FROM accounts WHERE id = ?', id)
     this.#newestLoggedOut.invalidate()
     this.#appendEvent('account.deleted', id)
   }
@@ -170,17 +164,17 @@ export class AccountTable {
   /** Returns the account that replaced the account `id`, or null if there is none or it was deleted too. */
   getSuccessor(id: UserId): AccountRecord | null {
     const sql = 'SELECT json FROM replaced_accounts CROSS JOIN accounts ON id = successor WHERE user = ?'
-    return this.#connection.oneJson(sql, id)
+    return this.connection.oneJson(sql, id)
   }
 
   /** Returns the id of the account that the account `id` replaced, or null. */
   findPredecessor(id: UserId): UserId | null {
     const sql = 'SELECT user FROM replaced_accounts WHERE successor = ?'
-    return this.#connection.oneValue(sql, id)
+    return this.connection.oneValue(sql, id)
   }
 
   isErased(id: UserId): boolean {
-    return this.#connection.exists('SELECT 1 FROM erased_accounts WHERE user = ?', id)
+    return this.connection.exists('SELECT 1 FROM erased_accounts WHERE user = ?', id)
   }
 
   /**
@@ -189,13 +183,13 @@ export class AccountTable {
    */
   listErasedAt(index: LogIndex): UserId[] {
     const sql = 'SELECT user FROM erased_accounts WHERE erased_index = ?'
-    return this.#connection.column(sql, index)
+    return this.connection.column(sql, index)
   }
 
   erasedSince(afterIndex: LogIndex, limit: number): AccountChange[] {
     const sql = `SELECT erased_index AS "index", user FROM erased_accounts WHERE erased_index > ?
       ORDER BY erased_index LIMIT ?`
-    return this.#connection.all(sql, afterIndex, limit)
+    return this.connection.all(sql, afterIndex, limit)
   }
 
   /** Returns the log index of the latest erasure or session revocation. */
@@ -212,13 +206,13 @@ export class AccountTable {
     const sql = `SELECT ${sessionsSince} AS "index", id AS user FROM accounts WHERE ${sessionsSince} > ?
       UNION ALL SELECT replaced_index, user FROM replaced_accounts WHERE replaced_index > ?
       ORDER BY 1 LIMIT ?`
-    return this.#connection.all(sql, afterIndex, afterIndex, limit)
+    return this.connection.all(sql, afterIndex, afterIndex, limit)
   }
 
   appendRevoked({ index, tokens }: RevokedTokens): void {
     const expiresAtMs = Math.max(...tokens.map((token) => token.expiresAtMs))
     const sql = 'INSERT INTO revoked_tokens ("index", expires_at_ms, tokens) VALUES (?, ?, ?)'
-    this.#connection.run(sql, index, expiresAtMs, JSON.stringify(tokens))
+    this.connection.run(sql, index, expiresAtMs, JSON.stringify(tokens))
     this.#newestRevoked.invalidate()
   }
 
@@ -226,13 +220,13 @@ export class AccountTable {
   dropRevokedBefore(timeMs: number): void {
     const sql = `DELETE FROM revoked_tokens WHERE "index" IN
       (SELECT "index" FROM revoked_tokens WHERE expires_at_ms < ? ORDER BY expires_at_ms, "index" LIMIT ?)`
-    this.#connection.run(sql, timeMs, purgeBatchSize)
+    this.connection.run(sql, timeMs, purgeBatchSize)
     this.#newestRevoked.invalidate()
   }
 
   revokedSince(afterIndex: LogIndex, limit: number): RevokedTokens[] {
     const sql = 'SELECT "index", tokens FROM revoked_tokens WHERE "index" > ? ORDER BY "index" LIMIT ?'
-    return this.#connection
+    return this.connection
       .all<{ index: LogIndex; tokens: string }>(sql, afterIndex, limit)
       .map(({ index, tokens }) => ({ index, tokens: JSON.parse(tokens) as RevokedToken[] }))
   }

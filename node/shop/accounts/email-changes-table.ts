@@ -1,4 +1,5 @@
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Database } from '#node/core/module.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import { normalizeEmail } from '#util/email.ts'
 import type { UserId } from '#util/ids.ts'
@@ -8,18 +9,17 @@ import { previousEmailsMax, type accountEventTypes } from './account.ts'
 export type EmailChangeId = { readonly account: UserId; readonly number: number }
 
 /** Table `email_changes`: each account's most recent previous e-mail addresses. */
-export class EmailChangeTable {
-  readonly #connection: Connection
+export class EmailChangeTable extends Table {
   readonly #appendEvent: AppendEvent<typeof accountEventTypes>
 
-  constructor(connection: Connection, appendEvent: AppendEvent<typeof accountEventTypes>) {
-    this.#connection = connection
+  constructor(database: Database, appendEvent: AppendEvent<typeof accountEventTypes>) {
+    super(database)
     this.#appendEvent = appendEvent
   }
 
   /** Records a change, appends its event, and deletes the account's oldest change beyond the limit. */
   append(account: UserId, previous: string, atMs: number): void {
-    const connection = this.#connection
+    const connection = this.connection
     const number = connection.number('SELECT max(number) FROM email_changes WHERE account = ?', account) + 1
     const sql = 'INSERT INTO email_changes VALUES (?, ?, ?, ?, ?)'
     connection.run(sql, account, number, atMs, previous, normalizeEmail(previous))
@@ -30,26 +30,26 @@ export class EmailChangeTable {
 
   countSince(account: UserId, timeMs: number): number {
     const sql = 'SELECT count(*) FROM email_changes WHERE account = ? AND at_ms > ?'
-    return this.#connection.number(sql, account, timeMs)
+    return this.connection.number(sql, account, timeMs)
   }
 
   /** Returns the address before a change, or null if it is no longer stored. */
   getPrevious({ account, number }: EmailChangeId): string | null {
     const sql = 'SELECT previous FROM email_changes WHERE account = ? AND number = ?'
-    return this.#connection.oneValue(sql, account, number)
+    return this.connection.oneValue(sql, account, number)
   }
 
   /** Returns the account's previous addresses, oldest first. */
   listPrevious(account: UserId): string[] {
     const sql =
       'SELECT previous FROM email_changes WHERE account = ? AND previous IS NOT NULL ORDER BY number'
-    return this.#connection.column(sql, account)
+    return this.connection.column(sql, account)
   }
 
   /** Returns the e-mail changes, of any account, whose previous address is `email`. */
   findByPrevious(email: string, limit: number): EmailChangeId[] {
     const sql = 'SELECT account, number FROM email_changes WHERE previous_key = ? LIMIT ?'
-    return this.#connection.all(sql, normalizeEmail(email), limit)
+    return this.connection.all(sql, normalizeEmail(email), limit)
   }
 
   /**
@@ -59,10 +59,10 @@ export class EmailChangeTable {
   erasePrevious({ account, number }: EmailChangeId): void {
     const sql =
       'UPDATE email_changes SET previous = NULL, previous_key = NULL WHERE account = ? AND number = ?'
-    this.#connection.run(sql, account, number)
+    this.connection.run(sql, account, number)
   }
 
   deleteAll(account: UserId): void {
-    this.#connection.run('DELETE FROM email_changes WHERE account = ?', account)
+    this.connection.run('DELETE FROM email_changes WHERE account = ?', account)
   }
 }

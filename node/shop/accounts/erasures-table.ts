@@ -1,5 +1,5 @@
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
 
 /** The guests and orders that one log entry erased. Their ids are random and contain no personal data. */
@@ -12,14 +12,8 @@ type Erasure = { index: LogIndex; guests: UserId[]; orders: OrderId[] }
 export type ErasureJob = { readonly account: UserId; readonly user: UserId; readonly afterIndex: LogIndex }
 
 /** Tables `erasures` and `erasure_jobs`. */
-export class ErasureTable {
-  readonly #connection: Connection
-  readonly #newest: CachedMax
-
-  constructor(connection: Connection) {
-    this.#connection = connection
-    this.#newest = new CachedMax(connection, 'SELECT max("index") FROM erasures')
-  }
+export class ErasureTable extends Table {
+  readonly #newest = new CachedMax(this.connection, 'SELECT max("index") FROM erasures')
 
   /**
    * Stores which guests and orders a log entry erased. The row is never deleted, so that a member still
@@ -27,7 +21,7 @@ export class ErasureTable {
    */
   append({ index, guests = [], orders = [] }: { index: LogIndex } & Partial<Erasure>): void {
     const sql = 'INSERT INTO erasures ("index", guests, orders) VALUES (?, ?, ?)'
-    this.#connection.run(sql, index, JSON.stringify(guests), JSON.stringify(orders))
+    this.connection.run(sql, index, JSON.stringify(guests), JSON.stringify(orders))
     this.#newest.invalidate()
   }
 
@@ -38,7 +32,7 @@ export class ErasureTable {
 
   since(afterIndex: LogIndex, limit: number): Erasure[] {
     const sql = 'SELECT "index", guests, orders FROM erasures WHERE "index" > ? ORDER BY "index" LIMIT ?'
-    return this.#connection
+    return this.connection
       .all<{ index: LogIndex; guests: string; orders: string }>(sql, afterIndex, limit)
       .map(({ index, guests, orders }) => ({
         index,
@@ -51,15 +45,15 @@ export class ErasureTable {
   nextJob(afterAccount = ''): ErasureJob | null {
     const sql = `SELECT account, user, after_index AS afterIndex FROM erasure_jobs WHERE account > ?
       ORDER BY account LIMIT 1`
-    return this.#connection.one<ErasureJob>(sql, afterAccount) ?? null
+    return this.connection.one<ErasureJob>(sql, afterAccount) ?? null
   }
 
   putJob({ account, user, afterIndex }: ErasureJob): void {
     const sql = 'INSERT OR REPLACE INTO erasure_jobs (account, user, after_index) VALUES (?, ?, ?)'
-    this.#connection.run(sql, account, user, afterIndex)
+    this.connection.run(sql, account, user, afterIndex)
   }
 
   deleteJob(account: UserId): void {
-    this.#connection.run('DELETE FROM erasure_jobs WHERE account = ?', account)
+    this.connection.run('DELETE FROM erasure_jobs WHERE account = ?', account)
   }
 }

@@ -100,17 +100,17 @@ export const accountsModule = defineModule({
   },
   runningDigest: new URL('./digest.ts', import.meta.url),
   snapshotStats: { accounts: 'SELECT count(*) FROM accounts' },
-  rows: ({ connection, meta }, { events }) => {
+  rows: (database, { events }) => {
     const appendEvent = events.createAppender(accountEventTypes)
-    const erasures = new ErasureTable(connection)
+    const erasures = new ErasureTable(database)
     return {
-      accounts: new AccountTable(connection, meta, erasures, appendEvent),
-      addresses: new AddressTable(connection),
-      emailChanges: new EmailChangeTable(connection, appendEvent),
+      accounts: new AccountTable(database, erasures, appendEvent),
+      addresses: new AddressTable(database),
+      emailChanges: new EmailChangeTable(database, appendEvent),
       erasures,
     }
   },
-  localRows: ({ connection, meta }) => ({ revocations: new RevocationTable(connection, meta) }),
+  localRows: (database) => ({ revocations: new RevocationTable(database) }),
   changes: [revocationChanges],
   topics: [revocationsTopic],
   commands: accountCommands,

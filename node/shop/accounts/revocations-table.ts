@@ -1,5 +1,5 @@
-import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { Meta } from '#node/core/sqlite/meta.ts'
+import type { Database } from '#node/core/module.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { LogIndex, UserId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import type { RevokedToken } from './account.ts'
@@ -8,21 +8,18 @@ import type { RevokedToken } from './account.ts'
 const cacheEntriesMax = 10_000
 
 /** This node's list of revoked sessions: tables `revoked_tokens` and `sessions_since`. */
-export class RevocationTable {
-  readonly #connection: Connection
-  readonly #meta: Meta
+export class RevocationTable extends Table {
   /** Caches `has`, which every request calls, by session id. Cleared on every write. */
   readonly #cache = new LruMap<string, { user: UserId; since: LogIndex; isRevoked: boolean }>(cacheEntriesMax)
 
-  constructor(connection: Connection, meta: Meta) {
-    this.#connection = connection
-    this.#meta = meta
-    connection.onReset('revoked_tokens', () => this.#cache.clear())
+  constructor(database: Database) {
+    super(database)
+    this.connection.onReset('revoked_tokens', () => this.#cache.clear())
   }
 
   #write(sql: string, ...values: readonly (string | number)[]): number {
     this.#cache.clear()
-    return this.#connection.run(sql, ...values)
+    return this.connection.run(sql, ...values)
   }
 
   /**
@@ -34,7 +31,7 @@ export class RevocationTable {
     const sql = `SELECT EXISTS (SELECT 1 FROM revoked_tokens WHERE id = ?)
       OR EXISTS (SELECT 1 FROM sessions_since WHERE user = ? AND "index" > ?)
       OR EXISTS (SELECT 1 FROM erased_users WHERE user = ?)`
-    const isRevoked = this.#connection.number(sql, id, user, since, user) === 1
+    const isRevoked = this.connection.number(sql, id, user, since, user) === 1
     this.#cache.set(id, { user, since, isRevoked })
     return isRevoked
   }
@@ -64,7 +61,7 @@ export class RevocationTable {
       ON CONFLICT (id) DO UPDATE SET expires_at_ms = max(expires_at_ms, excluded.expires_at_ms),
         is_in_log = max(is_in_log, excluded.is_in_log)
       WHERE expires_at_ms < excluded.expires_at_ms OR is_in_log < excluded.is_in_log`
-    this.#connection.transaction(() => {
+    this.connection.transaction(() => {
       for (const { id, expiresAtMs } of tokens) this.#write(sql, id, expiresAtMs, isInLog ? 1 : 0)
     })
   }
@@ -73,7 +70,7 @@ export class RevocationTable {
   listUncommitted(afterId: string, limit: number): RevokedToken[] {
     const sql = `SELECT id, expires_at_ms AS expiresAtMs FROM revoked_tokens WHERE is_in_log = 0 AND id > ?
       ORDER BY id LIMIT ?`
-    return this.#connection.all(sql, afterId, limit)
+    return this.connection.all(sql, afterId, limit)
   }
 
   /** Deletes up to `limit` tokens that expired before `timeMs`, and returns their number. */
@@ -85,28 +82,28 @@ export class RevocationTable {
 
   /** Returns the log index of the latest erasure that this node has applied. */
   erasedIndex(): LogIndex {
-    return this.#meta.get('erased_index', 0)
+    return this.meta.get('erased_index', 0)
   }
 
   setErasedIndex(index: LogIndex): void {
-    this.#meta.set('erased_index', index)
+    this.meta.set('erased_index', index)
   }
 
   /** Returns the log index through which erased data has been purged from all of this node's files. */
   purgedIndex(): LogIndex {
-    return this.#meta.get('purged_index', 0)
+    return this.meta.get('purged_index', 0)
   }
 
   setPurgedIndex(index: LogIndex): void {
-    this.#meta.set('purged_index', index)
+    this.meta.set('purged_index', index)
   }
 
   /** Returns the log index through which this node has pulled revocations and erasures. */
   watermark(): LogIndex {
-    return this.#meta.get('revocations_watermark', 0)
+    return this.meta.get('revocations_watermark', 0)
   }
 
   setWatermark(index: LogIndex): void {
-    this.#meta.set('revocations_watermark', index)
+    this.meta.set('revocations_watermark', index)
   }
 }

@@ -1,4 +1,4 @@
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { Table } from '#node/core/state/table.ts'
 import { unique } from '#util/lists.ts'
 import { getNoun, measureTail, readEntry, toSearchText } from './audit-rows.ts'
 import type { AuditEntry } from './entry.ts'
@@ -16,20 +16,14 @@ const rangeTextLengthMax = 24_000
 const wordsLengthMax = 200_000
 
 /** The tables `audit_log`, from which nothing is deleted, and `audit_ranges`, which summarizes it. */
-export class AuditTable {
-  readonly #connection: Connection
-
-  constructor(connection: Connection) {
-    this.#connection = connection
-  }
-
+export class AuditTable extends Table {
   append(entry: AuditEntry): void {
-    this.#connection.run('INSERT INTO audit_log (json) VALUES (?)', JSON.stringify(entry))
+    this.connection.run('INSERT INTO audit_log (json) VALUES (?)', JSON.stringify(entry))
   }
 
   /** Returns whether enough entries follow the last range to fill another. */
   isRangeDue(): boolean {
-    const { first, last } = measureTail(this.#connection)
+    const { first, last } = measureTail(this.connection)
     return last - first + 1 >= rangeLengthMax
   }
 
@@ -39,17 +33,17 @@ export class AuditTable {
    */
   addRange(): void {
     if (!this.isRangeDue()) return
-    const { first } = measureTail(this.#connection)
+    const { first } = measureTail(this.connection)
     const entries: AuditEntry[] = []
     let text = ''
     while (entries.length < rangeLengthMax && text.length < rangeTextLengthMax) {
-      const { entry } = readEntry(this.#connection, first + entries.length)
+      const { entry } = readEntry(this.connection, first + entries.length)
       entries.push(entry)
       text += `${toSearchText(entry)}\n`
     }
     const times = entries.map(({ at }) => at).sort()
     const words = unique(text.split(/\s+/)).join(' ')
-    this.#connection.run(
+    this.connection.run(
       `INSERT INTO audit_ranges (last_id, first_id, earliest_at, latest_at, nouns, words)
         VALUES (?, ?, ?, ?, ?, ?)`,
       first + entries.length - 1,

@@ -106,8 +106,8 @@ export const auditModule = defineModule({
   triggers: [
     { after: 'UPDATE OF json ON audit_log', run: 'DELETE FROM audit_ranges WHERE last_id >= old.id' },
   ],
-  rows: ({ connection }, { application: { commands } }) => ({
-    audit: new AuditTable(connection),
+  rows: (database, { application: { commands } }) => ({
+    audit: new AuditTable(database),
     commandDefinitions: commands,
   }),
   commands: [recordAction, indexEntries],

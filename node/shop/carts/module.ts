@@ -51,9 +51,9 @@ export const cartsModule = defineModule({
       ) WITHOUT ROWID;`,
     ],
   },
-  localRows: ({ connection, meta }) => ({
-    carts: new CartTable(connection, meta),
-    sales: new SalesTable(connection, meta),
+  localRows: (database) => ({
+    carts: new CartTable(database),
+    sales: new SalesTable(database),
   }),
   rpcs: [
     cartViewRpc,

@@ -1,5 +1,6 @@
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Database } from '#node/core/module.ts'
 import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { CatalogHistoryEntry } from './product.ts'
 import type { CatalogHistoryPage, CatalogHistoryQuery } from './queries.ts'
@@ -20,13 +21,12 @@ type Row = { id: number; json: string }
  * The `catalog_history` table: every product change with its time and author. Only the state machine writes
  * it.
  */
-export class HistoryTable {
-  readonly #connection: Connection
+export class HistoryTable extends Table {
   readonly #appendEvent: AppendEvent<typeof productEventTypes>
   #listAppended: () => readonly CatalogHistoryEntry[] = () => []
 
-  constructor(connection: Connection, appendEvent: AppendEvent<typeof productEventTypes>) {
-    this.#connection = connection
+  constructor(database: Database, appendEvent: AppendEvent<typeof productEventTypes>) {
+    super(database)
     this.#appendEvent = appendEvent
   }
 
@@ -39,11 +39,11 @@ export class HistoryTable {
     this.#listAppended = listComplete
     const sql = 'INSERT INTO catalog_history (handle, json) VALUES (?, ?)'
     for (const entry of entries) {
-      this.#connection.run(sql, entry.handle, JSON.stringify(entry))
+      this.connection.run(sql, entry.handle, JSON.stringify(entry))
       this.#appendEvent(`product.${entry.change}`, entry.handle)
     }
     const trimSql = 'DELETE FROM catalog_history WHERE id <= (SELECT max(id) FROM catalog_history) - ?'
-    this.#connection.run(trimSql, historyEntriesMax)
+    this.connection.run(trimSql, historyEntriesMax)
   }
 
   /**
@@ -63,7 +63,7 @@ export class HistoryTable {
     const before =
       cursor === undefined ? Number.MAX_SAFE_INTEGER : decodeCursor(cursorList, 'number', cursor).key
     const where = handle === undefined ? '' : 'handle = ? AND '
-    const rows = this.#connection.all<Row>(
+    const rows = this.connection.all<Row>(
       `SELECT id, json FROM catalog_history WHERE ${where}id < ? ORDER BY id DESC LIMIT ?`,
       ...(handle === undefined ? [before, limit + 1] : [handle, before, limit + 1]),
     )

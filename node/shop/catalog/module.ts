@@ -84,13 +84,13 @@ export const catalogModule = defineModule({
     ],
   },
   runningDigest: new URL('./digest.ts', import.meta.url),
-  rows: ({ connection }, { events }) => {
-    const variants = new VariantTable(connection)
+  rows: (database, { events }) => {
+    const variants = new VariantTable(database)
     return {
-      products: new ProductTable(connection, variants),
+      products: new ProductTable(database, variants),
       variants,
-      history: new HistoryTable(connection, events.createAppender(productEventTypes)),
-      copyRequests: new CopyRequestTable(connection),
+      history: new HistoryTable(database, events.createAppender(productEventTypes)),
+      copyRequests: new CopyRequestTable(database),
     }
   },
   events: {

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Database } from '#node/core/module.ts'
 import { readPages } from '#node/core/sqlite/cursor.ts'
+import { Table } from '#node/core/state/table.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle } from '#util/ids.ts'
 import { encodeProduct, parseProduct, isNoGiftCard, needsNoShipping } from './canonical.ts'
@@ -28,8 +29,7 @@ export function hashProductRow(row: ProductRow): number {
 }
 
 /** The `products` and `variants` tables, which are always written together. */
-export class ProductTable {
-  readonly #connection: Connection
+export class ProductTable extends Table {
   readonly #variants: VariantTable
   /**
    * Emitted with a product's row id when the row is written or deleted. The transaction may still roll back,
@@ -38,11 +38,11 @@ export class ProductTable {
   readonly written = new Emitter<[id: number]>()
   #changeCount = 0
 
-  constructor(connection: Connection, variants: VariantTable) {
+  constructor(database: Database, variants: VariantTable) {
+    super(database)
     this.#variants = variants
-    this.#connection = connection
-    connection.onReset('products', () => this.invalidate())
-    connection.onStoring('products', (row) => this.written.emit((row as { id: number }).id))
+    this.connection.onReset('products', () => this.invalidate())
+    this.connection.onStoring('products', (row) => this.written.emit((row as { id: number }).id))
   }
 
   /**
@@ -61,18 +61,18 @@ export class ProductTable {
   /** Returns the stored JSON, which omits defaults. */
   text(handle: Handle): string | null {
     const sql = 'SELECT json FROM products WHERE handle = ?'
-    return this.#connection.oneValue<string>(sql, handle)
+    return this.connection.oneValue<string>(sql, handle)
   }
 
   has(handle: Handle): boolean {
-    return this.#connection.exists('SELECT id FROM products WHERE handle = ?', handle)
+    return this.connection.exists('SELECT id FROM products WHERE handle = ?', handle)
   }
 
   /** Returns whether an active product has a variant that needs no shipping. Gift cards don't count. */
   hasItemWithoutShipping(): boolean {
     const sql = `SELECT id FROM products WHERE status = 'active' AND ${needsNoShipping}
       AND ${isNoGiftCard} LIMIT 1`
-    return this.#connection.exists(sql)
+    return this.connection.exists(sql)
   }
 
   get(handle: Handle): Product | null {
@@ -100,7 +100,7 @@ export class ProductTable {
     const [dueAt = null] = product.variants
       .flatMap(({ saleEndsAt, scheduledSale }) => [saleEndsAt ?? [], scheduledSale?.startsAt ?? []].flat())
       .sort()
-    this.#connection.run(
+    this.connection.run(
       `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags,
         sale_ends_at, row_hash, json)
        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
@@ -119,16 +119,16 @@ export class ProductTable {
       hashProductRow({ handle, title, category, vendor, status, price, tags, json: text }),
       text,
     )
-    const id = this.#connection.number('SELECT id FROM products WHERE handle = ?', handle)
+    const id = this.connection.number('SELECT id FROM products WHERE handle = ?', handle)
     this.#variants.replace(before, product)
     this.#emitWritten(id)
   }
 
   delete(handle: Handle): void {
     const sql = 'SELECT id, json FROM products WHERE handle = ?'
-    const known = this.#connection.one<{ id: number; json: string }>(sql, handle)
+    const known = this.connection.one<{ id: number; json: string }>(sql, handle)
     if (known === undefined) return
-    this.#connection.run('DELETE FROM products WHERE id = ?', known.id)
+    this.connection.run('DELETE FROM products WHERE id = ?', known.id)
     this.#variants.replace(parseProduct(known.json), null)
     this.#emitWritten(known.id)
   }
@@ -147,7 +147,7 @@ export class ProductTable {
       AND handle NOT IN (SELECT value FROM json_each(?)) ORDER BY sale_ends_at LIMIT ?`
     const handles: Handle[] = []
     let leftBytes = limits.sizeBytesMax
-    for (const row of this.#connection.all<{ handle: Handle; sizeBytes: number }>(
+    for (const row of this.connection.all<{ handle: Handle; sizeBytes: number }>(
       sql,
       now,
       JSON.stringify(skipped),
@@ -163,25 +163,25 @@ export class ProductTable {
   /** Returns the products whose handles follow `after`, in handle order. */
   page(after: string, limit: number): { handle: Handle; json: string }[] {
     const sql = 'SELECT handle, json FROM products WHERE handle > ? ORDER BY handle LIMIT ?'
-    return this.#connection.all(sql, after, limit)
+    return this.connection.all(sql, after, limit)
   }
 
   /** Returns a value that changes when the result of `page` does, without reading the products' JSON. */
   fingerprint(after: string, limit: number): string {
     const sql = 'SELECT row_hash FROM products WHERE handle > ? ORDER BY handle LIMIT ?'
-    return hash('sha256', Float64Array.from(this.#connection.numbers(sql, after, limit)), 'base64')
+    return hash('sha256', Float64Array.from(this.connection.numbers(sql, after, limit)), 'base64')
   }
 
   /** Iterates over all handles in order, each with the `row_hash` of its product. */
   rowHashes(): Iterable<{ handle: Handle; hash: number }> {
     const sql = 'SELECT handle, row_hash AS hash FROM products WHERE handle > ? ORDER BY handle LIMIT 500'
-    return readPages((last) => this.#connection.all(sql, last?.handle ?? ''))
+    return readPages((last) => this.connection.all(sql, last?.handle ?? ''))
   }
 
   /** Returns the handles that follow `after`, in order. */
   handles(after: string, limit: number): Handle[] {
     const sql = 'SELECT handle FROM products WHERE handle > ? ORDER BY handle LIMIT ?'
-    return this.#connection.column<Handle>(sql, after, limit)
+    return this.connection.column<Handle>(sql, after, limit)
   }
 
   /**

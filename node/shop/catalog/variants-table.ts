@@ -1,4 +1,5 @@
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Database } from '#node/core/module.ts'
+import { Table } from '#node/core/state/table.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle, LogIndex, Sku, VariantId } from '#util/ids.ts'
 import { unique } from '#util/lists.ts'
@@ -19,8 +20,7 @@ const infoColumns = 'id, sku, handle, title, variant_title AS variantTitle, imag
  * Two tables: `variants` indexes the products by variant, and `former_variants` stores the SKU and title that
  * a variant had before it was deleted or its SKU changed.
  */
-export class VariantTable {
-  readonly #connection: Connection
+export class VariantTable extends Table {
   /** Caches lookups, which every cart view makes. Cleared on any product change. */
   readonly #cache = new LruMap<VariantId, VariantInfo | null>(cachedMax)
   /** Caches the SKUs that name exactly one variant, as nearly all do. */
@@ -33,9 +33,9 @@ export class VariantTable {
    */
   readonly addedByCommand = new Emitter<[added: VariantId[], earlier: VariantId[], index: LogIndex]>()
 
-  constructor(connection: Connection) {
-    this.#connection = connection
-    connection.onReset('variants', () => this.#clearCaches())
+  constructor(database: Database) {
+    super(database)
+    this.connection.onReset('variants', () => this.#clearCaches())
   }
 
   #clearCaches(): void {
@@ -47,7 +47,7 @@ export class VariantTable {
     const known = this.#cache.get(id)
     if (known !== undefined) return known
     const sql = `SELECT ${infoColumns} FROM variants WHERE id = ?`
-    const info = this.#connection.one<VariantInfo>(sql, id) ?? null
+    const info = this.connection.one<VariantInfo>(sql, id) ?? null
     this.#cache.set(id, info)
     return info
   }
@@ -55,7 +55,7 @@ export class VariantTable {
   /** Returns the handle of the product that has the variant. */
   findOwner(id: VariantId): Handle | null {
     const sql = 'SELECT handle FROM variants WHERE id = ?'
-    return this.#connection.oneValue<Handle>(sql, id)
+    return this.connection.oneValue<Handle>(sql, id)
   }
 
   /** Returns up to `limit` variants with this SKU, those of active products first. */
@@ -63,7 +63,7 @@ export class VariantTable {
     const known = this.#bySku.get(sku)
     if (known !== undefined) return [known]
     const sql = `SELECT ${infoColumns} FROM variants WHERE sku = ? ORDER BY status LIMIT ?`
-    const found = this.#connection.all<VariantInfo>(sql, sku, limit)
+    const found = this.connection.all<VariantInfo>(sql, sku, limit)
     const [only, other] = found
     if (only !== undefined && other === undefined && limit > 1) this.#bySku.set(sku, only)
     return found
@@ -75,10 +75,7 @@ export class VariantTable {
    */
   listSpellings(sku: Sku): Sku[] {
     const findNext = (prefix: string) =>
-      this.#connection.oneValue<string>(
-        'SELECT sku FROM variants WHERE sku >= ? ORDER BY sku LIMIT 1',
-        prefix,
-      )
+      this.connection.oneValue<string>('SELECT sku FROM variants WHERE sku >= ? ORDER BY sku LIMIT 1', prefix)
     let prefixes = ['']
     for (const character of sku) {
       const cases = unique([character, character.toLowerCase(), character.toUpperCase()])
@@ -96,7 +93,7 @@ export class VariantTable {
    */
   findByFormerSku(sku: Sku, limit: number): VariantId[] {
     const sql = 'SELECT variant FROM former_variants WHERE sku = ? ORDER BY id DESC LIMIT ?'
-    return this.#connection.column<VariantId>(sql, sku, limit)
+    return this.connection.column<VariantId>(sql, sku, limit)
   }
 
   /**
@@ -107,7 +104,7 @@ export class VariantTable {
     const info = this.get(id)
     if (info !== null) return { sku: info.sku, title: fullTitle(info) }
     const sql = 'SELECT sku, title FROM former_variants WHERE variant = ?'
-    return this.#connection.one<VariantLabel>(sql, id) ?? { sku: null, title: '' }
+    return this.connection.one<VariantLabel>(sql, id) ?? { sku: null, title: '' }
   }
 
   /**
@@ -121,9 +118,9 @@ export class VariantTable {
     if (former.length === 0) return
     const sql = 'INSERT OR REPLACE INTO former_variants (variant, sku, title) VALUES (?, ?, ?)'
     for (const { id, sku, title: variantTitle } of former)
-      this.#connection.run(sql, id, sku, fullTitle({ title: before.title, variantTitle }))
+      this.connection.run(sql, id, sku, fullTitle({ title: before.title, variantTitle }))
     const trimSql = 'DELETE FROM former_variants WHERE id <= (SELECT max(id) FROM former_variants) - ?'
-    this.#connection.run(trimSql, formerVariantsMax)
+    this.connection.run(trimSql, formerVariantsMax)
   }
 
   /**
@@ -134,7 +131,7 @@ export class VariantTable {
     if (before !== null) this.#deleteOthers(before, new Set(after?.variants.map(({ id }) => id)))
     if (after === null) return
     for (const [position, variant] of after.variants.entries())
-      this.#connection.run(
+      this.connection.run(
         `INSERT OR REPLACE INTO variants (id, sku, handle, title, variant_title, image, price, status,
           position)
          VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
@@ -153,6 +150,6 @@ export class VariantTable {
   #deleteOthers({ handle, variants }: Product, remaining: ReadonlySet<VariantId>): void {
     // Matches the handle too, because the variant may have moved to another product in the same version.
     const sql = 'DELETE FROM variants WHERE id = ? AND handle = ?'
-    for (const { id } of variants) if (!remaining.has(id)) this.#connection.run(sql, id, handle)
+    for (const { id } of variants) if (!remaining.has(id)) this.connection.run(sql, id, handle)
   }
 }

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { formatInstant } from '#node/core/log/outcome.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Database } from '#node/core/module.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
@@ -54,17 +55,16 @@ function hashEmail(email: string): string {
 }
 
 /** The `discounts` table, and `discount_uses`, which records who has used each once-per-customer code. */
-export class DiscountTable {
-  readonly #connection: Connection
+export class DiscountTable extends Table {
   readonly #appendEvent: AppendEvent<typeof discountEventTypes>
   readonly #rows: Rows
   #automatic: { readonly newestIndex: LogIndex; readonly discounts: readonly Discount[] } | null = null
 
-  constructor(connection: Connection, rows: Rows, appendEvent: AppendEvent<typeof discountEventTypes>) {
-    this.#connection = connection
+  constructor(database: Database, rows: Rows, appendEvent: AppendEvent<typeof discountEventTypes>) {
+    super(database)
     this.#appendEvent = appendEvent
     this.#rows = rows
-    connection.onReset('records', () => (this.#automatic = null))
+    this.connection.onReset('records', () => (this.#automatic = null))
   }
 
   /** Returns whether the shop has a code that shoppers enter. It also works on a non-voter. */
@@ -103,7 +103,7 @@ export class DiscountTable {
   }
 
   get(code: string): Discount | null {
-    const row = this.#connection.one<Row>(
+    const row = this.connection.one<Row>(
       'SELECT id, revision, uses, json FROM discounts WHERE code = ?',
       code,
     )
@@ -130,7 +130,7 @@ export class DiscountTable {
   /** Returns the discounts whose codes sort after `after`. */
   list(after: string, limit: number): Discount[] {
     const sql = 'SELECT id, revision, uses, json FROM discounts WHERE code > ? ORDER BY code LIMIT ?'
-    return this.#connection.all<Row>(sql, after, limit).map(toDiscount)
+    return this.connection.all<Row>(sql, after, limit).map(toDiscount)
   }
 
   /** Creates a discount, or replaces its fields. Its count of uses is preserved. */
@@ -138,7 +138,7 @@ export class DiscountTable {
     const type = this.get(fields.code) === null ? 'discount.created' : 'discount.updated'
     const sql = `INSERT INTO discounts (code, id, revision, uses, json) VALUES (?, ?, ?, 0, ?)
       ON CONFLICT (code) DO UPDATE SET revision = excluded.revision, json = excluded.json`
-    this.#connection.run(sql, fields.code, index, index, JSON.stringify(fields))
+    this.connection.run(sql, fields.code, index, index, JSON.stringify(fields))
     this.#publish(fields.code, index)
     this.#appendEvent(type, fields.code)
   }
@@ -147,7 +147,7 @@ export class DiscountTable {
   listWithCollections(): string[] {
     const sql = `SELECT code FROM discounts INDEXED BY discounts_with_collections
       WHERE json ->> 'collections' IS NOT NULL ORDER BY code`
-    return this.#connection.column(sql)
+    return this.connection.column(sql)
   }
 
   /** Returns the codes of the discounts that name a collection. */
@@ -155,7 +155,7 @@ export class DiscountTable {
     const sql = `SELECT code FROM discounts INDEXED BY discounts_with_collections
       WHERE json ->> 'collections' IS NOT NULL
       AND ? IN (SELECT value FROM json_each(discounts.json, '$.collections')) ORDER BY code`
-    return this.#connection.column(sql, collection)
+    return this.connection.column(sql, collection)
   }
 
   /** Changes a collection's handle in the discounts that name it. */
@@ -168,7 +168,7 @@ export class DiscountTable {
   }
 
   delete(code: string, index: LogIndex): void {
-    this.#connection.run('DELETE FROM discounts WHERE code = ?', code)
+    this.connection.run('DELETE FROM discounts WHERE code = ?', code)
     this.#publish(code, index)
     this.#appendEvent('discount.deleted', code)
   }
@@ -199,7 +199,7 @@ export class DiscountTable {
   hasUsed({ id }: Key, user: UserId): boolean {
     const sql = `SELECT 1 FROM discount_uses WHERE discount = ? AND customer IN (
       SELECT ? UNION ALL SELECT guest FROM linked_guests WHERE account = ?)`
-    return this.#connection.exists(sql, id, user, user)
+    return this.connection.exists(sql, id, user, user)
   }
 
   /**
@@ -211,11 +211,11 @@ export class DiscountTable {
    * stranger's address.
    */
   hasEmailUsed({ id }: Key, { user, email }: Customer): boolean {
-    const own = this.#connection.oneValue<string>('SELECT email_key FROM accounts WHERE id = ?', user)
+    const own = this.connection.oneValue<string>('SELECT email_key FROM accounts WHERE id = ?', user)
     const [given = null, registered = null] = [email, own].map((one) => one && hashEmail(one))
     const sql = `SELECT 1 FROM discount_uses WHERE discount = ? AND is_confirmed = 1 AND customer IN (
       SELECT ? UNION ALL SELECT ? UNION ALL SELECT id FROM accounts WHERE email_key = ?)`
-    return this.#connection.exists(sql, id, given, registered, foldEmail(email ?? ''))
+    return this.connection.exists(sql, id, given, registered, foldEmail(email ?? ''))
   }
 
   /**
@@ -223,18 +223,18 @@ export class DiscountTable {
    * which is otherwise null.
    */
   use({ id, code }: Key, order: OrderId, customer: Customer | null): void {
-    this.#connection.run('UPDATE discounts SET uses = uses + 1 WHERE code = ?', code)
+    this.connection.run('UPDATE discounts SET uses = uses + 1 WHERE code = ?', code)
     if (customer === null) return
     const sql = 'INSERT INTO discount_uses (discount, customer, "order") VALUES (?, ?, ?)'
     const { user, email } = customer
     for (const key of email === undefined ? [user] : [user, hashEmail(email)])
-      this.#connection.run(sql, id, key, order)
+      this.connection.run(sql, id, key, order)
   }
 
   /** Adds `count` to the uses of each promotion. A new promotion with the same code is not affected. */
   addUses(promotions: readonly AppliedPromotion[] | undefined, count: number): void {
     for (const { code, id } of promotions ?? [])
-      this.#connection.run('UPDATE discounts SET uses = uses + ? WHERE code = ? AND id = ?', count, code, id)
+      this.connection.run('UPDATE discounts SET uses = uses + ? WHERE code = ? AND id = ?', count, code, id)
   }
 
   /**
@@ -242,7 +242,7 @@ export class DiscountTable {
    * order's e-mail address.
    */
   confirm(order: OrderId): void {
-    this.#connection.run('UPDATE discount_uses SET is_confirmed = 1 WHERE "order" = ?', order)
+    this.connection.run('UPDATE discount_uses SET is_confirmed = 1 WHERE "order" = ?', order)
   }
 
   /**
@@ -250,7 +250,7 @@ export class DiscountTable {
    * same code is not affected.
    */
   release({ id, code }: Key, order: OrderId): void {
-    this.#connection.run('UPDATE discounts SET uses = uses - 1 WHERE code = ? AND id = ?', code, id)
-    this.#connection.run('DELETE FROM discount_uses WHERE "order" = ?', order)
+    this.connection.run('UPDATE discounts SET uses = uses - 1 WHERE code = ? AND id = ?', code, id)
+    this.connection.run('DELETE FROM discount_uses WHERE "order" = ?', order)
   }
 }

@@ -34,8 +34,8 @@ export const discountsModule = defineModule({
       `CREATE INDEX discounts_with_collections ON discounts (code) WHERE json ->> 'collections' IS NOT NULL;`,
     ],
   },
-  rows: ({ connection }, rows) => ({
-    discounts: new DiscountTable(connection, rows, rows.events.createAppender(discountEventTypes)),
+  rows: (database, rows) => ({
+    discounts: new DiscountTable(database, rows, rows.events.createAppender(discountEventTypes)),
   }),
   commands: [putDiscount, deleteDiscount],
   observe: observeCollections,

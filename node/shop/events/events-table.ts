@@ -1,6 +1,6 @@
-import type { Events, StoredEvent } from '#node/core/module.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Database, Events, StoredEvent } from '#node/core/module.ts'
 import type { CoreRows } from '#node/core/state/rows.ts'
+import { Table } from '#node/core/state/table.ts'
 import { assert } from '#util/errors.ts'
 import { countSkipped } from './timeline.ts'
 
@@ -26,15 +26,14 @@ const select =
   'SELECT number, at_ms AS atMs, type, subject, subject_version AS subjectVersion FROM shop_events'
 
 /** The `shop_events` table. */
-export class EventTable {
-  readonly #connection: Connection
+export class EventTable extends Table {
   readonly #rows: Pick<CoreRows, 'calendarMs' | 'timelines' | 'supports'>
   readonly #declared: ReadonlySet<string>
   /** How many events the running command has appended. Null until this process runs its first command. */
   #commandEventCount: number | null = null
 
-  constructor(connection: Connection, rows: CoreRows, declarations: readonly Events[]) {
-    this.#connection = connection
+  constructor(database: Database, rows: CoreRows, declarations: readonly Events[]) {
+    super(database)
     this.#rows = rows
     this.#declared = new Set(declarations.flatMap(({ types }) => types))
     rows.members.created.on(() => {
@@ -72,10 +71,10 @@ export class EventTable {
     const isContinuation = isLater ? 1 : null
     const sql = `INSERT INTO shop_events (number, at_ms, type, subject, subject_version, is_continuation)
       VALUES (?, ?, ?, ?, ?, ?)`
-    this.#connection.run(sql, number, this.#rows.calendarMs(), type, subject, subjectVersion, isContinuation)
+    this.connection.run(sql, number, this.#rows.calendarMs(), type, subject, subjectVersion, isContinuation)
     const oldest = this.oldest()
     if (number - oldest - countSkipped(this.#rows.timelines.all(), oldest) >= eventsMax)
-      this.#connection.run('DELETE FROM shop_events WHERE number = ?', oldest)
+      this.connection.run('DELETE FROM shop_events WHERE number = ?', oldest)
   }
 
   /**
@@ -83,17 +82,17 @@ export class EventTable {
    */
   hasCursor(number: number): boolean {
     const sql = 'SELECT 1 FROM shop_events WHERE number IN (?, ?)'
-    return this.#connection.exists(sql, number, number + 1)
+    return this.connection.exists(sql, number, number + 1)
   }
 
   /** Returns the number of the newest event, or 0 if there is none. */
   newest(): number {
-    return this.#connection.number('SELECT max(number) FROM shop_events')
+    return this.connection.number('SELECT max(number) FROM shop_events')
   }
 
   /** Returns the number of the oldest event, or 0 if there is none. */
   oldest(): number {
-    return this.#connection.number('SELECT min(number) FROM shop_events')
+    return this.connection.number('SELECT min(number) FROM shop_events')
   }
 
   /**
@@ -108,15 +107,15 @@ export class EventTable {
           WHERE number > ? AND is_continuation IS NULL)
         AND (type GLOB 'order.*' OR type GLOB 'invoice.*')
       ORDER BY number`
-    return this.#connection.all(sql, number, number)
+    return this.connection.all(sql, number, number)
   }
 
   /** Returns the events before a number, newest first. */
   before(number: number, limit: number): EventRow[] {
-    return this.#connection.all(`${select} WHERE number < ? ORDER BY number DESC LIMIT ?`, number, limit)
+    return this.connection.all(`${select} WHERE number < ? ORDER BY number DESC LIMIT ?`, number, limit)
   }
 
   after(number: number, limit: number): EventRow[] {
-    return this.#connection.all(`${select} WHERE number > ? ORDER BY number LIMIT ?`, number, limit)
+    return this.connection.all(`${select} WHERE number > ? ORDER BY number LIMIT ?`, number, limit)
   }
 }

@@ -33,7 +33,7 @@ export const eventsModule = defineModule({
       { level: 2, additive: 'ALTER TABLE shop_events ADD COLUMN is_continuation INTEGER' },
     ],
   },
-  rows: ({ connection }, rows) => ({ events: new EventTable(connection, rows, rows.application.events) }),
+  rows: (database, rows) => ({ events: new EventTable(database, rows, rows.application.events) }),
   observe({ events }) {
     events.beginCommand()
     return null

@@ -1,6 +1,7 @@
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Database } from '#node/core/module.ts'
 import type { DocumentLanguage, StateDefinition } from '#node/core/state/definition.ts'
 import type { CoreRows } from '#node/core/state/rows.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
@@ -69,8 +70,7 @@ function toInvoice({ json, buyer, offered, is_erased: isErased }: Row): Invoice 
  * Tables `invoices`, whose rows never change, `invoice_buyers`, which holds their personal data, and
  * `invoice_logos`.
  */
-export class InvoiceTable {
-  readonly #connection: Connection
+export class InvoiceTable extends Table {
   readonly #appendEvent: AppendEvent<typeof invoiceEventTypes>
   readonly #rows: OtherRows
   /**
@@ -79,11 +79,11 @@ export class InvoiceTable {
    */
   #cached: { readonly newestIndex: LogIndex; readonly letterhead: Letterhead } | null = null
 
-  constructor(connection: Connection, rows: OtherRows, appendEvent: AppendEvent<typeof invoiceEventTypes>) {
-    this.#connection = connection
+  constructor(database: Database, rows: OtherRows, appendEvent: AppendEvent<typeof invoiceEventTypes>) {
+    super(database)
     this.#appendEvent = appendEvent
     this.#rows = rows
-    connection.onReset('records', () => (this.#cached = null))
+    this.connection.onReset('records', () => (this.#cached = null))
   }
 
   /** Returns the letterhead of a document that is issued now. */
@@ -98,7 +98,7 @@ export class InvoiceTable {
   readLanguage(locale: string): DocumentLanguage | undefined {
     return this.#rows.application.modules
       .find((module) => 'readDocumentLanguage' in module)
-      ?.readDocumentLanguage?.(this.#connection, this.#rows, locale, this.letterhead().texts)
+      ?.readDocumentLanguage?.(this.connection, this.#rows, locale, this.letterhead().texts)
   }
 
   /**
@@ -123,12 +123,12 @@ export class InvoiceTable {
   }
 
   get(number: string): Invoice | null {
-    const row = this.#connection.one<Row>(`${selectInvoice} WHERE number = ?`, number)
+    const row = this.connection.one<Row>(`${selectInvoice} WHERE number = ?`, number)
     return row === undefined ? null : toInvoice(row)
   }
 
   getLogo(hash: string): Logo | null {
-    return this.#connection.one<Logo>('SELECT type, base64 FROM invoice_logos WHERE hash = ?', hash) ?? null
+    return this.connection.one<Logo>('SELECT type, base64 FROM invoice_logos WHERE hash = ?', hash) ?? null
   }
 
   /** Stores the shop's current logo in `invoice_logos`, unless it is already there, and returns its hash. */
@@ -136,8 +136,8 @@ export class InvoiceTable {
     const { logo } = this.letterhead()
     if (logo === null) return undefined
     const { hash, type, base64 } = logo
-    if (!this.#connection.exists('SELECT 1 FROM invoice_logos WHERE hash = ?', hash))
-      this.#connection.run(
+    if (!this.connection.exists('SELECT 1 FROM invoice_logos WHERE hash = ?', hash))
+      this.connection.run(
         'INSERT INTO invoice_logos (hash, type, base64) VALUES (?, ?, ?)',
         hash,
         type,
@@ -151,19 +151,19 @@ export class InvoiceTable {
    * be trusted.
    */
   hold(order: OrderId): void {
-    this.#connection.run('INSERT OR IGNORE INTO held_invoices ("order") VALUES (?)', order)
+    this.connection.run('INSERT OR IGNORE INTO held_invoices ("order") VALUES (?)', order)
   }
 
   /** Ends the hold on an order's documents. Returns false if there is none. */
   release(order: OrderId): boolean {
     const sql = 'DELETE FROM held_invoices WHERE "order" = ? RETURNING 1'
-    return this.#connection.exists(sql, order)
+    return this.connection.exists(sql, order)
   }
 
   listHeld(limit: number, skipped: readonly string[] = []): OrderId[] {
     const sql = `SELECT "order" FROM held_invoices WHERE "order" > ?
       AND "order" NOT IN (SELECT value FROM json_each(?)) ORDER BY "order" LIMIT ?`
-    return this.#connection.column(sql, '', JSON.stringify(skipped), limit)
+    return this.connection.column(sql, '', JSON.stringify(skipped), limit)
   }
 
   /** Returns the numbers of an order's invoice and credit notes, in the order of issue. */
@@ -175,20 +175,20 @@ export class InvoiceTable {
   listHeads(order: OrderId): InvoiceHead[] {
     const sql =
       'SELECT number, kind, issued_at AS issuedAt, total FROM invoices WHERE "order" = ? ORDER BY id'
-    return this.#connection.all(sql, order)
+    return this.connection.all(sql, order)
   }
 
   /**
    * Returns a page of documents by time of issue.
    * @throws `invalid-request` for an unknown cursor
    */
-  page(query: InvoiceQuery, ids = scanInvoices(this.#connection, query, query.limit + 1)): InvoicePage {
+  page(query: InvoiceQuery, ids = scanInvoices(this.connection, query, query.limit + 1)): InvoicePage {
     const items: Invoice[] = []
     let sizeBytes = 0
     for (const id of ids) {
       if (items.length === query.limit || sizeBytes >= pageSizeBytesMax)
         return { items, next: items.at(-1)!.number }
-      const row = this.#connection.one<Row>(`${selectInvoice} WHERE id = ?`, id)!
+      const row = this.connection.one<Row>(`${selectInvoice} WHERE id = ?`, id)!
       sizeBytes += Buffer.byteLength(row.json)
       items.push(toInvoice(row))
     }
@@ -220,8 +220,8 @@ export class InvoiceTable {
   findSeries(prefix: string): { series: string; first: number; last: number } {
     const timeline = this.#rows.timelines.current()?.id.slice(0, seriesDigits).toUpperCase()
     const series = timeline === undefined ? prefix : `${prefix}-${timeline}`
-    const first = this.#connection.number('SELECT min(sequence) FROM invoices WHERE series = ?', series)
-    const last = this.#connection.number('SELECT max(sequence) FROM invoices WHERE series = ?', series)
+    const first = this.connection.number('SELECT min(sequence) FROM invoices WHERE series = ?', series)
+    const last = this.connection.number('SELECT max(sequence) FROM invoices WHERE series = ?', series)
     return { series, first, last }
   }
 
@@ -240,7 +240,7 @@ export class InvoiceTable {
   #listEarlier({ order, corrects }: InvoiceDraft): Invoice[] {
     const sql = `SELECT json FROM invoices INDEXED BY invoices_by_order
       WHERE "order" = ? AND ? IN (number, json ->> 'corrects') ORDER BY id`
-    return corrects === null ? [] : this.#connection.allJson(sql, order, corrects)
+    return corrects === null ? [] : this.connection.allJson(sql, order, corrects)
   }
 
   /**
@@ -263,8 +263,8 @@ export class InvoiceTable {
     const { buyer, email, erasure, ...draft } = { ...given, books: this.#toBooks(given, earlier) }
     const { series, sequence, number } = this.#findNext(draft.kind === 'invoice' ? 'invoices' : 'creditNotes')
     const format = { formatVersion: 2, hasExactPrices: this.#rows.supports({ level: 4 }) || undefined }
-    addToTotals(this.#connection, draft, earlier)
-    this.#connection.run(
+    addToTotals(this.connection, draft, earlier)
+    this.connection.run(
       `INSERT INTO invoices (number, series, sequence, kind, "order", issued_at, total, json)
         VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
       number,
@@ -278,7 +278,7 @@ export class InvoiceTable {
     )
     const { offered, shipping, exemption } = draft
     if (buyer !== null || offered !== undefined)
-      this.#connection.run(
+      this.connection.run(
         `INSERT INTO invoice_buyers (id, issued_at, is_erased, email, buyer, offered)
           SELECT id, issued_at, ?, ?, ?, ? FROM invoices WHERE number = ?`,
         Number(erasure !== undefined),
@@ -300,9 +300,9 @@ export class InvoiceTable {
     const sql = 'SELECT number, kind FROM invoices WHERE id > ? ORDER BY id'
     const moveSql = 'UPDATE invoices SET number = ?, series = ?, sequence = ? WHERE number = ?'
     const numbers = new Map<string, string>()
-    for (const { number, kind } of this.#connection.all<Pick<Invoice, 'number' | 'kind'>>(sql, afterId)) {
+    for (const { number, kind } of this.connection.all<Pick<Invoice, 'number' | 'kind'>>(sql, afterId)) {
       const next = this.#findNext(kind === 'invoice' ? 'invoices' : 'creditNotes')
-      this.#connection.run(moveSql, next.number, next.series, next.sequence, number)
+      this.connection.run(moveSql, next.number, next.series, next.sequence, number)
       numbers.set(number, next.number)
     }
     return numbers
@@ -317,7 +317,7 @@ export class InvoiceTable {
     const sql = isRetained
       ? `UPDATE invoice_buyers SET is_erased = 1, email = NULL WHERE ${ofOrder}`
       : `DELETE FROM invoice_buyers WHERE ${ofOrder}`
-    this.#connection.run(sql, order)
+    this.connection.run(sql, order)
   }
 
   /**
@@ -325,7 +325,7 @@ export class InvoiceTable {
    * customer.
    */
   hasExpiredBuyers(issuedBefore: string): boolean {
-    return this.#connection.exists(expiredBuyers, issuedBefore, 1)
+    return this.connection.exists(expiredBuyers, issuedBefore, 1)
   }
 
   /**
@@ -333,6 +333,6 @@ export class InvoiceTable {
    * `issuedBefore`.
    */
   deleteExpiredBuyers(issuedBefore: string, limit: number): void {
-    this.#connection.run(`DELETE FROM invoice_buyers WHERE id IN (${expiredBuyers})`, issuedBefore, limit)
+    this.connection.run(`DELETE FROM invoice_buyers WHERE id IN (${expiredBuyers})`, issuedBefore, limit)
   }
 }

@@ -59,8 +59,8 @@ export const invoicesModule = defineModule({
       },
     ],
   },
-  rows: ({ connection }, rows) => ({
-    invoices: new InvoiceTable(connection, rows, rows.events.createAppender(invoiceEventTypes)),
+  rows: (database, rows) => ({
+    invoices: new InvoiceTable(database, rows, rows.events.createAppender(invoiceEventTypes)),
   }),
   commands: [setNumbering],
   events: {

@@ -16,8 +16,8 @@ export const mailModule = defineModule({
   name: 'mail',
   needs: [recordsModule, settingsModule, eventsModule, ordersModule],
   meta: { mail_progress: 'voters' },
-  rows: ({ connection, meta }, { events }) => ({
-    mail: new ProgressTable(connection, meta, 'mail_progress'),
+  rows: (database, { events }) => ({
+    mail: new ProgressTable(database, 'mail_progress'),
     appendMailEvent: events.createAppender(queuedEventTypes),
   }),
   rpcs: [mailReportRpc, resendMailRpc, retryMailRpc, mailSenderRpcs.assign, mailSenderRpcs.permit],

@@ -82,9 +82,9 @@ export const paymentsModule = defineModule({
       { level: 4, additive: 'ALTER TABLE payment_unmatched ADD COLUMN currency TEXT' },
     ],
   },
-  rows: ({ connection, meta }) => ({
-    payments: new PaymentsTable(connection, meta),
-    unmatched: new UnmatchedTable(connection),
+  rows: (database) => ({
+    payments: new PaymentsTable(database),
+    unmatched: new UnmatchedTable(database),
   }),
   rpcs: [connectionRpc],
   commands: paymentCommands,

@@ -1,6 +1,5 @@
 import type { Core } from '#node/core/core.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { Meta } from '#node/core/sqlite/meta.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import {
@@ -31,17 +30,9 @@ type CatchUp = { readonly index: LogIndex; readonly done: readonly string[] }
  * Tables `payment_orders`, with one record per order, `payment_open`, with the orders about which the primary
  * asks each gateway, and `payment_ids`, which finds the order of a payment.
  */
-export class PaymentsTable {
-  readonly #connection: Connection
-  readonly #meta: Meta
-
-  constructor(connection: Connection, meta: Meta) {
-    this.#connection = connection
-    this.#meta = meta
-  }
-
+export class PaymentsTable extends Table {
   #getCatchUp(): CatchUp | null {
-    return this.#meta.get<CatchUp | null>('payment_catch_up', null)
+    return this.meta.get<CatchUp | null>('payment_catch_up', null)
   }
 
   /**
@@ -54,19 +45,19 @@ export class PaymentsTable {
   }
 
   beginCatchUp(index: LogIndex): void {
-    this.#meta.set('payment_catch_up', { index, done: [] })
+    this.meta.set('payment_catch_up', { index, done: [] })
   }
 
   endCatchUp(gateway: string): void {
     const catchUp = this.#getCatchUp()
     if (catchUp !== null && !catchUp.done.includes(gateway))
-      this.#meta.set('payment_catch_up', { ...catchUp, done: [...catchUp.done, gateway] })
+      this.meta.set('payment_catch_up', { ...catchUp, done: [...catchUp.done, gateway] })
   }
 
   /** Returns an order's record, which is empty if no gateway was ever involved. */
   get(order: OrderId): PaymentRecord {
     const sql = 'SELECT json FROM payment_orders WHERE "order" = ?'
-    const stored = this.#connection.oneJson<PaymentRecord>(sql, order)
+    const stored = this.connection.oneJson<PaymentRecord>(sql, order)
     return stored ?? { order, sessionCount: 0, sessions: [], refunds: [], disputes: [], changedMs: 0 }
   }
 
@@ -75,7 +66,7 @@ export class PaymentsTable {
     const hasFailed = refunds.some(
       ({ status, failure }) => status === 'failed' && failure !== withdrawnFailure,
     )
-    this.#connection.run(
+    this.connection.run(
       `INSERT OR REPLACE INTO payment_orders ("order", has_pending_refund, has_failed_refund,
         has_open_dispute, changed_ms, json) VALUES (?, ?, ?, ?, ?, ?)`,
       order,
@@ -85,28 +76,28 @@ export class PaymentsTable {
       changedMs,
       JSON.stringify(record),
     )
-    this.#connection.run('DELETE FROM payment_open WHERE "order" = ?', order)
+    this.connection.run('DELETE FROM payment_open WHERE "order" = ?', order)
     for (const { gateway } of [...sessions.filter(isActive), ...listUnsettled(record)]) {
       const sql = 'INSERT OR IGNORE INTO payment_open ("order", gateway, changed_ms) VALUES (?, ?, ?)'
-      this.#connection.run(sql, order, gateway, changedMs)
+      this.connection.run(sql, order, gateway, changedMs)
     }
     for (const { gateway, status, payment, createdMs } of sessions) {
       const sql = 'INSERT OR IGNORE INTO payment_ids (gateway, id, "order", created_ms) VALUES (?, ?, ?, ?)'
-      if (status === 'paid') this.#connection.run(sql, gateway, payment, order, createdMs)
+      if (status === 'paid') this.connection.run(sql, gateway, payment, order, createdMs)
     }
   }
 
   /** Returns the order that a payment paid for, or null. */
   findOrder(gateway: string, payment: string): OrderId | null {
     const sql = 'SELECT "order" FROM payment_ids WHERE gateway = ? AND id = ?'
-    return this.#connection.oneValue(sql, gateway, payment)
+    return this.connection.oneValue(sql, gateway, payment)
   }
 
   /** Returns a gateway's payment that precedes another, or null. */
   findPaymentBefore(gateway: string, { id, createdMs }: ListedPayment): ListedPayment | null {
     const sql = `SELECT id, created_ms AS createdMs FROM payment_ids INDEXED BY payment_ids_by_time
       WHERE gateway = ? AND (created_ms, id) < (?, ?) ORDER BY created_ms DESC, id DESC LIMIT 1`
-    return this.#connection.one<ListedPayment>(sql, gateway, createdMs, id) ?? null
+    return this.connection.one<ListedPayment>(sql, gateway, createdMs, id) ?? null
   }
 
   /**
@@ -115,14 +106,14 @@ export class PaymentsTable {
    */
   isOpen(gateway: string, order: OrderId): boolean {
     const sql = 'SELECT 1 FROM payment_open WHERE "order" = ? AND gateway = ?'
-    return this.#connection.exists(sql, order, gateway)
+    return this.connection.exists(sql, order, gateway)
   }
 
   /** Returns a page of a gateway's open orders, by id. */
   listOpen(gateway: string, after: string, limit: number): { order: OrderId; changedMs: number }[] {
     const sql = `SELECT "order", changed_ms AS changedMs FROM payment_open INDEXED BY payment_open_by_gateway
       WHERE gateway = ? AND "order" > ? ORDER BY "order" LIMIT ?`
-    return this.#connection.all(sql, gateway, after, limit)
+    return this.connection.all(sql, gateway, after, limit)
   }
 
   /** Returns the gateways that have open orders. */
@@ -130,7 +121,7 @@ export class PaymentsTable {
     const next = 'SELECT gateway FROM payment_open WHERE gateway > ? ORDER BY gateway LIMIT 1'
     const gateways: string[] = []
     for (;;) {
-      const gateway = this.#connection.oneValue<string>(next, gateways.at(-1) ?? '')
+      const gateway = this.connection.oneValue<string>(next, gateways.at(-1) ?? '')
       if (gateway === null) return gateways
       gateways.push(gateway)
     }
@@ -141,7 +132,7 @@ export class PaymentsTable {
     const count = 'SELECT count(*) FROM (SELECT 1 FROM payment_open WHERE gateway = ? LIMIT 10000)'
     return this.listOpenGateways().map((gateway) => ({
       gateway,
-      count: this.#connection.number(count, gateway),
+      count: this.connection.number(count, gateway),
     }))
   }
 
@@ -149,21 +140,21 @@ export class PaymentsTable {
   listDisputed(limit: number): { order: OrderId; changedMs: number }[] {
     const sql = `SELECT "order", changed_ms AS changedMs FROM payment_orders
       WHERE has_open_dispute = 1 ORDER BY changed_ms DESC LIMIT ?`
-    return this.#connection.all(sql, limit)
+    return this.connection.all(sql, limit)
   }
 
   /** Returns the latest orders with a session, a refund or a dispute that waits for the merchant to act. */
   listAwaitingMerchant(limit: number): OrderId[] {
     const sql = `SELECT "order" FROM payment_orders INDEXED BY payment_orders_awaiting_merchant
       WHERE instr(json, '"turn":"merchant"') AND changed_ms > 0 ORDER BY changed_ms DESC LIMIT ?`
-    return this.#connection.column(sql, limit)
+    return this.connection.column(sql, limit)
   }
 
   /** Returns the latest orders that have a session in test mode. */
   listInTestMode(limit: number): OrderId[] {
     const sql = `SELECT "order" FROM payment_orders INDEXED BY payment_orders_in_test_mode
       WHERE instr(json, '"isLive":false') AND changed_ms > 0 ORDER BY changed_ms DESC LIMIT ?`
-    return this.#connection.column(sql, limit)
+    return this.connection.column(sql, limit)
   }
 
   /** Returns the latest orders that have a refund with this status. */
@@ -172,6 +163,6 @@ export class PaymentsTable {
       status === 'pending'
         ? 'SELECT "order" FROM payment_orders WHERE has_pending_refund = 1 ORDER BY changed_ms DESC LIMIT ?'
         : 'SELECT "order" FROM payment_orders WHERE has_failed_refund = 1 ORDER BY changed_ms DESC LIMIT ?'
-    return this.#connection.column(sql, limit)
+    return this.connection.column(sql, limit)
   }
 }

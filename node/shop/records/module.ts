@@ -47,7 +47,7 @@ export const recordsModule = defineModule({
       },
     ],
   },
-  rows: ({ connection }) => ({ records: new RecordsTable(connection) }),
+  rows: (database) => ({ records: new RecordsTable(database) }),
   changes: [recordChanges],
   commands: [writeRecords],
   create: (core) => ({ records: new RecordService(core) }),

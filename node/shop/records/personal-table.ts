@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import type { EntryPosition } from '#node/core/log/commands.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { Table } from '#node/core/state/table.ts'
 import { orderIdSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { personalPageLength } from './messages.ts'
@@ -35,13 +35,7 @@ const select = `SELECT personal_records.id, kind, records.id AS recordId,
  * order id, so that it fits into the list of erased orders. After a restore, everything on that list is
  * erased again.
  */
-export class PersonalTable {
-  readonly #connection: Connection
-
-  constructor(connection: Connection) {
-    this.#connection = connection
-  }
-
+export class PersonalTable extends Table {
   /**
    * Records that the record at `place` belongs to `emailKey` (an address normalized by `toComparableEmail`),
    * and returns the record's erasure id.
@@ -52,7 +46,7 @@ export class PersonalTable {
     if (before?.emailKey === emailKey) return before.id
     this.release(place)
     const id = before?.id ?? `o${hash('sha256', `${kind} ${slot} ${index} ${atMs}`).slice(0, 32)}`
-    this.#connection.run('INSERT INTO personal_records VALUES (?, ?, ?, ?)', id, emailKey, kind, slot)
+    this.connection.run('INSERT INTO personal_records VALUES (?, ?, ?, ?)', id, emailKey, kind, slot)
     return id as OrderId
   }
 
@@ -63,17 +57,17 @@ export class PersonalTable {
   release(place: Place): void {
     const before = this.#find(place)
     if (before === undefined) return
-    this.#connection.run('DELETE FROM personal_records WHERE id = ?', before.id)
-    this.#connection.run(`INSERT OR IGNORE INTO personal_records VALUES (?, '', '', 0)`, unpurgedId)
+    this.connection.run('DELETE FROM personal_records WHERE id = ?', before.id)
+    this.connection.run(`INSERT OR IGNORE INTO personal_records VALUES (?, '', '', 0)`, unpurgedId)
   }
 
   #find({ kind, slot }: Place) {
     const sql = 'SELECT id, email_key AS emailKey FROM personal_records WHERE kind = ? AND slot = ?'
-    return this.#connection.one<{ id: OrderId; emailKey: string }>(sql, kind, slot)
+    return this.connection.one<{ id: OrderId; emailKey: string }>(sql, kind, slot)
   }
 
   get(id: string): Row | null {
-    return this.#connection.one<Row>(`${select} WHERE personal_records.id = ?`, id) ?? null
+    return this.connection.one<Row>(`${select} WHERE personal_records.id = ?`, id) ?? null
   }
 
   /**
@@ -84,7 +78,7 @@ export class PersonalTable {
     const sql = 'SELECT id FROM personal_records WHERE email_key = ? AND id > ? ORDER BY id LIMIT ?'
     const page: PersonalRecord[] = []
     let length = 0
-    for (const id of this.#connection.column<OrderId>(sql, emailKey, afterId, personalPageLength)) {
+    for (const id of this.connection.column<OrderId>(sql, emailKey, afterId, personalPageLength)) {
       const row = this.get(id)
       if (row === null) continue
       page.push({ id, kind: row.kind, json: row.json })
@@ -99,11 +93,11 @@ export class PersonalTable {
    * can't find such a record by its owner any more.
    */
   needsPurge(): boolean {
-    return this.#connection.exists('SELECT 1 FROM personal_records WHERE id = ?', unpurgedId)
+    return this.connection.exists('SELECT 1 FROM personal_records WHERE id = ?', unpurgedId)
   }
 
   /** Clears the flag that `needsPurge` reads. Call it in a command that starts a purge. */
   markPurged(): void {
-    this.#connection.run('DELETE FROM personal_records WHERE id = ?', unpurgedId)
+    this.connection.run('DELETE FROM personal_records WHERE id = ?', unpurgedId)
   }
 }

@@ -1,7 +1,8 @@
 import type { ClusterRows } from '#node/core/cluster/members-table.ts'
+import type { Database } from '#node/core/module.ts'
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
 import { readPages } from '#node/core/sqlite/cursor.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { LogIndex } from '#util/ids.ts'
 import type { RecordRow } from './messages.ts'
 import { PersonalTable } from './personal-table.ts'
@@ -39,84 +40,81 @@ type Write = Pick<RecordRow, 'kind' | 'json'> & {
  * non-voters copy rows by kind and slot. A deletion leaves a tombstone in its slot, and the kind's next new
  * record reuses that slot. So tombstones don't pile up, and need no expiry.
  */
-export class RecordsTable {
+export class RecordsTable extends Table {
   readonly personal: PersonalTable
-  readonly #connection: Connection
-  readonly #newest: CachedMax
-  readonly #newestBuiltIn: CachedMax
+  readonly #newest = new CachedMax(this.connection, 'SELECT max(revision) FROM records')
+  readonly #newestBuiltIn = new CachedMax(
+    this.connection,
+    `SELECT revision FROM records INDEXED BY records_by_revision
+        WHERE revision > 0 AND instr(kind, ':') = 0 ORDER BY revision DESC LIMIT 1`,
+  )
   readonly #kindRevisions = new Map<string, LogIndex>()
 
-  constructor(connection: Connection) {
-    this.#connection = connection
-    this.personal = new PersonalTable(connection)
-    this.#newest = new CachedMax(connection, 'SELECT max(revision) FROM records')
-    this.#newestBuiltIn = new CachedMax(
-      connection,
-      `SELECT revision FROM records INDEXED BY records_by_revision
-        WHERE revision > 0 AND instr(kind, ':') = 0 ORDER BY revision DESC LIMIT 1`,
-    )
-    connection.onReset('records', () => this.#kindRevisions.clear())
+  constructor(database: Database) {
+    super(database)
+    this.personal = new PersonalTable(database)
+    this.connection.onReset('records', () => this.#kindRevisions.clear())
   }
 
   getHead(kind: string, id: string): Head | null {
     const sql = 'SELECT slot, revision, position FROM records WHERE kind = ? AND id = ?'
-    return this.#connection.one<Head>(sql, kind, id) ?? null
+    return this.connection.one<Head>(sql, kind, id) ?? null
   }
 
   get(kind: string, id: string): Pick<RecordRow, 'revision' | 'json' | 'details'> | null {
     const sql = 'SELECT revision, json, details FROM records WHERE kind = ? AND id = ?'
-    return this.#connection.one<RecordRow>(sql, kind, id) ?? null
+    return this.connection.one<RecordRow>(sql, kind, id) ?? null
   }
 
   /** Returns a record's JSON without its details. */
   getJson(kind: string, id: string): string | null {
     const sql = 'SELECT json FROM records WHERE kind = ? AND id = ?'
-    return this.#connection.oneValue(sql, kind, id)
+    return this.connection.oneValue(sql, kind, id)
   }
 
   /** Returns the ids and revisions of a kind, in order. It reads only an index. */
   list(kind: string, limit = -1): { id: string; revision: LogIndex }[] {
     const sql = 'SELECT id, revision FROM records WHERE kind = ? AND id IS NOT NULL ORDER BY position LIMIT ?'
-    return this.#connection.all(sql, kind, limit)
+    return this.connection.all(sql, kind, limit)
   }
 
   /** Iterates over the JSON of a kind's records without their details, in order. It reads in pages. */
   scan(kind: string): Iterable<string> {
     const sql = `SELECT position, json FROM records
       WHERE kind = ? AND id IS NOT NULL AND position > ? ORDER BY position LIMIT 100`
-    const rows = readPages<RecordRow>((last) => this.#connection.all(sql, kind, last?.position ?? ''))
+    const rows = readPages<RecordRow>((last) => this.connection.all(sql, kind, last?.position ?? ''))
     return rows.map(({ json }) => json)
   }
 
   count(kind: string): number {
     const sql = 'SELECT count(*) FROM records WHERE kind = ? AND id IS NOT NULL'
-    return this.#connection.number(sql, kind)
+    return this.connection.number(sql, kind)
   }
 
   /** Returns the place of a record in its list, from 1, or null. */
   findPosition(kind: string, id: string): number | null {
     const head = this.getHead(kind, id)
     const sql = 'SELECT count(*) FROM records WHERE kind = ? AND id IS NOT NULL AND position <= ?'
-    return head && this.#connection.number(sql, kind, head.position)
+    return head && this.connection.number(sql, kind, head.position)
   }
 
   /** Returns the records of a kind that refer to a product, in the order of their slots. */
   listNaming(kind: string, productId: string): NamingRecord[] {
     const sql = `SELECT id, revision, position FROM record_products CROSS JOIN records USING (kind, slot)
       WHERE product = ? AND kind = ? AND id IS NOT NULL ORDER BY record_products.slot`
-    return this.#connection.all(sql, productId, kind)
+    return this.connection.all(sql, productId, kind)
   }
 
   /** Returns whether a record of any kind refers to a product. */
   isNamed(productId: string): boolean {
     const sql = 'SELECT 1 FROM record_products WHERE product = ? LIMIT 1'
-    return this.#connection.exists(sql, productId)
+    return this.connection.exists(sql, productId)
   }
 
   /** Returns the log index of a kind's last change, which may be a deletion, or 0. */
   kindRevision(kind: string): LogIndex {
     const sql = 'SELECT max(revision) FROM records WHERE kind = ?'
-    return this.#kindRevisions.getOrInsertComputed(kind, () => this.#connection.number(sql, kind))
+    return this.#kindRevisions.getOrInsertComputed(kind, () => this.connection.number(sql, kind))
   }
 
   /**
@@ -152,13 +150,13 @@ export class RecordsTable {
       (SELECT slot FROM records INDEXED BY record_tombstones
         WHERE kind = ? AND id IS NULL ORDER BY slot LIMIT 1),
       (SELECT max(slot) + 1 FROM records WHERE kind = ?), 0)`
-    return this.#connection.number(sql, kind, kind)
+    return this.connection.number(sql, kind, kind)
   }
 
   #place(kind: string, slot: number, position: number | undefined): string {
     const others = 'SELECT position FROM records WHERE kind = ? AND id IS NOT NULL AND slot != ?'
     const read = (sql: string, ...values: number[]): string[] =>
-      this.#connection.column(sql, kind, slot, ...values)
+      this.connection.column(sql, kind, slot, ...values)
     const readTwo = (offset: number) => read(`${others} ORDER BY position LIMIT 2 OFFSET ?`, offset)
     if (position === 1) return findPositionBetween(undefined, readTwo(0)[0])
     const [before, after] = position === undefined ? [] : readTwo(position - 2)
@@ -172,13 +170,13 @@ export class RecordsTable {
   put({ kind, slot, id, revision, position, json, details, products }: RecordRow): void {
     const sql = `INSERT OR REPLACE INTO records (kind, slot, id, revision, position, json, details)
       VALUES (?, ?, ?, ?, ?, ?, ?)`
-    this.#connection.run(sql, kind, slot, id, revision, position, json, details)
+    this.connection.run(sql, kind, slot, id, revision, position, json, details)
     for (const statement of [
       `DELETE FROM record_products
         WHERE kind = ? AND slot = ? AND product NOT IN (SELECT value FROM json_each(?))`,
       'INSERT OR IGNORE INTO record_products (kind, slot, product) SELECT ?, ?, value FROM json_each(?)',
     ])
-      this.#connection.run(statement, kind, slot, JSON.stringify(products))
+      this.connection.run(statement, kind, slot, JSON.stringify(products))
     this.#newest.invalidate()
     if (!kind.includes(':')) this.#newestBuiltIn.invalidate()
     this.#kindRevisions.delete(kind)
@@ -195,7 +193,7 @@ export class RecordsTable {
 
   /** Returns the rows that were changed by the next log entries after `afterIndex`, in log order. */
   since(afterIndex: LogIndex, limit: number): RecordRow[] {
-    const sizes = this.#connection.all<{ revision: LogIndex; sizeBytes: number }>(
+    const sizes = this.connection.all<{ revision: LogIndex; sizeBytes: number }>(
       `SELECT revision, octet_length(json) + octet_length(details) AS sizeBytes FROM records
         WHERE revision > ? ORDER BY revision LIMIT ?`,
       afterIndex,
@@ -204,7 +202,7 @@ export class RecordsTable {
     let sumBytes = 0
     const last =
       sizes.find(({ sizeBytes }) => (sumBytes += sizeBytes) >= pageLimits.sizeBytes) ?? sizes.at(-1)
-    const rows = this.#connection.all<Omit<RecordRow, 'products'> & { products: string }>(
+    const rows = this.connection.all<Omit<RecordRow, 'products'> & { products: string }>(
       `SELECT *, (SELECT json_group_array(product) FROM record_products AS named
           WHERE named.kind = records.kind AND named.slot = records.slot) AS products
         FROM records WHERE revision > ? AND revision <= ? ORDER BY revision, kind, slot LIMIT ?`,
@@ -219,6 +217,6 @@ export class RecordsTable {
   texts(): Iterable<Readonly<Record<'kind' | 'id' | 'text', string> & { slot: number }>> {
     const sql = `SELECT kind, slot, id, json || details AS text FROM records
       WHERE (kind, slot) > (?, ?) AND id IS NOT NULL ORDER BY kind, slot LIMIT ?`
-    return readPages((last) => this.#connection.all(sql, last?.kind ?? '', last?.slot ?? 0, textsPageSize))
+    return readPages((last) => this.connection.all(sql, last?.kind ?? '', last?.slot ?? 0, textsPageSize))
   }
 }

@@ -1,7 +1,8 @@
 import { z } from 'zod'
 import { tableChanges } from '#node/core/cluster/changes.ts'
+import type { Database } from '#node/core/module.ts'
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { Table } from '#node/core/state/table.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { Emitter } from '#util/emitter.ts'
 import { nonNegativeInt, variantIdSchema } from '#util/id-schemas.ts'
@@ -43,9 +44,8 @@ const select = `SELECT variant, is_sold_out AS isSoldOut, sold_out_index AS sold
  * The `availability` table, which every node has. It has a row for each variant that was ever sold out, low
  * in stock, or allowed to be oversold. `revision` is the log index of the row's last change.
  */
-export class AvailabilityTable {
-  readonly #connection: Connection
-  readonly #newest: CachedMax
+export class AvailabilityTable extends Table {
+  readonly #newest = new CachedMax(this.connection, 'SELECT max(revision) FROM availability')
   /** Caches lookups, which a list of products makes for every variant. */
   readonly #cache = new LruMap<VariantId, Row | null>(cachedMax)
   /** Increases whenever rows may have changed. */
@@ -55,15 +55,14 @@ export class AvailabilityTable {
   /** How often a variant has sold out or become available again. */
   flipCount = 0
 
-  constructor(connection: Connection) {
-    this.#connection = connection
-    this.#newest = new CachedMax(connection, 'SELECT max(revision) FROM availability')
-    connection.onReset('availability', (keys) => {
+  constructor(database: Database) {
+    super(database)
+    this.connection.onReset('availability', (keys) => {
       if (keys === null) this.#cache.clear()
       else for (const [variant] of keys) this.#cache.delete(variant as VariantId)
       this.version += 1
     })
-    connection.onStoring('availability', (row) =>
+    this.connection.onStoring('availability', (row) =>
       this.#reportFlip(row['variant'] as VariantId, Number(row['is_sold_out'] ?? 0)),
     )
   }
@@ -94,7 +93,7 @@ export class AvailabilityTable {
     const sql = `SELECT json_group_array(json_array(variant, iif(is_sold_out, 'sold-out', 'backordered')))
       AS json FROM json_each(?) CROSS JOIN availability ON variant = value
       WHERE is_sold_out OR backorder_threshold = 0`
-    return this.#connection.oneValue(sql, variantsJson)!
+    return this.connection.oneValue(sql, variantsJson)!
   }
 
   /** Stores a variant's availability, given its stock `level` after the log entry at `index`. */
@@ -115,7 +114,7 @@ export class AvailabilityTable {
   #get(variant: VariantId): Row | null {
     const cached = this.#cache.get(variant)
     if (cached !== undefined) return cached
-    const row = this.#connection.one<Row>(`${select} WHERE variant = ?`, variant) ?? null
+    const row = this.connection.one<Row>(`${select} WHERE variant = ?`, variant) ?? null
     this.#cache.set(variant, row)
     return row
   }
@@ -126,7 +125,7 @@ export class AvailabilityTable {
     const sql = `INSERT OR REPLACE INTO availability (variant, is_sold_out, sold_out_index,
       backorder_threshold, is_low, revision)
       VALUES (?, ?, ?, ?, ?, ?)`
-    this.#connection.run(sql, variant, isSoldOut, soldOutIndex, backorderThreshold, row.isLow, revision)
+    this.connection.run(sql, variant, isSoldOut, soldOutIndex, backorderThreshold, row.isLow, revision)
     this.#cache.delete(variant)
     this.#newest.invalidate()
     this.version += 1
@@ -143,6 +142,6 @@ export class AvailabilityTable {
   }
 
   since(afterIndex: LogIndex, limit: number): Row[] {
-    return this.#connection.all(`${select} WHERE revision > ? ORDER BY revision LIMIT ?`, afterIndex, limit)
+    return this.connection.all(`${select} WHERE revision > ? ORDER BY revision LIMIT ?`, afterIndex, limit)
   }
 }

@@ -1,4 +1,4 @@
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { VariantId } from '#util/ids.ts'
 import type { StockEdit } from './stock.ts'
 
@@ -6,24 +6,18 @@ import type { StockEdit } from './stock.ts'
 const roundsMax = 10
 
 /** The `stock_edits` table, with the last applied edit in each round of a variant's exports. */
-export class StockEditsTable {
-  readonly #connection: Connection
-
-  constructor(connection: Connection) {
-    this.#connection = connection
-  }
-
+export class StockEditsTable extends Table {
   /** Returns a variant's edits, oldest round first. */
   list(variant: VariantId): StockEdit[] {
     const sql = 'SELECT round, quantity FROM stock_edits WHERE variant = ? ORDER BY round'
-    return this.#connection.all<StockEdit>(sql, variant)
+    return this.connection.all<StockEdit>(sql, variant)
   }
 
   record(variant: VariantId, { round, quantity }: StockEdit): void {
     const sql = `INSERT INTO stock_edits (variant, round, quantity) VALUES (?, ?, ?)
       ON CONFLICT (variant, round) DO UPDATE SET quantity = excluded.quantity`
-    this.#connection.run(sql, variant, round, quantity)
-    this.#connection.run(
+    this.connection.run(sql, variant, round, quantity)
+    this.connection.run(
       'DELETE FROM stock_edits WHERE variant = ? AND round <= ?',
       variant,
       round - roundsMax,

@@ -47,10 +47,10 @@ export const stockModule = defineModule({
       },
     ],
   },
-  rows: ({ connection }, rows) => {
-    const availability = new AvailabilityTable(connection)
+  rows: (database, rows) => {
+    const availability = new AvailabilityTable(database)
     const appendEvent = rows.events.createAppender(stockEventTypes)
-    return { availability, stock: new StockTable(connection, availability, rows, appendEvent) }
+    return { availability, stock: new StockTable(database, availability, rows, appendEvent) }
   },
   changes: [availabilityChanges],
   commands: [updateStock, importProducts],

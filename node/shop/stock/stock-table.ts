@@ -1,5 +1,6 @@
+import type { Database } from '#node/core/module.ts'
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
 import type { VariantTable } from '#node/shop/catalog/variants-table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
@@ -42,27 +43,25 @@ const pageSql = {
  * The `stock` table, with a row for each tracked variant. A deleted variant keeps its row, so that it has its
  * stock again if it is restored. Every write also updates `availability`.
  */
-export class StockTable {
+export class StockTable extends Table {
   readonly edits: StockEditsTable
-  readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof stockEventTypes>
   readonly #availability: AvailabilityTable
   readonly #variants: VariantTable
   /** 1 if any variant is tracked. Orders in a shop without stock then need no query. */
-  readonly #isUsed: CachedMax
+  readonly #isUsed = new CachedMax(this.connection, "SELECT 1 FROM stock WHERE variant > '' LIMIT 1")
 
   constructor(
-    connection: Connection,
+    database: Database,
     availability: AvailabilityTable,
     rows: Pick<CatalogRows, 'variants' | 'supports'>,
     appendEvent: AppendEvent<typeof stockEventTypes>,
   ) {
+    super(database)
     const { variants } = rows
-    this.edits = new StockEditsTable(connection)
-    this.#connection = connection
+    this.edits = new StockEditsTable(database)
     this.#appendEvent = appendEvent
     this.#availability = availability
-    this.#isUsed = new CachedMax(connection, "SELECT 1 FROM stock WHERE variant > '' LIMIT 1")
     this.#variants = variants
     variants.addedByCommand.on((added, earlier, index) => this.#startTracking(added, earlier, index))
     // A node below feature level 4 takes each row for that of a variant in the catalog, so keep no other row
@@ -70,7 +69,7 @@ export class StockTable {
     variants.changedByCommand.on((before) => {
       if (before === null || rows.supports({ level: 4 })) return
       for (const { id } of before.variants)
-        if (variants.findOwner(id) === null) connection.run('DELETE FROM stock WHERE variant = ?', id)
+        if (variants.findOwner(id) === null) this.connection.run('DELETE FROM stock WHERE variant = ?', id)
       this.#isUsed.invalidate()
     })
   }
@@ -79,7 +78,7 @@ export class StockTable {
   get(variant: VariantId): StockLevel | null {
     if (this.#isUsed.get() === 0) return null
     const sql = 'SELECT quantity, allows_oversell FROM stock WHERE variant = ?'
-    const row = this.#connection.one<{ quantity: number; allows_oversell: number }>(sql, variant)
+    const row = this.connection.one<{ quantity: number; allows_oversell: number }>(sql, variant)
     return row === undefined ? null : { quantity: row.quantity, allowsOversell: row.allows_oversell === 1 }
   }
 
@@ -91,7 +90,7 @@ export class StockTable {
 
   /** Returns up to `limit` variants that match the filter, in the order of their ids. */
   page(filter: TrackedFilter, after: string, limit: number): StockItem[] {
-    const variants = this.#connection.column<VariantId>(pageSql[filter], after, limit)
+    const variants = this.connection.column<VariantId>(pageSql[filter], after, limit)
     return variants.flatMap((variant) => this.getItem(variant) ?? [])
   }
 
@@ -124,7 +123,7 @@ export class StockTable {
   ): 'changed' | 'unchanged' | 'skipped' {
     const before = this.get(variant)
     const doneSql = 'SELECT 1 FROM stock WHERE variant = ? AND import_id = ? AND imported_at_ms > ?'
-    if (before !== null && this.#connection.exists(doneSql, variant, importId, nowMs - dayMs))
+    if (before !== null && this.connection.exists(doneSql, variant, importId, nowMs - dayMs))
       return 'unchanged'
     const edit = toStockEdit(imported)
     const after = applyImportedStock(
@@ -136,7 +135,7 @@ export class StockTable {
     if (edit !== null) this.edits.record(variant, edit)
     const isChanged = this.#replace(variant, before, after, index)
     const sql = 'UPDATE stock SET import_id = ?, imported_at_ms = ? WHERE variant = ?'
-    if (after !== null) this.#connection.run(sql, importId, nowMs, variant)
+    if (after !== null) this.connection.run(sql, importId, nowMs, variant)
     return isChanged ? 'changed' : 'unchanged'
   }
 
@@ -191,8 +190,8 @@ export class StockTable {
     const sql = `INSERT INTO stock (variant, quantity, allows_oversell) VALUES (?, ?, ?)
       ON CONFLICT (variant) DO UPDATE
         SET quantity = excluded.quantity, allows_oversell = excluded.allows_oversell`
-    if (after === null) this.#connection.run('DELETE FROM stock WHERE variant = ?', variant)
-    else this.#connection.run(sql, variant, after.quantity, Number(after.allowsOversell))
+    if (after === null) this.connection.run('DELETE FROM stock WHERE variant = ?', variant)
+    else this.connection.run(sql, variant, after.quantity, Number(after.allowsOversell))
     if (
       canSell(before) !== canSell(after) ||
       isLow(before) !== isLow(after) ||

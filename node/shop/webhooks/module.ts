@@ -13,7 +13,7 @@ export const webhooksModule = defineModule({
   name: 'webhooks',
   needs: [recordsModule, eventsModule],
   meta: { webhook_progress: 'voters' },
-  rows: ({ connection, meta }) => ({ webhooks: new ProgressTable(connection, meta, 'webhook_progress') }),
+  rows: (database) => ({ webhooks: new ProgressTable(database, 'webhook_progress') }),
   rpcs: [webhookReportRpc, webhookSenderRpcs.assign, webhookSenderRpcs.permit],
   commands: [saveProgress],
   counters: {

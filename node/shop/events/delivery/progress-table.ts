@@ -1,5 +1,5 @@
-import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { Meta } from '#node/core/sqlite/meta.ts'
+import type { Database } from '#node/core/module.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { DeferredEvent, DeferredRows } from './deferred.ts'
 import type { Checkpoint, Progress } from './delivery.ts'
 
@@ -19,19 +19,16 @@ const select = 'SELECT number, subject, since_ms AS sinceMs, due_ms AS dueMs FRO
  * Stores the progress of a channel's readers on voters: one small value in `meta`, and their rows of
  * `deferred_events`.
  */
-export class ProgressTable {
-  readonly #connection: Connection
-  readonly #meta: Meta
+export class ProgressTable extends Table {
   readonly #key: string
 
-  constructor(connection: Connection, meta: Meta, key: string) {
-    this.#connection = connection
-    this.#meta = meta
+  constructor(database: Database, key: string) {
+    super(database)
     this.#key = key
   }
 
   get(): Saved {
-    return this.#meta.get(this.#key, nothingSaved)
+    return this.meta.get(this.#key, nothingSaved)
   }
 
   /**
@@ -41,8 +38,8 @@ export class ProgressTable {
   put({ revision, writer, readers }: Checkpoint): boolean {
     if (revision !== this.get().revision) return false
     const progress = readers.map((reader) => reader.progress)
-    this.#meta.set(this.#key, { revision: revision + 1, writer, progress })
-    const connection = this.#connection
+    this.meta.set(this.#key, { revision: revision + 1, writer, progress })
+    const connection = this.connection
     const insertSql = `INSERT OR REPLACE INTO deferred_events
       VALUES (?, ?, ifnull((SELECT subject FROM shop_events WHERE number = ?), ''), ?, ?)`
     for (const reader of readers) {
@@ -64,11 +61,11 @@ export class ProgressTable {
    * only while the node is stopped.
    */
   clear(): void {
-    this.#meta.set(this.#key, nothingSaved)
+    this.meta.set(this.#key, nothingSaved)
     const sql = 'DELETE FROM deferred_events WHERE queue > ? AND queue < ?'
     // Delete all queues of this channel with a range query. Their names start with the channel's key and a
     // space, and `!` is the next character after the space.
-    this.#connection.run(sql, `${this.#key} `, `${this.#key}!`)
+    this.connection.run(sql, `${this.#key} `, `${this.#key}!`)
   }
 
   /**
@@ -79,7 +76,7 @@ export class ProgressTable {
     const current = new Set(this.get().progress.map((progress) => this.#toQueue(progress)))
     const sql = 'SELECT queue FROM deferred_events WHERE queue > ? ORDER BY queue LIMIT 1'
     let queue: string | null = `${this.#key} `
-    do queue = this.#connection.oneValue(sql, queue)
+    do queue = this.connection.oneValue(sql, queue)
     while (queue !== null && current.has(queue))
     return queue?.startsWith(`${this.#key} `) ? queue : null
   }
@@ -90,7 +87,7 @@ export class ProgressTable {
     const query =
       (sql: string) =>
       (value: string | number, limit: number): DeferredEvent[] =>
-        this.#connection.all(sql, queue, value, limit)
+        this.connection.all(sql, queue, value, limit)
     return {
       after: query(`${select} WHERE queue = ? AND number > ? ORDER BY number LIMIT ?`),
       ofSubject: query(

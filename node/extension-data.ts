@@ -151,7 +151,10 @@ export type Order = {
   /** The amounts in the currency that the customer pays. Show these to the customer. */
   readonly charged: { readonly currency: string; readonly total: number; readonly balance: number }
   readonly lines: readonly Line[]
-  /** Whether the order is placed, has nothing left to pay, and is not canceled, refunded or on hold. */
+  /**
+   * Whether the order is placed, has nothing left to pay, and is not canceled, refunded or on hold. An order
+   * with a pre-ordered item that needs no shipping also waits for that item's release.
+   */
   readonly isPaid: boolean
   readonly fields: FieldValues
 }

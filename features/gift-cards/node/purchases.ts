@@ -16,6 +16,7 @@ import { getExpectedLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts
 import { planTransition } from '#node/shop/orders/ledger/state-machine.ts'
 import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { listPreorderedDownloads } from '#node/shop/orders/shipments/fulfillment.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
 import { dayMs } from '#util/durations.ts'
 import { descending, sumBy } from '#util/lists.ts'
@@ -110,7 +111,8 @@ export function followPurchase(rows: GiftCardRows, changed: OrderRecord, positio
   const { paid, refunded, credited } = getExpectedLedger(order)
   const isPaid = credited < order.total && paid - refunded >= order.total - credited
   // An order in review may already have had its cards, in the data that a restore lost.
-  if (isPaid && !isInReview(order) && listCards(rows, order).length === 0) issueCards(rows, changed, position)
+  const isWaiting = isInReview(order) || listPreorderedDownloads(order).length > 0
+  if (isPaid && !isWaiting && listCards(rows, order).length === 0) issueCards(rows, changed, position)
 
   // Take the credits off the cards: first off those that the latest credit names, and off the fullest.
   const cards = listCards(rows, order)

@@ -161,7 +161,7 @@ export function toOrder(shop: AppContext, name: string, order: OrderRecord): Ord
     balance: toBookAmount(balance, conversion),
     charged: { currency, total, balance },
     lines: toLines(shop, name, lines, ({ unitPrice }) => toBookAmount(unitPrice, conversion)),
-    isPaid: isSale(status) && balance <= 0 && (order.holds ?? []).length === 0,
+    isPaid: isSale(status) && balance <= 0 && !order.holds?.length && !shop.node.orders.awaitsDownload(order),
     fields: readFields(shop, 'checkout', name, getStaffMetadata(order)),
   }
 }

@@ -33,6 +33,7 @@ import {
   transitionBody,
 } from './changes/order-change.ts'
 import { applyReissue } from './changes/reissue.ts'
+import { completeOrder } from './changes/releases.ts'
 import { completeIfReady } from './changes/store-change.ts'
 import { getRevision } from './ledger/history.ts'
 import { getOrderAtRevision } from './ledger/state-machine.ts'
@@ -242,6 +243,7 @@ export const orderCommands = [
   confirmOrder,
   releaseHold,
   expireOrder,
+  completeOrder,
   invoiceOrder,
   reissueOrderInvoice,
   releaseOrder,

@@ -178,6 +178,11 @@ export const ordersModule = defineModule({
           ifnull(json_extract(json, '$.paymentMethod'), 'none')), 'paid')))
           WHERE status IN ('placed', 'paid') AND json ->> '$.quote.shippingMethod.pickup' IS NOT NULL`,
       },
+      {
+        level: 4,
+        additive: `CREATE INDEX open_preorders ON orders (status) WHERE status IN ('placed', 'paid')
+          AND instr(json, '"releaseDate"') AND instr(json, '"requiresShipping":false')`,
+      },
     ],
     local: [
       `CREATE TABLE outbox (

@@ -367,6 +367,13 @@ export class OrderTable {
     return this.#connection.column<OrderId>(sql, email, limit)
   }
 
+  /** Returns the open orders that may have a pre-ordered download. */
+  listPreordered(): OrderId[] {
+    const sql = `SELECT id FROM orders INDEXED BY open_preorders WHERE status IN ('placed', 'paid')
+      AND instr(json, '"releaseDate"') AND instr(json, '"requiresShipping":false')`
+    return this.#connection.column<OrderId>(sql)
+  }
+
   /** Returns an order that is known to exist, such as the original order of an exchange. */
   readonly read = (id: OrderId): OrderRecord => this.get(id)!
 

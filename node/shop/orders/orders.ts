@@ -23,6 +23,7 @@ import {
   type MetadataBody,
   type OrderChange,
 } from './changes/order-change.ts'
+import { completeReleased } from './changes/releases.ts'
 import {
   confirmOrder,
   correctOrder,
@@ -64,7 +65,7 @@ import type {
   OrderPageQuery,
 } from './requests.ts'
 import { startIndexing } from './search/indexing.ts'
-import { needsConsentToCancel } from './shipments/fulfillment.ts'
+import { listPreorderedDownloads, needsConsentToCancel } from './shipments/fulfillment.ts'
 
 /**
  * The size of the cache that holds, for each order, the last revision that listeners were notified of. The
@@ -130,6 +131,7 @@ export class OrderService {
   start(): void {
     this.#outbox.start()
     issueHeldInvoices(this.#context)
+    completeReleased(this.#context, this.awaitsDownload)
     startIndexing(this.#context)
     watchLastUnits(this.#context)
   }
@@ -371,6 +373,10 @@ export class OrderService {
   findRelease(variant: VariantId): string | undefined {
     return findRelease(this.#context.shop.pricing.releaseDate(variant), this.today)
   }
+
+  /** Returns whether an open order has a pre-ordered download that today's catalog has yet to release. */
+  readonly awaitsDownload = (order: OrderRecord): boolean =>
+    listPreorderedDownloads(order).some(({ variant }) => this.findRelease(variant))
 
   /** Returns the day in the shop's time zone. A cached page that reads it is rendered again on the next day. */
   readonly today = trackValue(() => readToday(this.#context))

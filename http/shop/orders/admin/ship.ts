@@ -123,7 +123,7 @@ async function ship({ shop, staff, form }: OrderSelection, order: OrderRecord): 
   const { id } = order
   const isEarly = awaitsRelease(shop, order)
   const obstacle = t('{reason}. To ship it anyway, open the order.', {
-    reason: explainNotPacked(order) ?? (isEarly ? t('Pre-order') : t('Not paid yet')),
+    reason: isEarly ? t('Pre-order') : (explainNotPacked(order) ?? t('Not paid yet')),
   })
   if (isEarly || (isOpenStatus(order.status) && !isReadyToShip(shop, order)))
     throw new SoukError('conflict', obstacle)

@@ -36,6 +36,7 @@ import { canReopen, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import {
+  listPreorderedDownloads,
   countUnshipped,
   hasParcel,
   isBackordered,
@@ -192,16 +193,16 @@ export function nameAction(order: OrderRecord, isEarly: boolean): string {
 }
 
 /**
- * Renders the form that completes an unpaid order with nothing to ship, for a merchant who provides a service
- * before it is paid.
+ * Renders the form that completes an open order with nothing to ship, for a merchant who provides a service
+ * before it is paid or released.
  */
 function completionCard(shop: AppContext, order: OrderRecord): Html {
-  const form = stepForm(shop, order, 'shipped', secondaryButton(t('Complete without payment')))
-  return section(
-    t('Nothing to ship'),
-    disclosure(t('Complete it now'), form),
-    t('The order is completed once it is paid.'),
-  )
+  const [label, advice] =
+    listPreorderedDownloads(order).length > 0
+      ? [t('Complete without waiting'), t('The order is completed once it is paid and released.')]
+      : [t('Complete without payment'), t('The order is completed once it is paid.')]
+  const form = stepForm(shop, order, 'shipped', secondaryButton(label))
+  return section(t('Nothing to ship'), disclosure(t('Complete it now'), form), advice)
 }
 
 /** Renders an order's shipping method, and the cash that its next parcel collects. */

@@ -7,7 +7,11 @@ import { toOrderQuery } from '#http/shop/orders/filters.ts'
 import { isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderPage } from '#node/shop/orders/requests.ts'
-import { listUnshippedLines, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import {
+  listUndeliveredLines,
+  listUnshippedLines,
+  isPickup,
+} from '#node/shop/orders/shipments/fulfillment.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
@@ -29,11 +33,11 @@ export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean
 }
 
 /**
- * Returns whether an order has units to ship that today's catalog has yet to release. A pick list or a
+ * Returns whether an order has units to deliver that today's catalog has yet to release. A pick list or a
  * carrier's file has such an order only if staff select it.
  */
 export function awaitsRelease({ node }: AppContext, order: OrderRecord): boolean {
-  return listUnshippedLines(order).some(({ variant }) => node.orders.findRelease(variant))
+  return listUndeliveredLines(order).some(({ variant }) => node.orders.findRelease(variant))
 }
 
 /**

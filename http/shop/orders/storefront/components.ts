@@ -45,13 +45,13 @@ import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
+  listUndeliveredLines,
   hasParcel,
   isBackordered,
   isPartiallyShipped,
   isPickup,
   pickLines,
   isCollected,
-  listUnshippedLines,
   isDelayed,
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
@@ -164,7 +164,7 @@ function describeWithdrawal(i18n: I18n, order: OrderRecord): string {
 
 /** Returns why an order comes later than usual, or ''. A release date is today's, and not the promised one. */
 export function describeDelay({ i18n, node }: AppContext, order: OrderRecord): string {
-  const release = listUnshippedLines(order)
+  const release = listUndeliveredLines(order)
     .flatMap(({ variant }) => node.orders.findRelease(variant) ?? [])
     .sort()
     .at(-1)

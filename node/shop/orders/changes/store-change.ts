@@ -19,7 +19,11 @@ import { withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import { countRestocked } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import { isReadyToComplete, awaitsPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import {
+  listPreorderedDownloads,
+  isReadyToComplete,
+  awaitsPickup,
+} from '#node/shop/orders/shipments/fulfillment.ts'
 import {
   countOvershipped,
   hasShipment,
@@ -140,8 +144,11 @@ export function storeChange(
   return kept
 }
 
-/** Records an order as `shipped` if it needs no further parcel, which closes it. */
+/**
+ * Records an order as `shipped` if it needs no further parcel, which closes it. An order with a pre-ordered
+ * download is left to `completeReleased`, because this command may not know the shop's day.
+ */
 export function completeIfReady(tables: OrderRows, order: OrderRecord, position: EntryPosition): void {
-  if (isReadyToComplete(order))
+  if (isReadyToComplete(order) && listPreorderedDownloads(order).length === 0)
     storeChange(tables, order, withEntry(order, bySystem('shipped', position.atMs)), position)
 }

@@ -88,6 +88,21 @@ export function listUnshippedLines(order: OrderRecord): Line[] {
   )
 }
 
+/**
+ * Returns the pre-ordered lines of an open order that need no parcel. Completing the order hands them over, so
+ * that has to wait for their release.
+ */
+export function listPreorderedDownloads(order: OrderRecord): Line[] {
+  return listShippedLines(order).filter(
+    (line) => line.releaseDate && line.requiresShipping === false && isOpenStatus(order.status),
+  )
+}
+
+/** Returns the lines that may have to wait for their release. */
+export function listUndeliveredLines(order: OrderRecord): Line[] {
+  return [...listUnshippedLines(order), ...listPreorderedDownloads(order)]
+}
+
 /** Returns whether an open order has a shipment. */
 export function isPartiallyShipped(order: OrderRecord): boolean {
   return isOpenStatus(order.status) && hasShipment(order)
@@ -147,7 +162,7 @@ export function isBackordered(order: OrderRecord): boolean {
 /** Returns whether the delivery time of an order's shipping method does not apply, because items come later. */
 export function isDelayed(order: OrderRecord): boolean {
   const isLate = (line: Line): boolean => (line.backordered ?? line.releaseDate) !== undefined
-  return order.lines.some(isLate) && listUnshippedLines(order).some(isLate)
+  return order.lines.some(isLate) && listUndeliveredLines(order).some(isLate)
 }
 
 /**

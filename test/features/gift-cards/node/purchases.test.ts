@@ -6,7 +6,7 @@ import { getReason } from '#node/shop/quotes/exemption.ts'
 import { zloty } from '#test/fixtures/currencies.ts'
 import { buyerContact } from '#test/fixtures/invoices.ts'
 import { SockShop } from '#test/fixtures/sock-shop.ts'
-import { intentLine, merge, orderId, replace, tag, variant } from '#test/fixtures/stores.ts'
+import { variantId, intentLine, merge, orderId, replace, tag, variant } from '#test/fixtures/stores.ts'
 import { dayMs } from '#util/durations.ts'
 import { CardShop, toHash } from './card-shop.ts'
 
@@ -225,6 +225,15 @@ describe('a payment that is in doubt', () => {
       expect(shop.balance(purchase)).toBe(2_690)
     },
   )
+
+  test('a pre-ordered card is issued only once its order is completed', () => {
+    const shop = new CardShop()
+    shop.editProduct('card', { variants: [{ id: variantId('card'), releaseDate: '2090-01-01' }] })
+    const id = shop.change(shop.orderCards(), 'paid')
+    expect(shop.listCards(id)).toEqual([])
+    for (const _ of [1, 2]) shop.run({ kind: 'order.complete', id })
+    expect(shop.listCards(id)).toMatchObject([{ balance: 5_000 }])
+  })
 
   test('two charged-back cards of one purchase settle its debt only once', () => {
     const shop = new CardShop()

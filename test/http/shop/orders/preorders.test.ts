@@ -1,6 +1,8 @@
 /** A variant with a release date is sold as a pre-order. */
 
 import { expect, test, vi } from 'vitest'
+import type { AppContext } from '#http/core/context.ts'
+import { toOrder } from '#http/ops/extensions/shop.ts'
 import { allowBackorders, configure, putCode, setStock } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, guest } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
@@ -136,4 +138,22 @@ test('until its release, a pre-order is picked and labeled only if staff select 
   ])
   await release('2020-03-01')
   expect((await call('shipments/addresses')).text).toContain(number)
+})
+
+test('a paid download is neither completed nor handed to an extension before its release', async () => {
+  const { app, call, release } = await start('SHIRT-S')
+  const json = { variants: [{ sku: 'SHIRT-S', requiresShipping: false }] }
+  await call('products/shirt', { method: 'PATCH', json })
+  const { id } = await order(app)
+  const paid = await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
+  const isPaid = () =>
+    toOrder({ node: app.node, fills: new Map() } as unknown as AppContext, 'files', paid).isPaid
+  expect({ status: paid.status, isPaid: isPaid() }).toEqual({ status: 'paid', isPaid: false })
+  const clerk = await AdminClient.at(app)
+  expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('once it is paid and released')
+  const { text } = await clerk.post('/admin/orders/ship', { [`pick.${id}`]: 'on' })
+  expect(text).toContain('Pre-order. To ship it anyway, open the order.')
+  expect((await readMails(app))[0]!.text).toContain('available from March 1, 2090')
+  await release('2020-03-01')
+  expect(isPaid()).toBe(true)
 })

@@ -26,6 +26,7 @@ test('every command writes to the audit log, unless it is on the list of command
     'invoice-buyers.expire',
     'mail.expire',
     'mail.queue',
+    'order.complete',
     'order.expire',
     'order.issue-held-invoice',
     'order.pack',

@@ -1,0 +1,49 @@
+/** Completes the orders of pre-ordered downloads once the catalog has released them. */
+
+import { z } from 'zod'
+import { command, succeeded } from '#node/core/module.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderContext, OrderRows } from '#node/shop/orders/orders-table.ts'
+import { isReadyToComplete } from '#node/shop/orders/shipments/fulfillment.ts'
+import { minuteMs } from '#util/durations.ts'
+import { orderIdSchema } from '#util/id-schemas.ts'
+import { repeatingTask, yieldToEventLoop } from '#util/timing.ts'
+import { bySystem } from './entries.ts'
+import { appendEntry } from './related-orders.ts'
+
+function isReady(order: OrderRecord | null): order is OrderRecord {
+  return order !== null && !order.holds && isReadyToComplete(order)
+}
+
+/** Completes an order that has only waited for a release. The proposer has checked the day. Idempotent. */
+export const completeOrder = command('order.complete', {
+  level: 4,
+  body: z.object({ id: orderIdSchema }),
+  apply(rows: OrderRows, { id }, position) {
+    const order = rows.orders.get(id)
+    return succeeded(
+      null,
+      isReady(order)
+        ? appendEntry(rows, order, bySystem('shipped', position.atMs), position).effect
+        : undefined,
+    )
+  },
+})
+
+/** While this node is the primary, completes each order that is paid, not on hold, and released. */
+export function completeReleased(
+  context: OrderContext,
+  awaitsDownload: (order: OrderRecord) => boolean,
+): void {
+  const { clock, failedItems, log, shop } = context
+  const complete = async (): Promise<void> => {
+    for (const id of log.mayRunJobs() ? shop.orders.listPreordered() : []) {
+      await yieldToEventLoop(clock)
+      await failedItems.attemptAsync(`order.complete: ${id}`, async () => {
+        const order = shop.orders.get(id)
+        if (isReady(order) && !awaitsDownload(order)) await log.submit(completeOrder, { id })
+      })
+    }
+  }
+  repeatingTask(context, minuteMs, complete, 'failed to complete released pre-orders; retrying')
+}

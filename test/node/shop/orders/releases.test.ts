@@ -1,0 +1,47 @@
+/** The order of a pre-ordered download is completed at the release, and not at its payment. */
+
+import { expect, test } from 'vitest'
+import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
+import { merge } from '#test/fixtures/stores.ts'
+import { dayMs, minuteMs } from '#util/durations.ts'
+import type { Sku } from '#util/ids.ts'
+
+test('paid and free downloads wait for the catalog’s current date, and an unpaid one also for its payment', async () => {
+  const cluster = await stockedCluster(1)
+  const { api, stores } = cluster.host('n1')
+  const releaseOn = (releaseDate: string) => {
+    const variants = Object.entries({ FILE: 500, FREE: 0 }).map(([sku, amount]) => ({
+      sku: sku as Sku,
+      title: sku,
+      price: { amount, currency: 'USD' },
+      requiresShipping: false,
+      releaseDate,
+    }))
+    return cluster.changeCatalog(merge('file', { title: 'File', status: 'active', variants }))
+  }
+  const preorder = async (sku: string) => {
+    const user = cluster.guest()
+    await cluster.run(api.carts.change(user, { kind: 'add', sku: sku as Sku, quantity: 1 }))
+    return (await cluster.run(api.orders.place(user, { key: 'key', hash: '*' }))).order.id
+  }
+  // The cluster starts on January 1.
+  await releaseOn('2026-01-02')
+  const ids = { paid: await preorder('FILE'), free: await preorder('FREE'), unpaid: await preorder('FILE') }
+  const readStatuses = () =>
+    Object.fromEntries(Object.entries(ids).map(([name, id]) => [name, stores.shop.orders.read(id).status]))
+  await cluster.run(api.orders.change(ids.paid, { to: 'paid', reference: 'paid' }))
+
+  await releaseOn('2026-01-03')
+  cluster.setClusterTime(dayMs)
+  await cluster.fastForward(2 * minuteMs)
+  expect(readStatuses()).toEqual({ paid: 'paid', free: 'placed', unpaid: 'placed' })
+
+  cluster.setClusterTime(2 * dayMs)
+  await cluster.fastForward(2 * minuteMs)
+  expect(readStatuses()).toEqual({ paid: 'shipped', free: 'shipped', unpaid: 'placed' })
+  expect(stores.shop.orders.read(ids.paid).history.at(-1)).toMatchObject({ by: 'system' })
+
+  await cluster.run(api.orders.change(ids.unpaid, { to: 'paid', reference: 'late' }))
+  await cluster.fastForward(2 * minuteMs)
+  expect(readStatuses()['unpaid']).toBe('shipped')
+})

@@ -7,7 +7,7 @@ import { importProductsMax, importSizeBytesMax } from '#http/core/csv/limits.ts'
 import { conflict } from '#util/errors.ts'
 import { withValues } from '#util/message.ts'
 import { readQuery } from './input.ts'
-import { toChunks, type ExportPart, type FileFormat, type HeaderList } from './responses.ts'
+import { fileTypes, toChunks, type ExportPart, type FileFormat, type HeaderList } from './responses.ts'
 
 /** The query of an export that can be imported. */
 export const partQuery = z.object({
@@ -22,10 +22,13 @@ export const partQuery = z.object({
 /** The advice leaves this much room, because the parts are not equally large. */
 const partsMargin = 1.2
 
+/** An export up to this size stays in memory after it was measured, so that it is made only once. */
+const keptSizeBytesMax = 16 * 1024 * 1024
+
 type Export = {
   readonly stem: string
   readonly format: FileFormat
-  /** Yields the header and the records. It is called twice, unless `isSmall` is set. */
+  /** Yields the header and the records. It is called again if they exceed `keptSizeBytesMax`. */
   readonly read: () => AsyncIterable<ExportPart>
   /** The size limit of the import. */
   readonly sizeBytesMax?: number
@@ -52,10 +55,16 @@ export async function sendImportable(
       yield one
     }
   }
+  const name = parts === 1 ? stem : `${stem}-${number}-of-${parts}`
+  const stream = (): Response => responses.file(context, name, format, select(), headers)
+  if (isSmall) return stream()
   let sizeBytes = 0
-  if (!isSmall)
-    for await (const chunk of toChunks(responses.formatParts(`${stem}.${format}`, select())))
-      sizeBytes += chunk.length
+  let kept: Uint8Array[] = []
+  for await (const chunk of toChunks(responses.formatParts(`${name}.${format}`, select()))) {
+    sizeBytes += chunk.length
+    if (sizeBytes > keptSizeBytesMax) kept = []
+    else kept.push(chunk)
+  }
   const share = Math.max(sizeBytes / sizeBytesMax, records / importProductsMax)
   if (share > 1)
     throw conflict(
@@ -64,11 +73,9 @@ export async function sendImportable(
         { count: Math.ceil(parts * share * partsMargin) },
       ),
     )
-  return responses.file(
-    context,
-    parts === 1 ? stem : `${stem}-${number}-of-${parts}`,
-    format,
-    select(),
-    headers,
-  )
+  if (sizeBytes > keptSizeBytesMax) return stream()
+  return responses.download(context, `${name}.${format}`, kept, {
+    'Content-Type': fileTypes[format],
+    ...headers,
+  })
 }

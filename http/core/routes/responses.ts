@@ -11,7 +11,8 @@ type Body = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array>
 /** Response headers by name. */
 export type HeaderList = Record<string, string>
 
-const fileTypes = { csv: 'text/csv; charset=utf-8', jsonl: 'application/jsonl' } as const
+/** The Content-Type of each format of exports. */
+export const fileTypes = { csv: 'text/csv; charset=utf-8', jsonl: 'application/jsonl' } as const
 /** The format of an export file. */
 export type FileFormat = keyof typeof fileTypes
 /**
@@ -151,7 +152,12 @@ export class ResponseFactory {
   }
 
   /** Streams an attachment with backpressure. If `chunks` throws, the connection is aborted. */
-  download(context: Context, name: string, chunks: AsyncIterable<Uint8Array>, more: HeaderList): Response {
+  download(
+    context: Context,
+    name: string,
+    chunks: AsyncIterable<Uint8Array> | Uint8Array[],
+    more: HeaderList,
+  ): Response {
     const headers = {
       'Content-Disposition': `attachment; filename="${name}"`,
       'Cache-Control': 'no-store',

@@ -1,7 +1,7 @@
 /** An export that its import would refuse is refused with advice, and comes in parts. */
 
 import { Hono } from 'hono'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { rowSizeBytesMax } from '#features/imports/catalog-export.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { sendImportable } from '#http/core/routes/importable.ts'
@@ -28,6 +28,22 @@ test('a file of exactly the import’s size is sent, and a larger file is refuse
   const { length } = await download(1_000, Infinity)
   expect(await download(1_000, length)).toHaveLength(length)
   expect(await download(1_000, length - 1)).toContain('export 2 parts instead')
+})
+
+test.for([
+  ['once', 1, 1],
+  ['twice if it is too large to keep', 17, 2],
+] as const)('an export is made %s', async ([_title, mebibytes, times]) => {
+  const shop = { responses: new ResponseFactory(getShop().app.node) } as AppContext
+  const lines = Array.from({ length: mebibytes }, (_, at) => `${at}`.padEnd(2 ** 20 - 1, 'x') + '\n')
+  const read = vi.fn<() => AsyncIterable<string>>(() => ReadableStream.from(lines))
+  const app = new Hono().get('/', (context) =>
+    sendImportable({ shop, context }, { stem: 'a', format: 'csv', read }),
+  )
+  const response = await app.request('/')
+  expect(response.headers.get('content-type')).toBe('text/csv; charset=utf-8')
+  expect((await response.text()) === lines.join('')).toBe(true)
+  expect(read).toHaveBeenCalledTimes(times)
 })
 
 test('the advised parts fit, each has the header, and together they have each record once', async () => {

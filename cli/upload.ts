@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ImportResponse, ImportJobResponse } from '#features/imports/schemas.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
+import { compact } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import {
   tryFetch,
@@ -140,14 +141,14 @@ async function send(
 ): Promise<Response | null> {
   const formatProgress = (sentBytes: number): string =>
     `${formatSize(sentBytes)} of ${formatSize(sizeBytes)} sent`
-  const flags = [
-    ...(isDryRun ? ['dryRun=true', 'retain=true'] : []),
-    ...(deletesVariants === true ? ['deleteVariants=true'] : []),
-    ...(linksImages === true ? ['copyImages=false'] : []),
-    ...Object.entries(choice ?? {}).flatMap(([name, value]) =>
-      value === null ? [] : `${name}=${encodeURIComponent(value)}`,
+  const flags = compact([
+    isDryRun && 'dryRun=true&retain=true',
+    deletesVariants && 'deleteVariants=true',
+    linksImages && 'copyImages=false',
+    ...Object.entries(choice ?? {}).map(
+      ([name, value]) => value !== null && `${name}=${encodeURIComponent(value)}`,
     ),
-  ]
+  ])
   return await tryFetch(`${url}/api/admin/import${flags.length === 0 ? '' : '?'}${flags.join('&')}`, {
     method: 'POST',
     headers,

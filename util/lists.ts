@@ -56,3 +56,8 @@ export function descending<Item>(getKey: (item: Item) => number | string): Compa
 export function unique<Item>(items: Iterable<Item> | null | undefined): Item[] {
   return [...new Set(items)]
 }
+
+/** Leaves out the items that are absent, such as the lines of a report whose condition is false. */
+export function compact<Item>(items: readonly (Item | false | null | undefined | '')[]): Item[] {
+  return items.filter(Boolean) as Item[]
+}

@@ -2,6 +2,7 @@ import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand, type CommandResult } from '#cli/command.ts'
 import type { AlertStatus, AlertTest } from '#node/ops/alerts/status.ts'
 import { formatDuration } from '#util/durations.ts'
+import { compact } from '#util/lists.ts'
 
 /** The timeout of a test alert. It is long, because the SMTP server may take a minute for each recipient. */
 const testTimeoutMs = 10 * 60_000
@@ -13,10 +14,7 @@ const noHeartbeat =
 
 function showStatus(status: AlertStatus): CommandResult {
   const { afterMs, recipients, mailNodes, heartbeatNodes, testedAt, open, lastNotice } = status
-  const gaps = [
-    ...(mailNodes.length === 0 ? [noMail] : []),
-    ...(recipients.length === 0 ? [noRecipient] : []),
-  ]
+  const gaps = compact([mailNodes.length === 0 && noMail, recipients.length === 0 && noRecipient])
   const delivery = lastNotice?.isSent === true ? `sent at ${lastNotice.at}` : 'not sent'
   const lines = [
     ...(gaps.length > 0
@@ -35,24 +33,23 @@ function showStatus(status: AlertStatus): CommandResult {
 function showTest(test: AlertTest): CommandResult {
   const { node, mails, heartbeat, isRecorded } = test
   const isSent = mails.length > 0 && mails.every(({ problem }) => problem === null)
-  const lines = [
-    ...(mails.length === 0 ? [noRecipient] : []),
+  const lines = compact([
+    mails.length === 0 && noRecipient,
     ...mails.map(({ to, problem, answer }) =>
       problem === null ? `${node} sent a test alert to ${to}.` : `${node} could not send to ${to}: ${answer}`,
     ),
-    ...(mails.some(({ problem }) => problem === 'no-smtp' || problem === 'no-sender')
-      ? ['Give each node --smtp-url-file, and enter a sender address at /admin/mail.']
-      : []),
+    mails.some(({ problem }) => problem === 'no-smtp' || problem === 'no-sender') &&
+      'Give each node --smtp-url-file, and enter a sender address at /admin/mail.',
     heartbeat === null
       ? noHeartbeat
       : heartbeat.error === null
         ? 'The monitor accepted a heartbeat.'
         : `The heartbeat failed: ${heartbeat.error}`,
-    ...(isSent ? ['Check that the e-mail arrives, and not in the spam folder.'] : []),
-    ...(isSent && !isRecorded
-      ? ['The test could not be recorded, so the setup checklist still asks for it. Try again later.']
-      : []),
-  ]
+    isSent && 'Check that the e-mail arrives, and not in the spam folder.',
+    isSent &&
+      !isRecorded &&
+      'The test could not be recorded, so the setup checklist still asks for it. Try again later.',
+  ])
   return { json: test, text: lines.join('\n'), exitCode: Number(!isRecorded || Boolean(heartbeat?.error)) }
 }
 

@@ -7,6 +7,7 @@ import type { ImportResponse, ImportWarningResponse, Subjects } from '#features/
 import type { CopyStatus } from '#features/remote-images/node/status.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 import { formatCount } from '#util/format-count.ts'
+import { compact } from '#util/lists.ts'
 
 /**
  * How many changed and how many rejected lines of the import file the report lists. `--json` lists all of
@@ -32,7 +33,7 @@ function detectFormat(path: string, given: keyof typeof types | null): keyof typ
 
 function abbreviate(lines: readonly string[]): string[] {
   const rest = lines.length - linesShownMax
-  return [...lines.slice(0, linesShownMax), ...(rest > 0 ? [`… and ${formatCount(rest, 'more line')}`] : [])]
+  return compact([...lines.slice(0, linesShownMax), rest > 0 && `… and ${formatCount(rest, 'more line')}`])
 }
 
 /** Formats the number of products or lines that a warning or a lost value affects, and the first few. */
@@ -53,6 +54,7 @@ function formatWarning(warning: ImportWarningResponse): string {
  */
 function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
   const { ignoredColumns = [], ignoredValues, warnings = [], variantsKept, variantsDeleted } = report
+  const toBe = isDryRun ? 'to be ' : ''
   const columns = ignoredColumns.map((title) => {
     const count = ignoredValues?.[title]
     return count === undefined ? title : `${title} (${formatCount(count, 'value')})`
@@ -65,16 +67,14 @@ function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
         `  ${column} is ${one.value === null ? 'something else' : JSON.stringify(one.value)} for ${formatSubjects(one)}`,
       )
   if (report.stockUpdated !== undefined)
-    notes.push(`stock of ${formatCount(report.stockUpdated, 'variant')}: ${isDryRun ? 'to be ' : ''}set`)
+    notes.push(`stock of ${formatCount(report.stockUpdated, 'variant')}: ${toBe}set`)
   if (report.redirectsCreated !== undefined)
-    notes.push(
-      `${formatCount(report.redirectsCreated, 'redirect')} from old URLs: ${isDryRun ? 'to be ' : ''}created`,
-    )
+    notes.push(`${formatCount(report.redirectsCreated, 'redirect')} from old URLs: ${toBe}created`)
   for (const { locale, count } of report.translations ?? [])
-    notes.push(`${formatCount(count, 'translation')} into ${locale}: ${isDryRun ? 'to be ' : ''}stored`)
+    notes.push(`${formatCount(count, 'translation')} into ${locale}: ${toBe}stored`)
   if (report.variantsUntaxed !== undefined)
     notes.push(
-      `${formatCount(report.variantsUntaxed, 'variant')}: ${isDryRun ? 'to be ' : ''}made untaxed; ` +
+      `${formatCount(report.variantsUntaxed, 'variant')}: ${toBe}made untaxed; ` +
         'see /admin/products?untaxed=true',
     )
   if (variantsKept !== undefined)
@@ -82,9 +82,7 @@ function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
       `${formatCount(variantsKept, 'variant')} not in the file: kept; pass --delete-variants to delete`,
     )
   if (variantsDeleted !== undefined)
-    notes.push(
-      `${formatCount(variantsDeleted, 'variant')} not in the file: ${isDryRun ? 'to be ' : ''}deleted`,
-    )
+    notes.push(`${formatCount(variantsDeleted, 'variant')} not in the file: ${toBe}deleted`)
   return notes
 }
 
@@ -100,15 +98,13 @@ function formatReport(report: ImportResponse, isDryRun: boolean): string {
   const summary =
     `${report.kind ? `${report.kind}: ` : ''}${created} created, ${updated} updated, ` +
     `${unchanged} unchanged, ${formatCount(rejected.length, 'line')} rejected`
-  return [
+  return compact([
     ...abbreviate(differences),
     ...abbreviate(rejections),
     ...formatNotes(report, isDryRun),
-    ...(preview && created + updated > 0
-      ? [`to import these changes, run: souk import --confirm ${preview}`]
-      : []),
+    preview && created + updated > 0 && `to import these changes, run: souk import --confirm ${preview}`,
     isDryRun ? `${summary}; nothing was changed` : summary,
-  ].join('\n')
+  ]).join('\n')
 }
 
 /** Returns a line that links to the progress page if the shop is copying imported images, or else no line. */

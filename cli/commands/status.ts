@@ -6,6 +6,7 @@ import { formatTable } from '#cli/terminal.ts'
 import { waitWithProgress } from '#cli/wait.ts'
 import type { ClusterView, MemberStatus } from '#node/ops/monitoring/status.ts'
 import { formatDuration } from '#util/durations.ts'
+import { compact } from '#util/lists.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 
 function formatRole({ primary, voter, preferred, draining }: MemberStatus): string {
@@ -26,10 +27,9 @@ function formatStatus({ node, condition, members }: ClusterView): string {
     `${member.loadPercent} %`,
     hasOwnUrls ? member.url : member.p2p,
   ])
-  const troubles = condition.troubles.flatMap(({ sentence, remedy }, index) => [
-    ...(index === 0 ? [] : [sentence]),
-    ...(remedy === null ? [] : [`  ${remedy}`]),
-  ])
+  const troubles = condition.troubles.flatMap(({ sentence, remedy }, index) =>
+    compact([index > 0 && sentence, remedy && `  ${remedy}`]),
+  )
   const head = ['NODE', 'ROLE', 'STATE', 'SHOPPERS', 'CARTS', 'LOAD', hasOwnUrls ? 'URL' : 'ADDRESS']
   // The members don't talk to a removed node, which would list them all as dead.
   const table = members.some((member) => member.node === node) ? [formatTable([head, ...rows]), ''] : []

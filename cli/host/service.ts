@@ -8,6 +8,7 @@ import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import type { Variables } from '#server/flags/command-line.ts'
 import { canConnect, findUnreachable } from '#server/hosts/enrollment.ts'
 import { deriveNodeUrl } from '#server/network/reachable.ts'
+import { compact } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import type { HostCall } from './flags.ts'
 import type { Host } from './host.ts'
@@ -217,26 +218,16 @@ export async function settle(
   return { view, failure, notes: [...notes, ...listWarnings(host, view)] }
 }
 
-/** Returns a warning if the host has no backup destination, and another if it has no way to send alerts. */
-function listMissingSettings(settings: Variables): string[] {
-  return [
-    ...(settings['SOUK_BACKUP_TO'] ? [] : ['This host makes no backups. See `souk help configure`.']),
-    ...(Object.keys(settings).some((name) => /^SOUK_(SMTP|HEARTBEAT)_URL/.test(name))
-      ? []
-      : ['This host can’t send alerts about failures. See `souk help alerts`.']),
-  ]
-}
-
 function listWarnings({ machine, settings }: Host, { condition, members, isCopy }: ClusterView): string[] {
   const troubles = condition.troubles.filter(({ kind }) => kind !== 'certificate' && kind !== 'alias')
-  return [
+  const canAlert = Object.keys(settings).some((name) => /^SOUK_(SMTP|HEARTBEAT)_URL/.test(name))
+  return compact([
     ...troubles.map(({ sentence, remedy }) => `${sentence} ${remedy ?? ''}`.trim()),
-    ...(members.length === 2 ? ['With two hosts, orders wait when either is down. Join a third.'] : []),
-    ...(isCopy ? [] : listMissingSettings(settings)),
-    ...(machine.isClockSynchronized()
-      ? []
-      : ['No time server sets this clock. Run `sudo timedatectl set-ntp true`.']),
-  ]
+    members.length === 2 && 'With two hosts, orders wait when either is down. Join a third.',
+    !isCopy && !settings['SOUK_BACKUP_TO'] && 'This host makes no backups. See `souk help configure`.',
+    !isCopy && !canAlert && 'This host can’t send alerts about failures. See `souk help alerts`.',
+    !machine.isClockSynchronized() && 'No time server sets this clock. Run `sudo timedatectl set-ntp true`.',
+  ])
 }
 
 /** Formats the result of a host command: `headline`, the warnings, and the next steps. */
@@ -245,7 +236,7 @@ export function toResult(
   headline: string,
   next: { text?: string; json?: object } = {},
 ) {
-  const warnings = failure === null ? notes : [failure, ...notes]
+  const warnings = compact([failure, ...notes])
   const lines = [
     headline,
     ...warnings.map((warning) => `  - ${warning}`),
@@ -254,6 +245,6 @@ export function toResult(
   return {
     json: { node: view.node, warnings, ...next.json },
     text: lines.join('\n'),
-    exitCode: failure === null ? 0 : 1,
+    exitCode: Number(failure !== null),
   }
 }

@@ -1,5 +1,6 @@
 import { formatTable } from '#cli/terminal.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
+import { compact } from '#util/lists.ts'
 import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
 import { fetchClusterView, probeReadiness, statusTimeoutMs, type Readiness } from './http.ts'
 import { processState } from './process.ts'
@@ -93,11 +94,11 @@ export function statusTable(directory: string, record: ClusterRecord, status: Cl
     state === 'removed' ? '-' : findRole(status, local.name),
     state,
   ])
-  return [
+  return compact([
     `http://${shopAddress(record)} is the shop; ` +
       '/cluster operations console, /admin administration, /docs API reference',
     `admin token: ${getClusterFiles(directory).adminToken}`,
     formatTable([['NODE', 'URL', 'PID', 'ROLE', 'STATE'], ...rows]),
-    ...(isClosed(status.view) ? [status.view.condition.sentence] : []),
-  ].join('\n')
+    isClosed(status.view) && status.view.condition.sentence,
+  ]).join('\n')
 }

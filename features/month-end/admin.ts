@@ -25,6 +25,7 @@ import { barChart, figureHtml } from '#http/shop/dashboard/bars.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { addMonths } from '#node/shop/invoices/month.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
+import { compact } from '#util/lists.ts'
 import { Temporal } from '#util/temporal.ts'
 import { archivedDocumentsMax, downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
@@ -99,7 +100,7 @@ function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
   const more = uninvoiced.orders - links.length
   const hasSeller = shop.node.quotes.settings().value.seller !== null
   const orders = html`${links}${more > 0 && ` ${t('and {count, number} more', { count: more })}`}`
-  const gaps = [
+  const gaps = compact([
     uninvoiced.orders > 0 &&
       tHtml(
         '{count, plural, one {# paid or shipped order} other {# paid or shipped orders}} of this {period, select, year {year} other {month}} without an invoice, for {amount}: {orders}. An invoice that you issue now counts in the current month.',
@@ -122,7 +123,7 @@ function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
         'Documents of {count, plural, one {# order} other {# orders}} were withheld after a restore, because the lost data may have had them.',
         { count: withheldAfterRestore },
       ),
-  ].filter((gap) => gap !== false)
+  ])
   if (gaps.length === 0) return ''
   return html`<div class="notice" role="status">
     <strong>${t('These sums have only what is on invoices and credit notes.')}</strong> ${itemList(gaps)}

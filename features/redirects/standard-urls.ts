@@ -14,7 +14,7 @@ import { parseProducts } from '#http/shop/catalog/actions.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import type { LegalPageKind } from '#node/shop/content/legal.ts'
-import { unique } from '#util/lists.ts'
+import { compact, unique } from '#util/lists.ts'
 import { findLivePage, listSegments, toLocalUrl } from './live-pages.ts'
 import { redirectsModule } from './node/module.ts'
 import { toCanonicalPath } from './node/redirect.ts'
@@ -228,7 +228,7 @@ export async function* listStandardTargets(request: Lookup, url: URL): Candidate
   const last = segments.at(-1) ?? ''
   const path = segments.join('/')
   const join = (some: readonly string[]): string => `/${some.map(encodeURIComponent).join('/')}`
-  if (segments.length === 0) return yield* [translateHomeQuery(query) ?? []].flat()
+  if (segments.length === 0) return yield* compact([translateHomeQuery(query)])
   if (/(?:^|\/)(?:page|seite)\/\d+$/.test(path)) return yield join(segments.slice(0, -2)) + search
   const isWordPress = segments.length > 1 || search === '' || translateHomeQuery(query) !== undefined
   // If the shop has French only for Switzerland, `/fr/cart` leads to `/fr-ch/cart`.
@@ -239,7 +239,7 @@ export async function* listStandardTargets(request: Lookup, url: URL): Candidate
   if (fixed !== undefined) return yield fixed[1]
   if (base === 'search' && segments.length <= 2)
     return yield `/products${toQueryString({ q: query.get('q') ?? slug })}`
-  if (under(shopBases).test(path)) return yield* [translateHomeQuery(query) ?? [], '/products'].flat()
+  if (under(shopBases).test(path)) return yield* compact([translateHomeQuery(query), '/products'])
   if (/^collections\/[^/]+\/products\/[^/]+$/.test(path) || productUrl.test(path))
     yield productPath(listSegments(url).at(-1)!) + search
   if (base === 'products' && segments.length === 2)

@@ -7,7 +7,7 @@ import { hash } from 'node:crypto'
 import { Parser } from 'htmlparser2'
 import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import { unique } from '#util/lists.ts'
+import { compact, unique } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import type { Placement, Snippet } from './schemas.ts'
 
@@ -125,9 +125,9 @@ export function listWarnings({ isAdminOriginShared }: AppContext, snippet: Snipp
   const unknown = [...snippet.html.matchAll(placeholderPattern)]
     .filter(([, name]) => placeholders[snippet.placement]?.test(name!) !== true)
     .map(([written]) => written)
-  const list = (items: readonly string[], describe: (names: string) => string): string[] =>
-    items.length === 0 ? [] : [describe(unique(items).slice(0, 20).join(', '))]
-  return [
+  const list = (items: readonly string[], describe: (names: string) => string): string | false =>
+    items.length > 0 && describe(unique(items).slice(0, 20).join(', '))
+  return compact([
     list(origins, (names) => t('It names origins that are not allowed yet: {names}', { names })),
     list(handlers, (names) =>
       t('Code in attributes doesn’t run: {names}. Use addEventListener in a script instead.', { names }),
@@ -139,14 +139,13 @@ export function listWarnings({ isAdminOriginShared }: AppContext, snippet: Snipp
         names,
       }),
     ),
-    elements.some(({ name }) => name === 'noscript')
-      ? t('The noscript part is left out, because visitors without JavaScript can’t consent. The rest works.')
-      : [],
-    hasBareText ? t('Shoppers see its text as it is. If that is code, put it in a script element.') : [],
-    isAdminOriginShared && elements.some(({ name }) => name === 'script')
-      ? t(
-          'Its script runs at the admin’s address, where it could imitate the login. Ask your operator to give the admin its own host name with --admin-url.',
-        )
-      : [],
-  ].flat()
+    elements.some(({ name }) => name === 'noscript') &&
+      t('The noscript part is left out, because visitors without JavaScript can’t consent. The rest works.'),
+    hasBareText && t('Shoppers see its text as it is. If that is code, put it in a script element.'),
+    isAdminOriginShared &&
+      elements.some(({ name }) => name === 'script') &&
+      t(
+        'Its script runs at the admin’s address, where it could imitate the login. Ask your operator to give the admin its own host name with --admin-url.',
+      ),
+  ])
 }

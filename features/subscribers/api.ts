@@ -9,6 +9,7 @@ import { mapPage } from '#http/core/routes/responses.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
+import { compact } from '#util/lists.ts'
 import { getWording, isListOffered, requestSubscription } from './actions.ts'
 import { exportQuery, exportSubscribers } from './export.ts'
 import { subscriberStatuses, subscribersPerPageMax, wordingLengthMax } from './node/subscriber.ts'
@@ -32,7 +33,7 @@ export async function listSubscribers(shop: AppContext, query: z.output<typeof s
   const { status, email, cursor, limit } = query
   if (email)
     return {
-      items: [(await subscribersOf(shop).find(email)) ?? []].flat(),
+      items: compact([await subscribersOf(shop).find(email)]),
       next: null,
     }
   const { items, next } = await subscribersOf(shop).list({
@@ -40,7 +41,7 @@ export async function listSubscribers(shop: AppContext, query: z.output<typeof s
     limit,
     cursor: cursor ? Number(cursor) : undefined,
   })
-  return { items, next: next === null ? null : String(next) }
+  return { items, next: next?.toString() ?? null }
 }
 
 const importBody = requestObject('SubscriberImport', {

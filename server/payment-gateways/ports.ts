@@ -8,6 +8,7 @@ import { readFlagFile, UsageError } from '#server/flags/command-line.ts'
 import type { GatewayFlags } from '#server/flags/gateway-flags.ts'
 import { systemClock } from '#server/runtime/system.ts'
 import { initialCurrency } from '#util/currencies.ts'
+import { compact } from '#util/lists.ts'
 import { mapValues } from '#util/objects.ts'
 import { readAtMost } from '#util/streams.ts'
 import { definePayPal } from './paypal.ts'
@@ -26,12 +27,12 @@ const responseSizeBytesMax = 4_000_000
 /** Returns the definitions of Stripe and PayPal, as far as the flags enable them. */
 export function listBuiltInGateways(flags: GatewayFlags): GatewayDefinition[] {
   const { stripeKeyFile: key, stripeWebhookSecretFile: webhook, paypalCredentialsFile: credentials } = flags
-  const webhookFile = webhook === null ? {} : { 'stripe-webhook-secret-file': webhook }
+  const webhookFile = webhook && { 'stripe-webhook-secret-file': webhook }
   const server = toServerConfig(flags.stripeApiUrl)
-  return [
-    ...(key === null ? [] : [defineStripe({ 'stripe-key-file': key, ...webhookFile }, server)]),
-    ...(credentials === null ? [] : [definePayPal(credentials, flags.paypalApiUrl)]),
-  ]
+  return compact([
+    key && defineStripe({ 'stripe-key-file': key, ...webhookFile }, server),
+    credentials && definePayPal(credentials, flags.paypalApiUrl),
+  ])
 }
 
 async function fetchBounded(url: string, { method = 'GET', headers = {}, body }: GatewayRequest) {

@@ -7,6 +7,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { BackupComparison } from '#node/restore/bucket-catch-up.ts'
 import { formatCount } from '#util/format-count.ts'
 import { findForkIndex } from '#util/generations.ts'
+import { compact } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import type { Survivor } from './survivor.ts'
 
@@ -177,11 +178,11 @@ export function listChoices(survivor: Survivor, backup: Comparison): string[] {
   const original =
     'If the original hosts still have their disks, you can start those instead. If this host is a clone for ' +
     'tests, repeat with --copy.'
-  const nothing = isNeeded ? null : 'To go on as before, just start the node.'
+  const nothing = !isNeeded && 'To go on as before, just start the node.'
   const choices = backup.own === null ? [nothing, moved, full] : [withoutChanges, full, moved, nothing]
-  return [
+  return compact([
     seePage(`troubles/${others.length === 0 || move ? 'on-hold' : 'quorum-lost'}`),
-    isNeeded ? original : null,
+    isNeeded && original,
     ...choices,
-  ].flatMap((choice) => choice ?? [])
+  ])
 }

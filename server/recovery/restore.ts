@@ -24,6 +24,7 @@ import { minuteMs } from '#util/durations.ts'
 import { SoukError, isSoukError } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
 import type { ClusterId } from '#util/ids.ts'
+import { compact } from '#util/lists.ts'
 import { RestoreWorkspace } from './restore-workspace.ts'
 import { createTakeoverPorts, type TakeoverFlags } from './takeover-ports.ts'
 
@@ -62,19 +63,17 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
     atMs > nowMs + clockToleranceMs
       ? 'which is in the future by this clock'
       : `${formatAge(nowMs - atMs)} old`
-  const lines = [
+  return compact([
     `a backup of ${formatMinute(atMs)}, ${age}, of cluster ${cluster} through log entry ${index}`,
     `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, ` +
       `catalog version: ${catalogVersion}, images: ${images}`,
     newestOrder === null
       ? 'not in it: all orders, and whatever else changed after that time'
       : `not in it: orders after ${newestOrder}, and whatever else changed after that time`,
-  ]
-  if (unreached.length > 0)
-    lines.push(`not in it: changes of carts that were only on ${unreached.join(', ')}, which did not respond`)
-  if (missingImages > 0)
-    lines.push(`incomplete: images that are in use and that no live member had: ${missingImages}`)
-  return lines
+    unreached.length > 0 &&
+      `not in it: changes of carts that were only on ${unreached.join(', ')}, which did not respond`,
+    missingImages > 0 && `incomplete: images that are in use and that no live member had: ${missingImages}`,
+  ])
 }
 
 /**
@@ -128,10 +127,9 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
       'it holds personal data that no later erasure reaches, so delete it when you are done',
       start,
     ]
-  return [
-    ...(erasedCount > 0
-      ? [`accounts, guests and orders that were noted as erased, and are erased again: ${erasedCount}`]
-      : []),
+  return compact([
+    erasedCount > 0 &&
+      `accounts, guests and orders that were noted as erased, and are erased again: ${erasedCount}`,
     `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
     'compare the payments since that time with your payment provider: ' +
       'orders that are not in the backup may have been paid',
@@ -141,7 +139,7 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
       'first revoke again those that were revoked since that time',
     'old hosts stop by themselves only if this node starts with the same cluster secret and --backup-to',
     start,
-  ]
+  ])
 }
 
 /**

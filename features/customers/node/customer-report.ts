@@ -23,7 +23,7 @@ import { owner } from '#node/shop/orders/reads/order-pages.ts'
 import { OrderSearch, type Slice as OrderSlice } from '#node/shop/orders/search/order-search.ts'
 import { contactEmail, formerLocale, parseOrder } from '#node/shop/orders/stored-order.ts'
 import { toComparableEmail, toStoredEmail } from '#util/email.ts'
-import { sumBy } from '#util/lists.ts'
+import { compact, sumBy } from '#util/lists.ts'
 import type { Address } from '#util/postal-address.ts'
 import {
   examinedOrdersMax,
@@ -310,8 +310,7 @@ function* readMatches(
 
 function* readPage(reader: Reader, query: Request): Steps<CustomerPage> {
   const { id, q } = query
-  if (id !== undefined)
-    return { items: [findCustomer(reader, id, query.needsEmail) ?? []].flat(), next: null }
+  if (id !== undefined) return { items: compact([findCustomer(reader, id, query.needsEmail)]), next: null }
   const named = q?.includes('@') ? readCustomer(reader, { email: toStoredEmail(q) }, false) : null
   if (named !== null) return { items: [named], next: null }
   const search = q === undefined ? null : new OrderSearch(reader, q)

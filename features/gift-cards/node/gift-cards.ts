@@ -86,135 +86,104 @@ const previewQuery = query('gift-card-preview', {
  * Reads cards from the voters, and changes them in the log. All methods can throw `no-primary`, and those
  * that change something also `outcome-unknown`.
  */
-export class GiftCardService {
-  readonly #context: Core<GiftCardRows>
+export function createGiftCardService(context: Core<GiftCardRows>) {
+  const { log, random, reports, shop } = context
+  const { giftCards } = shop
+  log.handleQuery(cardQuery, ({ id, hash }) => {
+    const card = id === undefined ? giftCards.find(hash) : giftCards.get(id)
+    return card && toGiftCard(shop, card)
+  })
+  log.handleQuery(seedQuery, ({ id }) => {
+    const card = giftCards.get(id)
+    return card && isRevealable(card) ? { ...card.secret } : null
+  })
+  log.handleQuery(pageQuery, (request) => {
+    const { items, next } = giftCards.page(request)
+    return { items: items.map((card) => toGiftCard(shop, card)), next }
+  })
+  log.handleQuery(movementsQuery, (request) => giftCards.pageMovements(request))
+  log.handleQuery(sumsQuery, (period) => reports.run(monthReport, period))
+  log.handleQuery(previewQuery, ({ cards }) => cards.map((card) => checkNew(shop, card)))
+  log.handleQuery(refundQuery, ({ order, amount }) => planRefund(shop, shop.orders.read(order), amount))
+  log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) =>
+    giftCards.listIdsByEmail(emailKey, afterId, batchMax),
+  )
+  return {
+    start: (): void => attendCards(context),
 
-  constructor(context: Core<GiftCardRows>) {
-    this.#context = context
-    const { log, reports, shop } = context
-    const { giftCards } = shop
-    log.handleQuery(cardQuery, ({ id, hash }) => {
-      const card = id === undefined ? giftCards.find(hash) : giftCards.get(id)
-      return card && toGiftCard(shop, card)
-    })
-    log.handleQuery(seedQuery, ({ id }) => {
-      const card = giftCards.get(id)
-      return card && isRevealable(card) ? { ...card.secret } : null
-    })
-    log.handleQuery(pageQuery, (request) => {
-      const { items, next } = giftCards.page(request)
-      return { items: items.map((card) => toGiftCard(shop, card)), next }
-    })
-    log.handleQuery(movementsQuery, (request) => giftCards.pageMovements(request))
-    log.handleQuery(sumsQuery, (period) => reports.run(monthReport, period))
-    log.handleQuery(previewQuery, ({ cards }) => cards.map((card) => checkNew(shop, card)))
-    log.handleQuery(refundQuery, ({ order, amount }) => planRefund(shop, shop.orders.read(order), amount))
-    log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) =>
-      giftCards.listIdsByEmail(emailKey, afterId, batchMax),
-    )
-  }
+    /** Returns whether the shop has ever issued a card. Every node knows that without asking another. */
+    hasAny: (): boolean => shop.settings.get(usedSettingName) !== null,
 
-  start(): void {
-    attendCards(this.#context)
-  }
+    /**
+     * Returns a card.
+     * @throws `not-found`
+     */
+    async get(id: OrderId): Promise<GiftCard> {
+      return requireFound(await log.query(cardQuery, { id, hash: '' }), 'there is no such gift card')
+    },
 
-  /** Returns whether the shop has ever issued a card. Every node knows that without asking another. */
-  hasAny(): boolean {
-    return this.#context.shop.settings.get(usedSettingName) !== null
-  }
+    /**
+     * Returns the card whose code has this hash, or null. Without a primary, the result may be outdated, so
+     * that a shopper can still place an order, which then waits.
+     */
+    find: (hash: string): Promise<GiftCard | null> =>
+      log.query(cardQuery, { hash }, { timeoutMs: lookupTimeoutMs }).catch((error: unknown) => {
+        rethrowUnless(error, 'no-primary')
+        return log.query(cardQuery, { hash }, { isLinearizable: false })
+      }),
 
-  /**
-   * Returns a card.
-   * @throws `not-found`
-   */
-  async get(id: OrderId): Promise<GiftCard> {
-    return requireFound(
-      await this.#context.log.query(cardQuery, { id, hash: '' }),
-      'there is no such gift card',
-    )
-  }
+    /** Returns what cards would get of a refund of a stored order. */
+    previewRefund: (order: OrderId, amount: number) => log.query(refundQuery, { order, amount }),
 
-  /**
-   * Returns the card whose code has this hash, or null. Without a primary, the result may be outdated, so
-   * that a shopper can still place an order, which then waits.
-   */
-  async find(hash: string): Promise<GiftCard | null> {
-    const { log } = this.#context
-    return await log.query(cardQuery, { hash }, { timeoutMs: lookupTimeoutMs }).catch((error: unknown) => {
-      rethrowUnless(error, 'no-primary')
-      return log.query(cardQuery, { hash }, { isLinearizable: false })
-    })
-  }
+    /** Returns a page of cards, newest first. */
+    list: ({ email, ...wanted }: CardQuery) =>
+      log.query(pageQuery, { ...wanted, email: email && toComparableEmail(email) }),
 
-  /** Returns what cards would get of a refund of a stored order. */
-  async previewRefund(order: OrderId, amount: number) {
-    return await this.#context.log.query(refundQuery, { order, amount })
-  }
+    /** Returns a page of movements, newest first. */
+    listMovements: (wanted: MovementQuery) => log.query(movementsQuery, wanted),
 
-  /** Returns a page of cards, newest first. */
-  async list({ email, ...wanted }: CardQuery) {
-    return await this.#context.log.query(pageQuery, { ...wanted, email: email && toComparableEmail(email) })
-  }
+    /** Sums a period's movements. `from` is inclusive, `to` exclusive, and both are like `formatInstant`. */
+    sum: (period: { from: string; to: string }): Promise<MovementSum[]> =>
+      log.query(sumsQuery, period, { isReport: true }),
 
-  /** Returns a page of movements, newest first. */
-  async listMovements(wanted: MovementQuery) {
-    return await this.#context.log.query(movementsQuery, wanted)
-  }
+    /** Issues cards, and returns what has become of each. With `isDryRun`, nothing is stored. */
+    issue: ({ isDryRun = false, ...body }: IssueBody & { isDryRun?: boolean }) =>
+      isDryRun ? log.query(previewQuery, body) : log.submit(issueCards, body),
 
-  /** Sums a period's movements. `from` is inclusive, `to` exclusive, and both are like `formatInstant`. */
-  async sum(period: { from: string; to: string }): Promise<MovementSum[]> {
-    return await this.#context.log.query(sumsQuery, period, { isReport: true })
-  }
+    /**
+     * Changes a card's balance, once per reference.
+     * @throws `not-found`, `key-reused`, or `gift-card-changed` with the `balance` that the card can pay
+     */
+    move: (body: MoveBody): Promise<Movement> => log.submit(moveBalance, body),
 
-  /** Issues cards, and returns what has become of each. With `isDryRun`, nothing is stored. */
-  async issue({ isDryRun = false, ...body }: IssueBody & { isDryRun?: boolean }) {
-    const { log } = this.#context
-    return await (isDryRun ? log.query(previewQuery, body) : log.submit(issueCards, body))
-  }
+    /**
+     * Closes a card. Idempotent.
+     * @throws `not-found`
+     */
+    async close(body: CloseBody): Promise<void> {
+      await log.submit(closeCard, body)
+    },
 
-  /**
-   * Changes a card's balance, once per reference.
-   * @throws `not-found`, `key-reused`, or `gift-card-changed` with the `balance` that the card can pay
-   */
-  async move(body: MoveBody): Promise<Movement> {
-    return await this.#context.log.submit(moveBalance, body)
-  }
+    /**
+     * Ends a card's codes, once per `command`. `revealCode` then makes the new one.
+     * @throws `not-found`, `conflict` if the card is closed
+     */
+    async replace(body: ReplaceBody, command?: CommandId): Promise<void> {
+      await log.propose(replaceCode, command, body)
+    },
 
-  /**
-   * Closes a card. Idempotent.
-   * @throws `not-found`
-   */
-  async close(body: CloseBody): Promise<void> {
-    await this.#context.log.submit(closeCard, body)
-  }
+    /**
+     * Pays what is due for an order with a card, once per `command`. The result has no personal data.
+     * @throws `not-found`, `precondition-failed`, `conflict`, `gift-card-changed`
+     */
+    pay: (body: PayBody, command?: CommandId): Promise<OrderRecord> => log.propose(payOrder, command, body),
 
-  /**
-   * Ends a card's codes, once per `command`. `revealCode` then makes the new one.
-   * @throws `not-found`, `conflict` if the card is closed
-   */
-  async replace(body: ReplaceBody, command?: CommandId): Promise<void> {
-    await this.#context.log.propose(replaceCode, command, body)
-  }
+    /** Returns the seed of a card's code, which is absent before its first code. Null if none can be shown. */
+    getSeed: (id: OrderId) => log.query(seedQuery, { id }),
 
-  /**
-   * Pays what is due for an order with a card, once per `command`. The result has no personal data.
-   * @throws `not-found`, `precondition-failed`, `conflict`, `gift-card-changed`
-   */
-  async pay(body: PayBody, command?: CommandId): Promise<OrderRecord> {
-    return await this.#context.log.propose(payOrder, command, body)
-  }
+    createSeed: (): string => random.bytes(16).toHex(),
 
-  /** Returns the seed of a card's code, which is absent before its first code. Null if none can be shown. */
-  async getSeed(id: OrderId) {
-    return await this.#context.log.query(seedQuery, { id })
-  }
-
-  createSeed(): string {
-    return this.#context.random.bytes(16).toHex()
-  }
-
-  /** Gives a card a code, and returns false if another node was faster. */
-  async addCode(body: CodeBody): Promise<boolean> {
-    return await this.#context.log.submit(addCode, body)
+    /** Gives a card a code, and returns false if another node was faster. */
+    addCode: (body: CodeBody): Promise<boolean> => log.submit(addCode, body),
   }
 }

@@ -6,7 +6,7 @@ import { addCode, closeCard, issueCards, moveBalance, replaceCode } from './comm
 import { eraseCards, personalData } from './erasure.ts'
 import { giftCardEventTypes, giftCardSchema, storedCardSchema } from './gift-card.ts'
 import { GiftCardTable, type GiftCardRows } from './gift-cards-table.ts'
-import { GiftCardService } from './gift-cards.ts'
+import { createGiftCardService } from './gift-cards.ts'
 import { attendCard } from './job.ts'
 import { createHooks, payOrder } from './payments.ts'
 
@@ -73,5 +73,5 @@ export const giftCardsModule = defineModule({
     },
   },
   personalData,
-  create: (core) => ({ giftCards: new GiftCardService(core) }),
+  create: (core) => ({ giftCards: createGiftCardService(core) }),
 })

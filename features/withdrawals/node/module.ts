@@ -7,7 +7,7 @@ import { renumber } from './renumbering.ts'
 import { declineReturn, requestReturn, settleReturns } from './return-commands.ts'
 import { withdrawalSchema, withdrawalEventTypes } from './withdrawal.ts'
 import { WithdrawalTable } from './withdrawals-table.ts'
-import { WithdrawalService } from './withdrawals.ts'
+import { createWithdrawalService } from './withdrawals.ts'
 
 /** Consumers' withdrawals from contracts (Directive 2011/83/EU, article 11a). */
 export const withdrawalsModule = defineModule({
@@ -67,5 +67,5 @@ export const withdrawalsModule = defineModule({
   eraseUser: ({ withdrawals }, user) => withdrawals.eraseOfAccount(user),
   personalData,
   renumber,
-  create: (core, { orders }) => ({ withdrawals: new WithdrawalService(core, orders) }),
+  create: (core, { orders }) => ({ withdrawals: createWithdrawalService(core, orders) }),
 })

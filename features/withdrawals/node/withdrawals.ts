@@ -44,85 +44,75 @@ type Submission = Omit<z.output<typeof receiveWithdrawal.body>, 'emailKey' | 'or
 type Change = Omit<z.output<typeof updateWithdrawal.body>, 'id'>
 
 /** Records withdrawals in the log, and reads them from the voters. */
-export class WithdrawalService {
-  readonly #context: Core<WithdrawalRows>
-  readonly #orders: OrderService
+export function createWithdrawalService({ log, shop }: Core<WithdrawalRows>, orders: OrderService) {
+  log.handleQuery(getQuery, ({ id }) => shop.withdrawals.get(id))
+  log.handleQuery(pageQuery, (request) => shop.withdrawals.page(request.query))
+  log.handleQuery(openCountQuery, () => shop.withdrawals.countOpen(openCountMax))
+  log.handleQuery(withdrawalsOfPerson, ({ emailKey, afterId }) =>
+    shop.withdrawals.listIdsByEmail(emailKey, afterId, withdrawalsPerPageMax),
+  )
+  return {
+    /**
+     * Records a withdrawal, and returns when it was first received. The result does not reveal whether the
+     * statement matched an order.
+     * @throws `no-primary`, `outcome-unknown`
+     */
+    async receive({ orderNumber, ...submission }: Submission): Promise<string> {
+      const emailKey = toComparableEmail(submission.statement.email)
+      const named = await orders.findByNumber(orderNumber)
+      const order =
+        named !== undefined && toComparableEmail(named.contact?.email ?? '') === emailKey ? named.id : null
+      const body = { ...submission, emailKey, order }
+      return (await log.submit(receiveWithdrawal, body)).receivedAt
+    },
 
-  constructor(context: Core<WithdrawalRows>, orders: OrderService) {
-    this.#context = context
-    this.#orders = orders
-    const { log, shop } = context
-    log.handleQuery(getQuery, ({ id }) => shop.withdrawals.get(id))
-    log.handleQuery(pageQuery, (request) => shop.withdrawals.page(request.query))
-    log.handleQuery(openCountQuery, () => shop.withdrawals.countOpen(openCountMax))
-    log.handleQuery(withdrawalsOfPerson, ({ emailKey, afterId }) =>
-      shop.withdrawals.listIdsByEmail(emailKey, afterId, withdrawalsPerPageMax),
-    )
-  }
+    /**
+     * Records a return. Idempotent.
+     * @throws `conflict` for units that can't be returned, `no-primary`, `outcome-unknown`
+     */
+    async requestReturn(body: Omit<z.output<typeof requestReturn.body>, 'emailKey'>): Promise<void> {
+      await log.submit(requestReturn, {
+        ...body,
+        emailKey: toComparableEmail(body.statement.email),
+      })
+    },
 
-  /**
-   * Records a withdrawal, and returns when it was first received. The result does not reveal whether the
-   * statement matched an order.
-   * @throws `no-primary`, `outcome-unknown`
-   */
-  async receive({ orderNumber, ...submission }: Submission): Promise<string> {
-    const emailKey = toComparableEmail(submission.statement.email)
-    const named = await this.#orders.findByNumber(orderNumber)
-    const order =
-      named !== undefined && toComparableEmail(named.contact?.email ?? '') === emailKey ? named.id : null
-    const body = { ...submission, emailKey, order }
-    return (await this.#context.log.submit(receiveWithdrawal, body)).receivedAt
-  }
+    /**
+     * Declines a return, with a message to its customer. Idempotent.
+     * @throws `not-found`, `conflict`, `no-primary`, `outcome-unknown`
+     */
+    async decline(id: string, reply: string): Promise<void> {
+      await log.submit(declineReturn, { id, reply })
+    },
 
-  /**
-   * Records a return. Idempotent.
-   * @throws `conflict` for units that can't be returned, `no-primary`, `outcome-unknown`
-   */
-  async requestReturn(body: Omit<z.output<typeof requestReturn.body>, 'emailKey'>): Promise<void> {
-    await this.#context.log.submit(requestReturn, {
-      ...body,
-      emailKey: toComparableEmail(body.statement.email),
-    })
-  }
+    /**
+     * Resolves or reopens a withdrawal, or assigns its order. Idempotent.
+     * @throws `not-found`, `no-primary`, `outcome-unknown`
+     */
+    async update(id: string, change: Change): Promise<void> {
+      await log.submit(updateWithdrawal, { id, ...change })
+    },
 
-  /**
-   * Declines a return, with a message to its customer. Idempotent.
-   * @throws `not-found`, `conflict`, `no-primary`, `outcome-unknown`
-   */
-  async decline(id: string, reply: string): Promise<void> {
-    await this.#context.log.submit(declineReturn, { id, reply })
-  }
+    /**
+     * Returns a withdrawal.
+     * @throws `not-found`, `no-primary`
+     */
+    async get(id: string): Promise<Withdrawal> {
+      return requireFound(await log.query(getQuery, { id }), 'there is no such withdrawal')
+    },
 
-  /**
-   * Resolves or reopens a withdrawal, or assigns its order. Idempotent.
-   * @throws `not-found`, `no-primary`, `outcome-unknown`
-   */
-  async update(id: string, change: Change): Promise<void> {
-    await this.#context.log.submit(updateWithdrawal, { id, ...change })
-  }
+    /**
+     * Returns a page of withdrawals. With `stale`, the read needs no quorum, and may miss the newest
+     * withdrawals.
+     * @throws `no-primary`, or `invalid-request` for an unknown cursor
+     */
+    list: (wanted: WithdrawalQuery, { stale = false } = {}): Promise<WithdrawalPage> =>
+      log.query(pageQuery, { query: wanted }, { isLinearizable: !stale }),
 
-  /**
-   * Returns a withdrawal.
-   * @throws `not-found`, `no-primary`
-   */
-  async get(id: string): Promise<Withdrawal> {
-    return requireFound(await this.#context.log.query(getQuery, { id }), 'there is no such withdrawal')
-  }
-
-  /**
-   * Returns a page of withdrawals. With `stale`, the read needs no quorum, and may miss the newest
-   * withdrawals.
-   * @throws `no-primary`, or `invalid-request` for an unknown cursor
-   */
-  async list(wanted: WithdrawalQuery, { stale = false } = {}): Promise<WithdrawalPage> {
-    return await this.#context.log.query(pageQuery, { query: wanted }, { isLinearizable: !stale })
-  }
-
-  /**
-   * Returns the number of open withdrawals, at most `openCountMax`.
-   * @throws `no-primary`
-   */
-  async countOpen(): Promise<number> {
-    return await this.#context.log.query(openCountQuery, {})
+    /**
+     * Returns the number of open withdrawals, at most `openCountMax`.
+     * @throws `no-primary`
+     */
+    countOpen: (): Promise<number> => log.query(openCountQuery, {}),
   }
 }

@@ -11,6 +11,7 @@ import { getTaxIds, listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { createEpcMatrix } from '#http/shop/orders/payment/epc-qr.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
 import { listNamedTaxes, sumTax } from '#node/shop/quotes/totals.ts'
+import { compact } from '#util/lists.ts'
 import { listFrenchTerms } from './france.ts'
 import { findDueAt, getListAmount, sumLines } from './schemas.ts'
 
@@ -59,10 +60,6 @@ type Source = Invoice & {
    * must not state any.
    */
   readonly isTaxed: boolean
-}
-
-function compact<Item>(items: readonly (Item | false | null | undefined | '')[]): Item[] {
-  return items.filter(Boolean) as Item[]
 }
 
 function toSeller({ i18n, seller, sellerCountry, buyer }: Source): Party {

@@ -12,6 +12,7 @@ import { regularPriceWarning } from '#features/imports/warnings.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { importProductsMax } from '#http/core/csv/limits.ts'
 import { listLimitMax } from '#http/core/limits.ts'
+import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { priceBody } from '#http/core/routes/money.ts'
 import { requireVersion } from '#http/core/routes/versions.ts'
 import { toProductQuery, parseProducts } from '#http/shop/catalog/actions.ts'
@@ -96,7 +97,7 @@ export const bulkBody = z
         minPrice: priceBody.shape.amount.optional(),
         maxPrice: priceBody.shape.amount.optional(),
         status: productStatusSchema.optional(),
-        untaxed: z.boolean().optional(),
+        untaxed: optionalBoolean,
       })
       .optional()
       .describe('The filters of the product list; `{}` matches all products'),

@@ -8,7 +8,14 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/adm
 import { checkQuery, pathParameter } from '#http/core/routes/input.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
-import { indexingNotice, listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
+import {
+  indexingNotice,
+  listTable,
+  pageHead,
+  searchForm,
+  searchInput,
+  headedView,
+} from '#http/core/ui/admin-lists.ts'
 import {
   buttonLink,
   factList,
@@ -85,11 +92,12 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
     q === undefined ? t('Customers appear here with their first order or account.') : t('No customers found.')
   const empty = next === null ? none : t('Nothing so far. The next page searches older entries.')
   const rows = items.map((customer) => customerCells(shop, customer))
-  const body = html`${pageHead(title)} ${searchForm(listPath, title, search)}
-  ${indexingNotice({ isIndexing })}
-  ${listTable('list amounts customers', [t('Customer'), t('Orders'), t('Amount spent')], rows, empty)}
-  ${nextPageLink(listPath, { q }, next)}`
-  return { title, body }
+  return headedView(title, [
+    searchForm(listPath, title, search),
+    indexingNotice({ isIndexing }),
+    listTable('list amounts customers', [t('Customer'), t('Orders'), t('Amount spent')], rows, empty),
+    nextPageLink(listPath, { q }, next),
+  ])
 }
 
 function contactHtml({ branding }: AppContext, { email, account, addresses, contact }: Customer): Html {

@@ -3,6 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { administrator, anybody, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId, idempotencyKey, check } from '#http/core/routes/input.ts'
 import { createMoneyCodec, encode, moneyResponse, priceBody, inCurrency } from '#http/core/routes/money.ts'
 import { emailField, keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -27,7 +28,7 @@ import { giftCardsOf } from './service.ts'
 const path = '/api/admin/gift-cards'
 const sharedFields = {
   currency: z.string(),
-  order: z.string().optional(),
+  order: optionalString,
   amount: moneyResponse,
   balance: moneyResponse,
 }
@@ -44,7 +45,7 @@ const cardResponse = responseObject('GiftCard', {
   id: z.string(),
 })
 const cardWithCodeResponse = cardResponse.extend({
-  code: z.string().optional().describe('Absent once the card was used, and if you have chosen the code'),
+  code: optionalString.describe('Absent once the card was used, and if you have chosen the code'),
 })
 const movementResponse = responseObject('GiftCardMovement', {
   ...movementSchema.shape,

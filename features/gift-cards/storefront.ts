@@ -97,9 +97,9 @@ async function showPurchase({ shop }: Visit, access: OrderAccess): Promise<View 
 
 /** The page that checks a balance, and the page with the cards of an order. */
 export const giftCardPages = [
-  visitors.get(balancePath, { cost: costs.local }, balanceForm.show),
-  visitors.post(balancePath, { cost: costs.remote }, balanceForm.submit),
-  visitors.get('/orders/:id/gift-cards', { cost: costs.orderList }, forCustomer(showPurchase)),
+  visitors.get(balancePath, costs.local, balanceForm.show),
+  visitors.post(balancePath, costs.remote, balanceForm.submit),
+  visitors.get('/orders/:id/gift-cards', costs.orderList, forCustomer(showPurchase)),
 ]
 
 /** The links to those pages. The page of a purchase also leads to the goods that have stayed in the cart. */

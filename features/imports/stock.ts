@@ -4,6 +4,7 @@ import { z } from '@hono/zod-openapi'
 import type { Edit } from '#features/languages/node/entries.ts'
 import { languagesModule } from '#features/languages/node/module.ts'
 import type { AppContext } from '#http/core/context.ts'
+import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import type {
   CatalogChangeResult,
   CatalogHistoryEntry,
@@ -31,7 +32,7 @@ import { truncate } from '#util/unicode.ts'
 
 /** The stock of a variant in JSON Lines. Null means that it is not tracked. */
 export const stockField = z
-  .strictObject({ quantity: stockQuantitySchema, allowsOversell: z.boolean().optional() })
+  .strictObject({ quantity: stockQuantitySchema, allowsOversell: optionalBoolean })
   .nullish()
 
 /** The warning of a preview about the products in `alreadyCounted`. */

@@ -6,6 +6,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { listLanguages } from '#http/core/languages.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator, tagged } from '#http/core/routes/endpoint.ts'
+import { optionalString, optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import {
   createItemsSchema,
@@ -53,10 +54,10 @@ const original = {
 const textResponse = responseObject('TranslatedText', {
   ...original,
   place: z.string().describe('Where the text appears, such as `products/mug/title`'),
-  isHtml: z.boolean().optional(),
+  isHtml: optionalBoolean,
   state: z.enum(states),
   translation: z.string().describe('What shoppers read. Empty if they read the original or `builtIn`'),
-  builtIn: z.string().optional().describe('The message of Souk or an extension in this language'),
+  builtIn: optionalString.describe('The message of Souk or an extension in this language'),
   earlier: z
     .object({ source: z.string(), translation: z.string() })
     .optional()

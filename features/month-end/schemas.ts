@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { optionalString, nullableString } from '#http/core/routes/field-schemas.ts'
 import { moneyResponse } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { reportQuery } from '#http/shop/orders/schemas.ts'
@@ -66,7 +67,7 @@ const amountFields = {
   shippingGross: moneyResponse.describe('The part of `gross` that is shipping'),
 }
 const rateFields = {
-  taxCountry: z.string().nullable().describe('The country whose tax was charged'),
+  taxCountry: nullableString.describe('The country whose tax was charged'),
   rate: z.string().describe('A percentage'),
   exemption: z.enum(reasonSchema.options).nullable().describe('Why the rate is 0'),
 }
@@ -86,19 +87,19 @@ export const monthEndResponse = responseObject('MonthEnd', {
   month: z
     .string()
     .describe('A document belongs to the month of its printed date. For a year, its last month'),
-  year: z.string().optional().describe('Set if the sums are those of this whole year'),
+  year: optionalString.describe('Set if the sums are those of this whole year'),
   documents: monthSummarySchema.shape.documents.describe('The number of documents behind each amount'),
   total: z.object(amountFields),
   rows: z
-    .array(z.object({ destinationCountry: z.string().nullable(), ...rateFields, ...amountFields }))
+    .array(z.object({ destinationCountry: nullableString, ...rateFields, ...amountFields }))
     .describe('By destination, tax country and combined rate'),
   taxes: z
-    .array(z.object({ ...rateFields, name: z.string().nullable(), net: moneyResponse, tax: moneyResponse }))
+    .array(z.object({ ...rateFields, name: nullableString, net: moneyResponse, tax: moneyResponse }))
     .describe('By tax country and tax. Named taxes that are charged together each have the whole `net`'),
   euSales: z
     .array(
       z.object({
-        vatId: z.string().nullable().describe('Null if the buyer was erased, and is not retained'),
+        vatId: nullableString.describe('Null if the buyer was erased, and is not retained'),
         reason: z.enum(euSaleSchema.options),
         net: moneyResponse.describe('Invoices minus credit notes'),
       }),

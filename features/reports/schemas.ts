@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { nullableString, nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { moneyBody, moneyResponse } from '#http/core/routes/money.ts'
 import { createLimitSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
@@ -40,12 +41,12 @@ export const salesResponse = responseObject('SalesReport', {
   series: z
     .array(z.object({ from: z.string(), netSales: moneyResponse }))
     .describe('By day, or by calendar month if the period has more than 92 days'),
-  next: z.string().nullable(),
+  next: nullableString,
 })
 
 /** The query of a page of earlier costs. */
 export const earlierCostsQuery = z.object({
-  handle: z.string().min(1).max(255).optional().describe('Lists only the costs of this product’s variants'),
+  handle: nonEmptyString(255).optional().describe('Lists only the costs of this product’s variants'),
   limit: createLimitSchema(earlierCostsPerPageMax, 100),
   cursor: cursorField,
 })
@@ -55,7 +56,7 @@ export const earlierCostsResponse = createListSchema(
   responseObject('EarlierCost', {
     id: z.int(),
     variant: z.string(),
-    sku: z.string().nullable(),
+    sku: nullableString,
     title: z.string(),
     until: z.string().describe('When the cost was replaced. It applies to the orders before then'),
     cost: moneyResponse,

@@ -5,6 +5,7 @@
 
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
+import { nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
 import { legalPageLabels } from '#http/shop/content/legal.ts'
@@ -53,7 +54,7 @@ export const checklistResponse = responseObject('Checklist', {
       title: z.string(),
       path: z.string().describe('The admin page for this step'),
       status: z.enum(['open', 'done', 'skipped']),
-      todo: z.string().nullable().describe('What is missing'),
+      todo: nullableString.describe('What is missing'),
     }),
   ),
   sample: z.record(z.enum(sampleParts), z.int()).describe('The unedited items of the sample shop'),
@@ -63,7 +64,7 @@ export type Checklist = z.output<typeof checklistResponse>
 /** The steps of the checklist that the merchant has skipped. */
 export const skippedSetting: Setting<string[]> = {
   name: 'skipped-steps',
-  schema: z.array(z.string()),
+  schema: stringList,
   initial: [],
 }
 

@@ -3,8 +3,8 @@
  * The file is needed to restore a backup.
  */
 
-import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
+import { stringList } from '#http/core/routes/field-schemas.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { invalidField } from '#util/field-errors.ts'
@@ -20,7 +20,7 @@ const codesMax = 3
 export const recoveryCodesSetting: Setting<string[]> = {
   name: 'recovery-codes',
   secretFields: 'all',
-  schema: z.array(z.string()),
+  schema: stringList,
   initial: [],
 }
 

@@ -10,6 +10,7 @@ import { languagesSetting } from '#features/languages/settings.ts'
 import { writeEntries } from '#features/languages/write.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { collectionPath } from '#http/core/paths.ts'
+import { stringList, nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { readWelcome, updateWelcome } from '#http/shop/theme/welcome.ts'
 import { catalogChangeItemsMax, type ProductChange } from '#node/shop/catalog/product.ts'
@@ -44,7 +45,7 @@ const recordSchema = z.object({
   discounts: versionsSchema,
   /** Locales with the revisions of their dictionaries. */
   languages: versionsSchema,
-  ...fromKeys(['collections', ...settingParts], () => z.array(z.string()).optional()),
+  ...fromKeys(['collections', ...settingParts], () => stringList.optional()),
 })
 /**
  * The record of the sample content as it was loaded. Products, discounts and languages are listed with their
@@ -195,7 +196,7 @@ export async function countSample(shop: AppContext): Promise<SampleCounts> {
 }
 
 /** A list of handles, codes or locales. */
-const names = (countMax: number) => z.array(z.string().min(1).max(255)).max(countMax).optional()
+const names = (countMax: number) => z.array(nonEmptyString(255)).max(countMax).optional()
 
 /** The items to record as sample content. */
 export const selectionBody = requestObject('SampleSelection', {

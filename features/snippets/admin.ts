@@ -5,7 +5,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
-import { addLink, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import { addLink, listTable, headedView } from '#http/core/ui/admin-lists.ts'
 import { badge, itemList, notice, quietNotice, textLink } from '#http/core/ui/components.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { pair, section } from '#http/core/ui/forms/fields.ts'
@@ -85,11 +85,17 @@ function listView(visit: AdminVisit): View {
   const isSecure = protocol === 'https:' || ['localhost', '127.0.0.1', '[::1]'].includes(hostname)
   const httpsNotice = isSecure ? '' : notice(t('Snippets run only when shoppers open your shop over HTTPS.'))
   const empty = t('No snippets yet. A snippet adds HTML to your shop, such as an analytics tag or a chat.')
-  const body = html`${pageHead(t('Snippets'), addLink(`${path}/new`, t('Add snippet')))}
-  ${doneNotice(visit, msg('Snippet'))} ${httpsNotice} ${lacksPolicy && policyNotice}
-  ${snippets.map((snippet) => warningsHtml(shop, snippet))}
-  ${listTable('list', [t('Name'), t('Position'), t('Purpose'), t('Status')], rows, empty)}`
-  return { title: t('Snippets'), body }
+  return headedView(
+    t('Snippets'),
+    [
+      doneNotice(visit, msg('Snippet')),
+      httpsNotice,
+      lacksPolicy && policyNotice,
+      snippets.map((snippet) => warningsHtml(shop, snippet)),
+      listTable('list', [t('Name'), t('Position'), t('Purpose'), t('Status')], rows, empty),
+    ],
+    addLink(`${path}/new`, t('Add snippet')),
+  )
 }
 
 function parseOrigins(text: string): string[] | Invalid {

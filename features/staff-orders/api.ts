@@ -3,6 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { optionalString, optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId, idempotencyKey } from '#http/core/routes/input.ts'
 import {
   createMoneyCodec,
@@ -98,7 +99,7 @@ const createBody = requestObject('NewStaffOrder', {
   ...draftFields,
   ...orderBody.pick({ contact: true, note: true, paymentMethod: true }).shape,
   metadata: newMetadataField.describe('Only staff see it'),
-  locale: z.string().optional().describe('The customer’s language, such as `fr`. Default: the shop’s own'),
+  locale: optionalString.describe('The customer’s language, such as `fr`. Default: the shop’s own'),
   currency: currencySchema.optional().describe('Of the order and its amounts. Default: the shop’s own'),
   taxExemption: buyerExemptionSchema.optional().describe('Charges no tax. Check the buyer’s VAT ID yourself'),
 })
@@ -109,23 +110,19 @@ const editBody = requestObject('OrderEdit', {
       'Each continues `line`, also with another variant. Default: one with its variant or product',
   ),
   discountCode: choiceFields.discountCode.nullable().describe('Default: the order’s code. Null removes it'),
-  ignorePacking: z
-    .boolean()
-    .optional()
-    .describe('Edit the order although it has `packedAt`, because its parcel has not left'),
+  ignorePacking: optionalBoolean.describe(
+    'Edit the order although it has `packedAt`, because its parcel has not left',
+  ),
 })
 const exchangeBody = requestObject('NewExchange', {
   returns: z
     .array(z.strictObject({ line: lineIndex, quantity: positiveInt }))
     .max(orderLinesMax)
     .describe('The units that come back'),
-  restock: z
-    .boolean()
-    .optional()
-    .describe(
-      '`true` if they have arrived, and go into stock now. `false` if they never go into stock. ' +
-        'By default, the order awaits their return',
-    ),
+  restock: optionalBoolean.describe(
+    '`true` if they have arrived, and go into stock now. `false` if they never go into stock. ' +
+      'By default, the order awaits their return',
+  ),
   ...draftFields,
   lines: continuingLines.describe('The new items. Each continues the returned `line`, as in an edit'),
   paymentMethod: orderBody.shape.paymentMethod,

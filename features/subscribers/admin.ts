@@ -6,7 +6,14 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, pathParameter } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
-import { filterTabs, listTable, pageHead, searchForm, searchInput } from '#http/core/ui/admin-lists.ts'
+import {
+  filterTabs,
+  listTable,
+  pageHead,
+  searchForm,
+  searchInput,
+  headedView,
+} from '#http/core/ui/admin-lists.ts'
 import { buttonLink, nextPageLink, notice, toolbar } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { settingPages } from '#http/core/ui/forms/editor.ts'
@@ -61,14 +68,18 @@ async function listView(visit: AdminVisit): Promise<View> {
   const search = searchInput(q, { placeholder: t('Whole email address'), label: t('Email'), lengthMax: 254 })
   const rows = items.map((one) => subscriberRow(shop, one))
   const off = t('Shoppers can’t subscribe. Turn the list on in its settings, and set up email.')
-  const body = html`${pageHead(t('Mailing list'), actions)}
-  ${doneNotice(visit, msg('Subscriber'), { left: msg('The address was unsubscribed.') })}
-  ${isListOffered(shop) ? '' : notice(off)}
-  ${filterTabs(t('Status'), path, { status: q === '' ? query.status : undefined }, 'status', tabs)}
-  ${searchForm(path, t('Mailing list'), search)}
-  ${listTable('list subscribers', [t('Email'), t('Consent')], rows, t('No addresses found.'))}
-  ${nextPageLink(path, { status: query.status }, next)}`
-  return { title: t('Mailing list'), body }
+  return headedView(
+    t('Mailing list'),
+    [
+      doneNotice(visit, msg('Subscriber'), { left: msg('The address was unsubscribed.') }),
+      isListOffered(shop) ? '' : notice(off),
+      filterTabs(t('Status'), path, { status: q === '' ? query.status : undefined }, 'status', tabs),
+      searchForm(path, t('Mailing list'), search),
+      listTable('list subscribers', [t('Email'), t('Consent')], rows, t('No addresses found.')),
+      nextPageLink(path, { status: query.status }, next),
+    ],
+    actions,
+  )
 }
 
 const mailingListPages = settingPages(mailingListSetting, {

@@ -6,7 +6,13 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/adm
 import { check, checkQuery } from '#http/core/routes/input.ts'
 import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb, relativeTime, tabs } from '#http/core/ui/admin-components.ts'
-import { rowCheckbox, selectAllCheckbox, selectedIds, pageHead } from '#http/core/ui/admin-lists.ts'
+import {
+  rowCheckbox,
+  selectAllCheckbox,
+  selectedIds,
+  pageHead,
+  headedView,
+} from '#http/core/ui/admin-lists.ts'
 import {
   badge,
   hidden,
@@ -130,9 +136,11 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
     ${tHtml('Customers send them through the <a>withdrawal function</a>.', legal)}
   </p>`
   const exportLink = tLink('Export <a>JSON Lines</a>', `${path}/export`)
-  const body = html`${pageHead(t('Withdrawals'), paragraph(exportLink))} ${tabs(t('Status'), links)}
-  ${items.length === 0 ? empty : list} ${nextPageLink(path, { status }, next)}`
-  return { title: t('Withdrawals'), body }
+  return headedView(
+    t('Withdrawals'),
+    [tabs(t('Status'), links), items.length === 0 ? empty : list, nextPageLink(path, { status }, next)],
+    paragraph(exportLink),
+  )
 }
 
 const receiptTexts: Readonly<Record<Withdrawal['receipt'], string>> = {

@@ -152,5 +152,5 @@ async function submit(visit: Visit, access: OrderAccess) {
 /** The form of a return. With `?slip=ID`, the page is that return's slip. */
 export const returnPages = [
   visitors.get('/orders/:id/return', { cost: costs.remote, hasLinkToken: true }, forCustomer(show)),
-  visitors.post('/orders/:id/return', { cost: costs.accountChange }, forCustomer(submit)),
+  visitors.post('/orders/:id/return', costs.accountChange, forCustomer(submit)),
 ]

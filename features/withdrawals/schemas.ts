@@ -4,6 +4,7 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { EventFormat } from '#http/core/events.ts'
 import { listLimitDefault } from '#http/core/limits.ts'
+import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { emailField, createLimitSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -75,7 +76,7 @@ export const declineBody = requestObject('ReturnDecline', {
 export const returnResponse = responseObject('Return', {
   id: z.string(),
   state: z.enum(['requested', 'completed', 'declined']),
-  message: z.string().optional().describe('Why staff have declined it'),
+  message: optionalString.describe('Why staff have declined it'),
   items: z.array(
     z.object({
       ...returnItemSchema.omit({ credits: true }).shape,
@@ -107,11 +108,11 @@ export function serializeReturn(withdrawal: Withdrawal): z.input<typeof returnRe
 }
 
 const statementResponse = z.object({
-  locale: z.string().optional().describe('The language of the form, unless it is the shop’s own'),
+  locale: optionalString.describe('The language of the form, unless it is the shop’s own'),
   name: z.string(),
   email: z.string(),
   order: z.string(),
-  items: z.string().optional(),
+  items: optionalString,
 })
 
 /** The acknowledgment of a withdrawal. It says nothing about the order. */

@@ -249,7 +249,7 @@ export function createServices(
      * Whether the admin has the same origin as the storefront, where the merchant's HTML snippets
      * (third-party scripts) run.
      */
-    isAdminOriginShared: hosts.adminUrl === null && options.hasAdminPort !== true,
+    isAdminOriginShared: hosts.adminUrl === null && !options.hasAdminPort,
     hosts,
     readRecoveryCode: options.readRecoveryCode ?? (() => null),
     clientIps,

@@ -8,6 +8,7 @@ import { createColumnsSchema } from '#http/core/csv/columns.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
+import { stringList } from '#http/core/routes/field-schemas.ts'
 import { readUpload } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { dryRunQuery } from '#http/core/routes/request-schemas.ts'
@@ -100,7 +101,7 @@ export const importRoutes = [
       mailed: z.int().describe('The created cards that get a new code by e-mail'),
       unchanged: z.int().describe('The cards that were imported before. They keep their balance'),
       skipped: z.int().describe('The cards that are spent, disabled or expired'),
-      ignoredColumns: z.array(z.string()),
+      ignoredColumns: stringList,
     }),
     handler: async (request) => {
       const { dryRun = false, ...choice } = request.query

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Context } from 'hono'
 import { z } from 'zod'
+import { stringList } from '#http/core/routes/field-schemas.ts'
 import type { ClientIpResolver } from '#http/core/server/client-ip.ts'
 import type { NodeApi, ApiKey, ApiKeys, People, Person } from '#node/api.ts'
 import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
@@ -40,7 +41,7 @@ const subjectSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('key'), id: z.string() }),
   // `proof` is a keyed signature of the admin token's hash, so a stolen cookie can't be used to guess the
   // admin token offline.
-  z.object({ kind: z.literal('admin-token'), name: z.string(), proof: z.array(z.string()).readonly() }),
+  z.object({ kind: z.literal('admin-token'), name: z.string(), proof: stringList.readonly() }),
 ])
 const claimsSchema = z.object({
   id: z.string(),

@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
+import { nullableString } from '#http/core/routes/field-schemas.ts'
 import type { Emitter } from '#util/emitter.ts'
 import { compiled, nodeNameSchema, nonNegativeInt, userIdSchema } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type NodeName, type UserId } from '#util/ids.ts'
@@ -87,7 +88,7 @@ const sessionSchema = z.object({
   g: nonNegativeInt,
   i: z.number(),
   e: z.number(),
-  c: z.string().nullable(),
+  c: nullableString,
   h: nodeNameSchema.nullable(),
 })
 

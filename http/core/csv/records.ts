@@ -251,7 +251,7 @@ export async function readCsv(
   const parser = new RowParser(wasWrapped ? unwrap(file) : file, dialect)
   const rows = parser.rows()
   const first = await rows.next()
-  if (first.done === true) throw unreadable('it is empty')
+  if (first.done) throw unreadable('it is empty')
   return {
     header: new Header(first.value.cells, first.value.line),
     linesAbove,

@@ -1,6 +1,6 @@
 /** Helps the importers that read a whole table into memory and answer within the request. */
 
-import { z } from 'zod'
+import { stringList } from '#http/core/routes/field-schemas.ts'
 import { formatMessage, withValues } from '#util/message.ts'
 import type { TableChoice } from './choices.ts'
 import { listNotices, type Table } from './open.ts'
@@ -44,10 +44,8 @@ export function dropZeroDecimals(code: string): string {
 
 /** The fields in which an endpoint reports how it has read a file. */
 export const readingFields = {
-  ignoredColumns: z.array(z.string()).describe(`The first ${ignoredMax} columns that were not read`),
-  notices: z
-    .array(z.string())
-    .describe('What to check about the file as a whole, such as a guessed encoding'),
+  ignoredColumns: stringList.describe(`The first ${ignoredMax} columns that were not read`),
+  notices: stringList.describe('What to check about the file as a whole, such as a guessed encoding'),
 }
 
 /** Returns the values of `readingFields`. */

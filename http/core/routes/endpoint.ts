@@ -12,6 +12,7 @@ import type { UserId } from '#util/ids.ts'
 import { fromKeys, type ByName } from '#util/objects.ts'
 import { runAudited } from './audited.ts'
 import { toErrorResponse } from './error-responses.ts'
+import { optionalString } from './field-schemas.ts'
 import { homeHeader, withHomeHeader } from './home-header.ts'
 import {
   readHeader,
@@ -133,7 +134,7 @@ function createBodyReader(
   endpoint: Omit<Endpoint, 'respond'>,
 ): (context: Context, shop: AppContext) => Promise<unknown> {
   const { body, bodyTypes: types = ['application/json'], isBodyOptional: isOptional = false } = endpoint
-  if (endpoint.isBodyRaw === true || endpoint.uploadSizeBytesMax !== undefined) return () => Promise.resolve()
+  if (endpoint.isBodyRaw || endpoint.uploadSizeBytesMax !== undefined) return () => Promise.resolve()
   if (body === undefined) return requireNoBody
   const parse = (json: unknown, currency: Currency) =>
     inCurrency(currency, () => check(compiled(body), json, 'body'))
@@ -160,11 +161,10 @@ type EndpointDefinition<Identity, Query extends z.ZodType, Body extends z.ZodTyp
 
 /** Documents the parameters of an endpoint with the option `isTranslated`. `serve.ts` reads and checks them. */
 const languageQuery = z.object({
-  language: z.string().optional().describe('A published language, such as `fr`. By default the shop’s own'),
-  currency: z
-    .string()
-    .optional()
-    .describe('One of `GET /api/currencies`. By default the shop’s own, in every language'),
+  language: optionalString.describe('A published language, such as `fr`. By default the shop’s own'),
+  currency: optionalString.describe(
+    'One of `GET /api/currencies`. By default the shop’s own, in every language',
+  ),
 })
 
 function listDefaultProblems(method: Endpoint['method'], path: string): ErrorCode[] {

@@ -195,7 +195,7 @@ export async function withFreshLogin(
   if (await isPrompt(context)) return await confirm(request, run)
   if (shop.auth.staffSessions.isFresh(session, shop.cookies.read(context, confirmationCookie) ?? ''))
     return await run()
-  if (getRouteOptions(context).isSensitive === true) return await ask(request)
+  if (getRouteOptions(context).isSensitive) return await ask(request)
   const state = { isNeeded: false }
   stale.set(context, state)
   try {

@@ -8,6 +8,7 @@ import type { Currency } from '#util/currencies.ts'
 import { assert } from '#util/errors.ts'
 import { nonNegativeInt } from '#util/id-schemas.ts'
 import { normalizePercent, currencySchema, priceAmountMax } from '#util/money.ts'
+import { optionalInt } from './field-schemas.ts'
 
 /**
  * The schema of an amount that the shop has stored or summed up. It has no range limit, so that an unusually
@@ -30,10 +31,9 @@ const moneySchema = z.object({
 export const priceBody = z.strictObject({
   amount: nonNegativeInt.max(priceAmountMax),
   currency: currencySchema,
-  digits: z
-    .int()
-    .optional()
-    .describe('If present, it must equal the `digits` of the shop’s amounts in this currency'),
+  digits: optionalInt.describe(
+    'If present, it must equal the `digits` of the shop’s amounts in this currency',
+  ),
 })
 
 /** Returns an amount in minor units as the API shows it. */

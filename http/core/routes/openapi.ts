@@ -16,6 +16,7 @@ import {
   type Media,
   type TaggedEndpoint,
 } from './endpoint.ts'
+import { optionalString } from './field-schemas.ts'
 import { problemKinds } from './problems.ts'
 
 const commonProblemFields = {
@@ -35,7 +36,7 @@ const responseHeaders = z.object({
 })
 
 const shopperResponseHeaders = responseHeaders.extend({
-  'Souk-Home': z.string().optional().openapi({
+  'Souk-Home': optionalString.openapi({
     description: 'The name and URL of the user’s home server',
     example: 'n2 http://10.0.0.2:8080',
   }),
@@ -184,7 +185,7 @@ export function buildOpenApiDocument(
   registry.registerComponent('securitySchemes', 'cookie', {
     type: 'apiKey',
     in: 'cookie',
-    name: shop.publicUrl?.startsWith('https:') === true ? `__Host-${sessionCookie}` : sessionCookie,
+    name: shop.publicUrl?.startsWith('https:') ? `__Host-${sessionCookie}` : sessionCookie,
     description: 'Set with every new session. Writes accept it only from the same origin',
   })
   return shop.app.getOpenAPI31Document({

@@ -8,7 +8,7 @@ import type { Shopper } from '#http/core/auth/auth.ts'
 import { withCookies } from '#http/core/auth/cookies.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { inVisitorCurrency } from '#http/core/currencies.ts'
-import { costs } from '#http/core/server/rate-limits/costs.ts'
+import { costs, type Cost } from '#http/core/server/rate-limits/costs.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { adminLayout } from '#http/core/ui/layouts/admin-layout.ts'
 import { render, type Profile, type View } from '#http/core/ui/layouts/layout.ts'
@@ -39,14 +39,19 @@ type PageHandler<Visit> = (visit: Visit) => PageResult
  * the layout. `Options` is the type of the route options argument, which goes between the path and the
  * handler.
  */
-export function createPageBuilder<Visit, Options extends [RouteOptions] | [] = [PublicRouteOptions]>(
+export function createPageBuilder<
+  Visit,
+  Options extends [RouteOptions | Cost] | [] = [PublicRouteOptions | Cost],
+>(
   wrap: (shop: AppContext, context: Context, handler: PageHandler<Visit>) => Promise<Response>,
   shared: Partial<Page> = {},
 ) {
   const define =
     (method: 'get' | 'post') =>
     (path: string, ...rest: [...Options, PageHandler<Visit>]): Page => {
-      const [handler, options] = rest.toReversed() as [PageHandler<Visit>, RouteOptions?]
+      const [handler, given] = rest.toReversed() as [PageHandler<Visit>, (RouteOptions | Cost)?]
+      // A page without other options passes only its cost.
+      const options = given && 'budget' in given ? { cost: given } : given
       const respond = asPage((shop, context) => wrap(shop, context, handler))
       return { method, path, ...(options as PublicRouteOptions), ...shared, respond }
     }

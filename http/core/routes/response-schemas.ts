@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { nullableString } from './field-schemas.ts'
 import type { HeaderList } from './responses.ts'
 
 /** An RFC 3339 timestamp in a response. */
@@ -13,7 +14,7 @@ export function createItemsSchema<Item extends z.ZodType>(item: Item) {
 
 /** Returns the response schema of a cursor-paginated list, with optional extra fields. */
 export function createListSchema(item: z.ZodType, more: z.ZodRawShape = {}): z.ZodObject {
-  return z.object({ items: z.array(item), next: z.string().nullable(), ...more })
+  return z.object({ items: z.array(item), next: nullableString, ...more })
 }
 
 /**

@@ -68,8 +68,8 @@ function serve(shop: AppContext, spec: Route): void {
   const prepared = mayList ? afterListsPrepared(shop, spec, charged) : charged
   // Put the render queue (`deferred`) outside the rate limit check, so that rendering a 429 page also waits
   // in the queue.
-  const current = atVersion(shop, spec.isDeferrable === true ? deferred(shop, prepared) : prepared)
-  const respond = atOwnHost(shop, spec.hasLinkToken === true ? withoutLinkToken(shop, current) : current)
+  const current = atVersion(shop, spec.isDeferrable ? deferred(shop, prepared) : prepared)
+  const respond = atOwnHost(shop, spec.hasLinkToken ? withoutLinkToken(shop, current) : current)
   shop.routes.push(route)
   shop.app.on(recorder.method, toRouterPath(path), (context: Context<{ Bindings: RequestEnv }>) => {
     context.env.route = route

@@ -112,7 +112,7 @@ export class ClientIpResolver {
    * Returns whether the client uses HTTPS, according to the socket, a trusted proxy, or else the public URL.
    */
   isSecure(incoming: Incoming | undefined): boolean {
-    if (incoming?.socket.encrypted === true) return true
+    if (incoming?.socket.encrypted) return true
     if (incoming !== undefined && this.isProxy(incoming.socket.remoteAddress)) {
       // Use the first entry, which the outermost proxy has set. A client that forges it changes only the
       // Secure flag of its own cookies.

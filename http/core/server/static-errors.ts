@@ -53,7 +53,7 @@ export class StaticError {
 
   #report({ node, metrics }: StaticErrorContext, accept: string | undefined): Representation {
     metrics.countProblem(this.#code)
-    const { text, headers } = accept?.includes('text/html') === true ? this.#page : this.#problem
+    const { text, headers } = accept?.includes('text/html') ? this.#page : this.#problem
     return { text, headers: addNodeHeaders(node, { ...headers }) }
   }
 }

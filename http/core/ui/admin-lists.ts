@@ -7,7 +7,7 @@ import { buttonLink, notice, paragraph, table, textLink, type Cells } from './co
 import { toQueryString } from './format.ts'
 import { type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
 import { linkTo, t, tHtml } from './i18n/admin.ts'
-import type { Html } from './layouts/layout.ts'
+import type { Html, View } from './layouts/layout.ts'
 
 type SearchOptions = { readonly placeholder: string; readonly label?: string; readonly lengthMax?: number }
 
@@ -151,4 +151,13 @@ export function csvLinks(path: string, filter: Filter): Html {
   const link = (decimalMark?: string) => linkTo(`${path}/export${toQueryString({ ...filter, decimalMark })}`)
   const links = { csv: link(), comma: link('comma') }
   return paragraph(tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', links))
+}
+
+/** Returns an admin page: a `pageHead` with the `actions`, followed by the `parts` that are not false. */
+export function headedView(
+  title: string,
+  parts: readonly (Content | false | undefined)[],
+  actions?: Content,
+): View {
+  return { title, body: html`${pageHead(title, actions)}${parts}` }
 }

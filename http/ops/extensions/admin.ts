@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import { adminPage } from '#http/core/routes/admin-page.ts'
-import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import { listTable, headedView } from '#http/core/ui/admin-lists.ts'
 import { introText } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { ascending } from '#util/lists.ts'
@@ -25,7 +25,8 @@ export const extensionPages = adminPage('system').get(extensionsPath, ({ shop })
   const title = t('Extensions')
   const headings = [t('Extension'), t('Node'), t('Hash of its code'), t('Status')]
   const intro = t('Extensions are code that the operator has installed on the servers.')
-  const body = html`${pageHead(title)} ${introText(intro)}
-  ${listTable('list', headings, rows, t('No extension is installed.'))}`
-  return { title, body }
+  return headedView(title, [
+    introText(intro),
+    listTable('list', headings, rows, t('No extension is installed.')),
+  ])
 })

@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
+import { stringList, optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { hidden } from '#http/core/ui/components.ts'
 import { checkbox, field as fieldHtml } from '#http/core/ui/forms/fields.ts'
@@ -29,20 +30,20 @@ const handlePattern = /^[a-z0-9]+(-[a-z0-9]+)*$/
 export const decimalPattern = /^-?\d+(\.\d+)?$/
 
 const labels = { label: textSchema, hint: textSchema.optional() }
-const optional = { ...labels, isOptional: z.boolean().optional() }
+const optional = { ...labels, isOptional: optionalBoolean }
 const fieldSchema = z.discriminatedUnion('type', [
   z.strictObject({
     ...optional,
     type: z.literal('text'),
     lengthMax: positiveInt.max(lengthsMax.richText).optional(),
-    isMultiline: z.boolean().optional(),
+    isMultiline: optionalBoolean,
   }),
   z.strictObject({
     ...optional,
     type: z.literal('number'),
     min: z.number().optional(),
     max: z.number().optional(),
-    isWhole: z.boolean().optional(),
+    isWhole: optionalBoolean,
   }),
   z.strictObject({
     ...optional,
@@ -77,7 +78,7 @@ export const shopperFieldsSchema = z.record(
     numberField,
     choiceField,
     z.strictObject({ ...optional, type: z.enum(['day', 'email']) }),
-    z.strictObject({ ...labels, type: z.literal('boolean'), isRequired: z.boolean().optional() }),
+    z.strictObject({ ...labels, type: z.literal('boolean'), isRequired: optionalBoolean }),
   ]),
 ) as z.ZodType<ShopperFields>
 
@@ -114,7 +115,7 @@ function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
     case 'richText':
       return [z.string().default(''), boundedText(lengthsMax.richText)]
     case 'products':
-      return [z.array(z.string()).default([]), z.array(nonEmptyText(255)).max(productsMax)]
+      return [stringList.default([]), z.array(nonEmptyText(255)).max(productsMax)]
   }
 }
 
@@ -176,7 +177,7 @@ function numberInput(typed: Input<string>, locale: string, field: Field & { type
     const decimal = readDecimal(given, locale)
     if (!decimalPattern.test(decimal)) return new Invalid(t('Enter a number, without a unit or symbol.'))
     const value = Number(decimal)
-    if (field.isWhole === true && !Number.isInteger(value)) return new Invalid(t('Enter a whole number.'))
+    if (field.isWhole && !Number.isInteger(value)) return new Invalid(t('Enter a whole number.'))
     if (value > max) return new Invalid(t('Must be at most {max}.', { max: String(max) }))
     return value < min ? new Invalid(t('Must be at least {min}.', { min: String(min) })) : value
   }

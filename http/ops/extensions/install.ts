@@ -4,6 +4,7 @@ import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import type { Feature } from '#http/core/feature.ts'
 import { inLanguage } from '#http/core/languages.ts'
+import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import type { Page } from '#http/core/routes/page.ts'
 import type { Fill } from '#http/core/slots.ts'
 import type { AssetSource } from '#http/core/ui/assets/sources.ts'
@@ -56,7 +57,7 @@ const formSchema = pagesSchema.extend({ fields: fieldsSchema, load: functionSche
 const accessSchema = z.strictObject({
   permission: permissionSchema,
   menu: menuSchema.optional(),
-  isSensitive: z.boolean().optional(),
+  isSensitive: optionalBoolean,
 })
 
 /** Returns the schema of the options of `souk.adminRecords` for one list. */
@@ -66,7 +67,7 @@ function createRecordsSchema({ fields, typed }: ExtensionRecords) {
   const filter = z.strictObject({
     label: textSchema,
     where: z.partialRecord(z.enum(compared), z.unknown()),
-    isTask: z.boolean().optional(),
+    isTask: optionalBoolean,
   })
   return pagesSchema.extend({
     noun: textSchema,

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import { getLocaleToStore, inLanguage } from '#http/core/languages.ts'
+import { optionalString, nullableString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { queuedMailSchema } from '#node/shop/mail/queued.ts'
@@ -23,11 +24,11 @@ const linkSchema = z.strictObject({
 })
 const mailSchema = z.strictObject({
   key: z.string().min(1),
-  to: z.string().nullable(),
+  to: nullableString,
   subject,
   text,
   links: z.array(linkSchema).max(50).default([]),
-  order: z.string().optional(),
+  order: optionalString,
 })
 
 /**

@@ -3,6 +3,7 @@
 import type { Context } from 'hono'
 import { z } from 'zod'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import type { Fill } from '#http/core/slots.ts'
 import { readFields } from '#http/shop/carts/fields.ts'
@@ -46,7 +47,7 @@ const resultSchema = z
       .max(offeredOptionsMax)
       .refine((all) => new Set(all.map(({ name }) => name)).size === all.length, 'two options have one name')
       .optional(),
-    replacesRates: z.boolean().optional(),
+    replacesRates: optionalBoolean,
     taxExemption: buyerExemptionSchema.optional(),
     vatIdNotice: textSchema.optional(),
     refusal: textSchema.optional(),

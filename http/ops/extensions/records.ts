@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { currentActor } from '#http/core/auth/actor.ts'
+import { optionalString } from '#http/core/routes/field-schemas.ts'
 import type { RecordKind } from '#node/api.ts'
 import type { Fields } from '#node/extension.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
@@ -18,7 +19,7 @@ const definitionSchema = z
     name: z.string().regex(/^[a-z][a-z0-9-]{0,18}$/, 'up to 19 lowercase letters, digits and hyphens'),
     fields: fieldsSchema,
     idField: z.string(),
-    personField: z.string().optional(),
+    personField: optionalString,
     countMax: positiveInt.max(10_000),
     urlPrefix: z
       .string()
@@ -29,11 +30,11 @@ const definitionSchema = z
   .refine(({ fields, idField }) => {
     const id = fields[idField]
     if (id?.type === 'text' && (id.lengthMax ?? 0) > 255) return false
-    return (id?.type === 'handle' || id?.type === 'text') && id.isOptional !== true
+    return (id?.type === 'handle' || id?.type === 'text') && !id.isOptional
   }, 'idField names a required field of the type handle, or text with up to 255 characters')
   .refine(({ fields, personField }) => {
     const person = fields[personField ?? '']
-    return personField === undefined || (person?.type === 'email' && person.isOptional !== true)
+    return personField === undefined || (person?.type === 'email' && !person.isOptional)
   }, 'personField names a required field of the type email')
   // Personal data must stay erasable. Erasing a customer deletes their records, but not image files, and not
   // the record ids that remain in redirects and logs. So a record with a `personField` may have no images and

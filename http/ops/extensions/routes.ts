@@ -8,6 +8,7 @@ import { z } from 'zod'
 import { isSessionToken } from '#http/core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { adminPage } from '#http/core/routes/admin-page.ts'
+import { optionalString, nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { decodeText, readBody } from '#http/core/routes/input.ts'
 import {
   createPageBuilder,
@@ -65,13 +66,13 @@ const replySchemas = {
       z.instanceof(ReadableStream<Uint8Array>),
       z.instanceof(Uint8Array),
     ]),
-    filename: z.string().min(1).max(255),
+    filename: nonEmptyString(255),
   }),
   title: z.object({
     status,
     title: z.string(),
     body: z.unknown(),
-    description: z.string().optional(),
+    description: optionalString,
     image: z.string().nullish(),
     head: z.unknown().optional(),
   }),

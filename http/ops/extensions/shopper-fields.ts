@@ -79,7 +79,7 @@ function toDeclared(key: string, field: ShopperField): DeclaredField {
   const isValid = (value: string): boolean => schema.safeParse(value).success
   return {
     key,
-    isRequired: field.type === 'boolean' ? field.isRequired === true : field.isOptional !== true,
+    isRequired: field.type === 'boolean' ? field.isRequired === true : !field.isOptional,
     isFreeText: field.type === 'text' || field.type === 'email',
     label: (i18n) => translateForShopper(i18n, field.label),
     format(i18n, value) {

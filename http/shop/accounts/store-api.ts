@@ -3,6 +3,7 @@ import type { Shopper } from '#http/core/auth/auth.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { toVisibleAddress } from '#http/core/routes/audience.ts'
 import { anybody, shopper, JsonResult, type ShopperRequest } from '#http/core/routes/endpoint.ts'
+import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { homeHeader } from '#http/core/routes/home-header.ts'
 import { idempotencyKey } from '#http/core/routes/input.ts'
 import { commitProblems } from '#http/core/routes/problems.ts'
@@ -50,8 +51,8 @@ const sessionResponse = responseObject('Session', {
   user: z.object({
     id: z.string(),
     kind: z.enum(['guest', 'account']),
-    email: z.string().optional(),
-    name: z.string().optional(),
+    email: optionalString,
+    name: optionalString,
     isEmailVerified: z
       .literal(true)
       .optional()
@@ -63,7 +64,7 @@ const sessionResponse = responseObject('Session', {
 })
 
 const currentSessionResponse = sessionResponse
-  .extend({ token: z.string().optional().describe('Absent if the request used the cookie') })
+  .extend({ token: optionalString.describe('Absent if the request used the cookie') })
   .openapi('KnownSession')
 
 const logoutQuery = z.strictObject({
@@ -167,7 +168,7 @@ export const accountRoutes = [
     response: 'Logged out',
     problems: commitProblems,
     handler: async ({ shop, context, query, session: { claims } }) => {
-      if (query.everywhere === true) await logOutEverywhere(shop, claims)
+      if (query.everywhere) await logOutEverywhere(shop, claims)
       else await shop.node.users.revoke(claims.id, claims.expiresAtMs)
       return loggedOutResponse({ shop, context })
     },

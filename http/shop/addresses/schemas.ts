@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { pathField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { addressSchema } from '#util/postal-address.ts'
@@ -15,10 +16,9 @@ export const addressShape = {
   country: addressSchema.shape.country.describe(
     'ISO 3166-1, two letters. The other fields must follow this country’s rules',
   ),
-  isConfirmed: z
-    .boolean()
-    .optional()
-    .describe('A person has confirmed the address, so an unknown region or postal code is kept. Not stored'),
+  isConfirmed: optionalBoolean.describe(
+    'A person has confirmed the address, so an unknown region or postal code is kept. Not stored',
+  ),
 }
 /** The body that saves a postal address. */
 export const addressBody = requestObject('Address', { ...addressShape, id: pathField })

@@ -9,9 +9,9 @@ import {
   indexingNotice,
   dateRange,
   listTable,
-  pageHead,
   searchForm,
   searchInput,
+  headedView,
 } from '#http/core/ui/admin-lists.ts'
 import { itemList, nextPageLink, select, smallText, textLink } from '#http/core/ui/components.ts'
 import { type Choice, disclosure } from '#http/core/ui/forms/fields.ts'
@@ -94,10 +94,11 @@ export const auditPages = [
     const empty =
       next === null ? t('No changes recorded.') : t('Nothing so far. The next page searches older entries.')
     const title = t('Audit log')
-    const body = html`${pageHead(title)} ${searchForm(path, title, controls)}
-    ${indexingNotice({ isIndexing })}
-    ${listTable('list audit', [t('Changed by'), t('Subject of the change'), t('noun|Change')], rows, empty)}
-    ${nextPageLink(path, filter, next)}`
-    return { title, body }
+    return headedView(title, [
+      searchForm(path, title, controls),
+      indexingNotice({ isIndexing }),
+      listTable('list audit', [t('Changed by'), t('Subject of the change'), t('noun|Change')], rows, empty),
+      nextPageLink(path, filter, next),
+    ])
   }),
 ]

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { getCurrency } from '#http/core/currencies.ts'
 import { anybody, shopper } from '#http/core/routes/endpoint.ts'
+import { optionalString, nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { encode, moneyResponse, serializeMoney } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -35,7 +36,7 @@ const quoteResponse = responseObject('Quote', {
   ...totalsFields,
   gifts: giftsField,
   shortages: z
-    .array(z.object({ ...shortageSchema.shape, variant: z.string(), sku: z.string().nullable() }))
+    .array(z.object({ ...shortageSchema.shape, variant: z.string(), sku: nullableString }))
     .describe('The variants of which the cart has more than is left. `available` is null if it is above 5'),
   missingForFreeShipping: missingForFreeShippingField,
   hash: z.string().describe('Identifies the cart and this total, for `POST /api/orders`'),
@@ -75,7 +76,7 @@ const quoteResponse = responseObject('Quote', {
   isVatIdSuspect: z
     .boolean()
     .describe('Whether `contact.vatId` fails its check digit. Warn the shopper; the order is accepted'),
-  vatIdNotice: z.string().optional().describe('What an extension tells the shopper about `contact.vatId`'),
+  vatIdNotice: optionalString.describe('What an extension tells the shopper about `contact.vatId`'),
   labels: z
     .record(z.string(), z.string())
     .optional()
@@ -83,8 +84,8 @@ const quoteResponse = responseObject('Quote', {
 })
 
 const countriesResponse = responseObject('ShippingCountries', {
-  countries: z.array(z.string()).describe('ISO 3166-1 codes. All of them if the shop ships everywhere'),
-  shopCountry: z.string().nullable().describe('The destination of the cart’s estimate'),
+  countries: stringList.describe('ISO 3166-1 codes. All of them if the shop ships everywhere'),
+  shopCountry: nullableString.describe('The destination of the cart’s estimate'),
 })
 
 /** The endpoints that price a cart for checkout, and that list the countries that the shop ships to. */

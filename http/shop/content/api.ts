@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { anybody } from '#http/core/routes/endpoint.ts'
+import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { recordEndpoints } from '#http/core/routes/record-endpoints.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import {
@@ -81,10 +82,7 @@ const legalFields = {
     .max(legalPageKinds.length)
     .optional()
     .describe('The texts that still need a page. Ignored in a request'),
-  offersWithdrawal: z
-    .boolean()
-    .optional()
-    .describe('The effect of `withdrawalFunction`. Ignored in a request'),
+  offersWithdrawal: optionalBoolean.describe('The effect of `withdrawalFunction`. Ignored in a request'),
 }
 
 /** The endpoints that read and replace the legal settings. */

@@ -32,7 +32,7 @@ function toLines(markup: string, shopUrl: string): string {
       }
       const url =
         name === 'a' && href !== undefined && !href.startsWith('#') ? URL.parse(href, shopUrl) : null
-      if (url?.protocol.startsWith('http') === true) link = { url: url.href, start: text.length }
+      if (url?.protocol.startsWith('http')) link = { url: url.href, start: text.length }
     },
     close(name) {
       if (name === 'ul' || name === 'ol') lists.pop()

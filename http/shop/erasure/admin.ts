@@ -20,6 +20,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import type { ErasureReport } from '#node/shop/erasure/erasure.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { erasePerson, erasureBody, findPerson, previewErasure, type Person } from './actions.ts'
 
 const path = '/admin/erasures'
@@ -76,7 +77,7 @@ function reportHtml(report: ErasureReport): Html {
     [t('Orders that are erased at once')]: closedOrders,
     [t('Orders that are erased later')]: openOrders,
     [t('Invoices')]: invoices,
-    ...(withdrawals !== undefined && { [t('Withdrawals')]: withdrawals }),
+    ...omitUndefined({ [t('Withdrawals')]: withdrawals }),
     ...(subscribers !== undefined && { [t('Mailing list')]: subscribers > 0 ? t('yes') : t('no') }),
     ...(report.records > 0 && { [t('Records of extensions')]: report.records }),
   })

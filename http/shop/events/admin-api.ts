@@ -4,6 +4,7 @@ import { hasPermission, isReadOnly } from '#http/core/auth/roles.ts'
 import { type AppContext, hasRoute } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import type { EventStream } from '#http/core/routes/event-streams.ts'
+import { stringList } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '#http/core/routes/streams.ts'
@@ -28,7 +29,7 @@ const feedQuery = z.object({
     .string()
     .max(500)
     .transform((types) => types.split(',').filter((type) => type !== ''))
-    .pipe(z.array(z.string()).max(100))
+    .pipe(stringList.max(100))
     .default([])
     .openapi({
       type: 'string',

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
+import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import { unique } from '#util/lists.ts'
 
@@ -42,13 +43,10 @@ export function parseFeedCursor(text: string): number | 'latest' | null {
 export const shopEvents: EventFormat = {
   subject: 'shop',
   fields: {
-    fork: z
-      .string()
-      .optional()
-      .describe(
-        'For `shop.restored`: the `id` of the last surviving event. ' +
-          'Later events that you received before this one are lost',
-      ),
+    fork: optionalString.describe(
+      'For `shop.restored`: the `id` of the last surviving event. ' +
+        'Later events that you received before this one are lost',
+    ),
   },
   serialize: ({ fork }) => ({ fork: fork?.toString() }),
 }

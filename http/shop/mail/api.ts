@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
+import { nullableString, nullableInt } from '#http/core/routes/field-schemas.ts'
 import { emailField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject, createListSchema } from '#http/core/routes/response-schemas.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
@@ -35,12 +36,12 @@ const settingFields = {
 
 const deliveryResponse = responseObject('MailDelivery', {
   at: timestamp,
-  event: z.string().nullable().describe('The `id` of the event; null for a test'),
+  event: nullableString.describe('The `id` of the event; null for a test'),
   type: z.string(),
   subject: z.string().describe('What the event is about, such as the order id'),
   audience: audienceField,
   problem: problemField.describe('Null if the SMTP server accepted the email'),
-  status: z.int().nullable().describe('The SMTP reply code; null if there was no reply'),
+  status: nullableInt.describe('The SMTP reply code; null if there was no reply'),
   node: z.string().describe('The node that made the attempt'),
   durationMs: z.number(),
   answer: z.string().describe('The start of the reply without email addresses, or the error'),

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { signToken, verifyToken, type TokenSigner } from '#http/core/auth/tokens.ts'
 import { defineService } from '#http/core/context.ts'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
+import { optionalInt } from '#http/core/routes/field-schemas.ts'
 import { untranslated } from '#http/core/ui/i18n/translator.ts'
 import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
 import { dayMs } from '#util/durations.ts'
@@ -41,7 +42,7 @@ const lifetimesMs = { order: orderLinkLifetimeMs, payment: paymentLinkLifetimeMs
 const claimsSchema = z.object({
   o: orderIdSchema,
   e: z.int(),
-  c: z.int().optional(),
+  c: optionalInt,
   a: optionalTrue,
 })
 

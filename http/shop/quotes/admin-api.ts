@@ -6,6 +6,13 @@ import type { EventFormat } from '#http/core/events.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import {
+  optionalString,
+  stringList,
+  optionalBoolean,
+  optionalInt,
+  nullableInt,
+} from '#http/core/routes/field-schemas.ts'
+import {
   optionalMoneyBody,
   optionalMoneyResponse,
   percentBody,
@@ -34,7 +41,7 @@ import { planTable, savePlan } from './tax-table/save.ts'
 // values.
 const trimmed = z.string().trim().max(2_000)
 const optionalText = trimmed.nullable().default(null)
-const optionalInteger = z.int().nullable().default(null)
+const optionalInteger = nullableInt.default(null)
 
 const placesBody = z
   .array(
@@ -81,7 +88,7 @@ const taxRateBody = z.strictObject({
   taxClass: optionalText.describe('The `taxClass` of variants. Null is the standard class'),
   rate: percentBody,
   parts: z
-    .array(z.strictObject({ name: trimmed, rate: percentBody, skipsShipping: z.boolean().optional() }))
+    .array(z.strictObject({ name: trimmed, rate: percentBody, skipsShipping: optionalBoolean }))
     .max(taxPartsMax)
     .optional()
     .describe('The named taxes, such as GST and PST, whose rates add up to `rate`'),
@@ -89,10 +96,9 @@ const taxRateBody = z.strictObject({
     .strictObject({ reason: z.enum(exemptionSchema.shape.reason.options), note: trimmed.default('') })
     .optional()
     .describe('For a standard rate of 0: why there is no tax. Invoices print `note`, or else the reason'),
-  deductsHomeTax: z
-    .boolean()
-    .optional()
-    .describe('For a standard rate of 0: the tax of the shop’s location comes off prices that include it'),
+  deductsHomeTax: optionalBoolean.describe(
+    'For a standard rate of 0: the tax of the shop’s location comes off prices that include it',
+  ),
   shipping: z
     .enum(taxRateSchema.shape.shipping.options)
     .default('goods')
@@ -118,13 +124,10 @@ const sellerBody = z.strictObject({
   email: emailField.optional(),
   phone: trimmed.min(1).optional(),
   note: trimmed.default('').describe('For the foot of each invoice, such as a register entry'),
-  paymentTermDays: z
-    .int()
-    .optional()
-    .describe(
-      'The days until an unpaid invoice is due, if its order has no payment deadline. ' +
-        `By default ${paymentTermDaysDefault}`,
-    ),
+  paymentTermDays: optionalInt.describe(
+    'The days until an unpaid invoice is due, if its order has no payment deadline. ' +
+      `By default ${paymentTermDaysDefault}`,
+  ),
 })
 
 const settingsBody = z.strictObject({
@@ -134,17 +137,13 @@ const settingsBody = z.strictObject({
   timeZone: trimmed.default(initial.timeZone).describe('An IANA time zone'),
   pricesIncludeTax: z.boolean().default(initial.pricesIncludeTax),
   seller: sellerBody.nullable().default(null).describe('Without a seller, no invoices are issued'),
-  payWithinHours: z
-    .int()
-    .nullable()
+  payWithinHours: nullableInt
     .default(initial.payWithinHours)
     .describe(
       'An order by bank transfer, or without a method, is canceled after this time without any payment. ' +
         'Null keeps it open',
     ),
-  payOnlineWithinMinutes: z
-    .int()
-    .nullable()
+  payOnlineWithinMinutes: nullableInt
     .default(initial.payOnlineWithinMinutes)
     .describe('The same for an order that is paid online'),
   unpaidUnitsMax: z
@@ -185,7 +184,7 @@ const settingsBody = z.strictObject({
         'One without a rate gets the shop’s own',
     ),
   postalRates: z
-    .strictObject({ count: z.int(), countries: z.array(z.string()).max(300) })
+    .strictObject({ count: z.int(), countries: stringList.max(300) })
     .nullable()
     .default(null)
     .describe('The imported rates by postal code. Ignored in a request'),
@@ -206,7 +205,7 @@ function requireAll({ shape }: z.ZodObject, replaced: z.ZodRawShape = {}): z.Zod
 /** The response schema of the checkout settings. */
 const checkoutSettingsResponse = requireAll(settingsBody, {
   seller: sellerResponse.nullable(),
-  postalRates: z.object({ count: z.int(), countries: z.array(z.string()) }).nullable(),
+  postalRates: z.object({ count: z.int(), countries: stringList }).nullable(),
   shippingRates: z.array(
     requireAll(shippingRateBody, {
       price: moneyResponse,
@@ -219,7 +218,7 @@ const checkoutSettingsResponse = requireAll(settingsBody, {
     requireAll(taxRateBody, {
       rate: z.string().describe('A percentage, as exact decimal text'),
       parts: z
-        .array(z.object({ name: z.string(), rate: z.string(), skipsShipping: z.boolean().optional() }))
+        .array(z.object({ name: z.string(), rate: z.string(), skipsShipping: optionalBoolean }))
         .optional(),
     }),
   ),
@@ -259,7 +258,7 @@ export const taxImportRoute = administrator('settings:write').post('/api/admin/t
   bodySizeBytesMax: tableSizeBytesMax,
   query: dryRunQuery,
   body: requestObject('TaxTable', {
-    csv: z.string().optional().describe('The table as text. Give this or `file`'),
+    csv: optionalString.describe('The table as text. Give this or `file`'),
     file: z.base64().optional().describe('A CSV file in any encoding, or an .xlsx workbook, in Base64'),
     columns: createColumnsSchema(
       Object.keys(taxFields)

@@ -3,6 +3,7 @@ import type { Context } from 'hono'
 import { roles, parseStaffName } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
+import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { idempotencyKey, requireSameAsPath } from '#http/core/routes/input.ts'
 import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { keyHeader, pathField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -37,13 +38,10 @@ const keyFields = {
 const apiKeySchema = responseObject('Key', keyFields)
 const createdApiKeySchema = responseObject('KeyMade', {
   ...keyFields,
-  key: z
-    .string()
-    .optional()
-    .describe(
-      'The secret, for the Authorization header. Returned only on creation, and for 24 hours to a retry ' +
-        'with the same Idempotency-Key. It is never stored',
-    ),
+  key: optionalString.describe(
+    'The secret, for the Authorization header. Returned only on creation, and for 24 hours to a retry ' +
+      'with the same Idempotency-Key. It is never stored',
+  ),
 })
 /** The request body that creates or updates an API key. */
 const keyBody = requestObject('KeyWish', {

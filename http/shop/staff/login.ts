@@ -179,7 +179,7 @@ export function loginView(request: AppRequest, typed: FormValues, message: Conte
 
 /** The login and logout routes of the admin UI. */
 export const loginPages = [
-  entryPage.get(path, { cost: costs.system }, (request) => {
+  entryPage.get(path, costs.system, (request) => {
     const query = request.context.req.query()
     const ended =
       query['over'] === 'form'
@@ -188,7 +188,7 @@ export const loginPages = [
     if (request.shop.node.isOnHold()) return loginView(request, query, alert(toSentence(onHoldMessage)))
     return loginView(request, query, alert(query['over'] === undefined ? null : ended))
   }),
-  entryPage.post(path, { cost: costs.system }, async (request) => {
+  entryPage.post(path, costs.system, async (request) => {
     const { shop, context } = request
     const typed = await readForm(context)
     const { token = '', name, next } = typed
@@ -208,11 +208,11 @@ export const loginPages = [
     }
     return await attempt(logIn, (message) => tokenView(request, typed, message))
   }),
-  entryPage.post(`${path}/password`, { cost: credentialCost }, passwordForm.submit),
-  entryPage.get(challengePath, { cost: costs.system }, ({ shop }) =>
+  entryPage.post(`${path}/password`, credentialCost, passwordForm.submit),
+  entryPage.get(challengePath, costs.system, ({ shop }) =>
     shop.responses.json({ challenge: createChallenge(shop) }),
   ),
-  entryPage.post(`${path}/passkey`, { cost: credentialCost }, async (request) => {
+  entryPage.post(`${path}/passkey`, credentialCost, async (request) => {
     const { credential = '', ticket, next = '' } = await readForm(request.context)
     const logIn = async (): Promise<Response> => {
       requireCurrent(request.shop.node)
@@ -221,7 +221,7 @@ export const loginPages = [
     }
     return await attempt(logIn, (message) => passwordForm.show(request, { next }, message))
   }),
-  entryPage.post('/admin/logout', { cost: costs.system }, async ({ shop, context }) => {
+  entryPage.post('/admin/logout', costs.system, async ({ shop, context }) => {
     await shop.auth.staffSessions.end(shop.auth.readStaffToken(context))
     return seeOther(shop, '/', ...shop.auth.deleteAdminCookie(context, adminCookie))
   }),

@@ -94,8 +94,8 @@ const passwordForm = actionForm({
 
 /** The pages `/admin/forgot` and `/admin/new-password`. */
 export const passwordPages = [
-  entryPage.get(forgotPath, { cost: costs.system }, forgotForm.show),
-  entryPage.post(forgotPath, { cost: costs.system }, forgotForm.submit),
+  entryPage.get(forgotPath, costs.system, forgotForm.show),
+  entryPage.post(forgotPath, costs.system, forgotForm.submit),
   // Opening a link only shows the form, and doesn't use the link up, because e-mail security scanners open
   // links automatically.
   entryPage.get(linkPath, { cost: costs.system, hasLinkToken: true }, async (request) => {
@@ -103,7 +103,7 @@ export const passwordPages = [
     const person = await findLinkedPerson(request.shop, token)
     return person === null ? expiredView() : passwordForm.show({ ...request, person }, { token })
   }),
-  entryPage.post(linkPath, { cost: credentialCost }, async (request) => {
+  entryPage.post(linkPath, credentialCost, async (request) => {
     const typed = await readForm(request.context)
     const person = await findLinkedPerson(request.shop, typed['token'] ?? '')
     if (person === null) return expiredView()

@@ -90,7 +90,7 @@ export function listSectionProblems(shop: SharedContext, sections: readonly Sect
   return [
     ...sections.flatMap(listImageProblems),
     ...unique(sections.flatMap(listSectionCollections))
-      .filter((handle) => collections.find(handle)?.published !== true)
+      .filter((handle) => !collections.find(handle)?.published)
       .map((handle) =>
         t('The collection “{handle}” is skipped, because it is unpublished or does not exist.', { handle }),
       ),

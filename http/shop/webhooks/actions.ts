@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
+import { stringList } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { pathField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import {
@@ -21,8 +22,7 @@ export const webhookBody = requestObject('NewWebhook', {
       if (message !== null) context.addIssue({ code: 'custom', message })
     })
     .openapi({ example: 'https://example.com/souk' }),
-  events: z
-    .array(z.string())
+  events: stringList
     .max(webhookEventsMax)
     .default([])
     .openapi({

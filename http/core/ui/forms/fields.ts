@@ -168,9 +168,9 @@ export function field({ typed, errors = {}, optional }: FormState, spec: Field):
     attribute('list', suggestions && `${id}-list`),
     // Don't enable the rich-text editor if the field has an error. The editor hides the textarea, and would
     // hide the error with it.
-    attribute('class', spec.isRich === true && error === undefined ? 'rich' : ''),
+    attribute('class', spec.isRich && error === undefined ? 'rich' : ''),
     attribute('aria-describedby', `${error ? errorId : ''} ${hint ? `${id}-hint` : ''}`.trim()),
-    attribute('data-labels', spec.isRich === true ? formatEditorLabels() : ''),
+    attribute('data-labels', spec.isRich ? formatEditorLabels() : ''),
   ]
   const attributes = html`id="${id}" name="${name}" autocomplete="${autocomplete}"${more} ${spec.attributes}`
   const parts = [
@@ -180,7 +180,7 @@ export function field({ typed, errors = {}, optional }: FormState, spec: Field):
     hint && html`<small id="${id}-hint">${hint}</small>`,
     suggestions && datalist(`${id}-list`, suggestions),
   ]
-  const warning = spec.isRich === true ? unsupportedNotice(typed[name] ?? '') : ''
+  const warning = spec.isRich ? unsupportedNotice(typed[name] ?? '') : ''
   return html`${warning}
     <div class="field field-${id}">${parts}</div>`
 }

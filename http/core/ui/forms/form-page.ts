@@ -129,7 +129,7 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
       ? [breadcrumb(listHref, page.listLabel ?? t('Back')), heading]
       : settingsHead(shop, action, title))
   const body = html`${head} ${message} ${page.intro} ${form}`
-  return { ...(page.isWide === true ? { title, body } : settingsView(title, body)), scripts, styles }
+  return { ...(page.isWide ? { title, body } : settingsView(title, body)), scripts, styles }
 }
 
 /** Renders the heading of a settings page, which is the label of its menu item, or else `title`. */

@@ -15,9 +15,9 @@ import {
   addLink,
   filterTabs,
   listTable,
-  pageHead,
   searchForm,
   searchInput,
+  headedView,
 } from '#http/core/ui/admin-lists.ts'
 import { hidden, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -137,13 +137,18 @@ function listView<Summary>(
   const all = [undefined, t('All')] as const
   const search = searchInput(q, { placeholder: t('verb|Search'), lengthMax: queryTextLengthMax })
   const headings = columns.map(([heading]) => heading)
-  const body = html`${pageHead(t(title), addLink(`${path}/new`, t('Add {noun}', { noun: t(noun) })))}
-  ${doneNotice(visit, capitalize(t(noun)))} ${options.notice?.(shop)}
-  ${tabs.length > 0 && filterTabs(t(title), path, { filter, q }, 'filter', [all, ...tabs])}
-  ${searchForm(path, t(title), [hidden({ filter }), search])}
-  ${listTable('list records', headings, rows, (filter ?? q) ? t('No results.') : t('Nothing here yet.'))}
-  ${links}`
-  return { title: t(title), body }
+  return headedView(
+    t(title),
+    [
+      doneNotice(visit, capitalize(t(noun))),
+      options.notice?.(shop),
+      tabs.length > 0 && filterTabs(t(title), path, { filter, q }, 'filter', [all, ...tabs]),
+      searchForm(path, t(title), [hidden({ filter }), search]),
+      listTable('list records', headings, rows, (filter ?? q) ? t('No results.') : t('Nothing here yet.')),
+      links,
+    ],
+    addLink(`${path}/new`, t('Add {noun}', { noun: t(noun) })),
+  )
 }
 
 /** Returns the routes `PATH`, `PATH/new`, `PATH/:id/edit` and `PATH/:id/edit/delete`. */

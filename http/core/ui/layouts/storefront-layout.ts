@@ -85,7 +85,7 @@ function header(shop: SharedContext, view: Shown, accountName: AccountName, part
     html`<nav class="site-tools" aria-label="${i18n.t('frame.menu')}">${links}</nav>`
   const switches = parts.flatMap((part) => part.top ?? [])
   const top = switches.length > 0 && html`<div class="site-top container">${switches}</div>`
-  if (view.isCheckout === true)
+  if (view.isCheckout)
     return html`<header class="site-header">
       ${top}
       <div class="container">${brand(shop)} ${tools(cart)}</div>
@@ -122,12 +122,12 @@ function socialLinks({ isCheckout }: Shown, parts: StorefrontParts[]): Html | ''
   const links = parts
     .flatMap((part) => part.socialLinks ?? [])
     .map(({ label, href }) => html`<a href="${href}" rel="me">${label}</a>`)
-  return isCheckout === true || links.length === 0 ? '' : html`<div class="social-links row">${links}</div>`
+  return isCheckout || links.length === 0 ? '' : html`<div class="social-links row">${links}</div>`
 }
 
 function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts[]): Html {
   const { name, footer: own } = branding.brand
-  const columns = view.isCheckout === true ? [] : parts.flatMap(({ footerColumns = [] }) => footerColumns)
+  const columns = view.isCheckout ? [] : parts.flatMap(({ footerColumns = [] }) => footerColumns)
   const listed = new Set(columns.flatMap(({ links = [] }) => links.map(({ href }) => href)))
   const ownLinks = (own?.links ?? []).filter(({ href }) => !isDead(parts, href))
   const others = [...parts.flatMap(({ footerLinks = [] }) => footerLinks), ...ownLinks]
@@ -147,7 +147,7 @@ function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts
         <div class="footer-brand">
           <strong>${name}</strong>
           ${paragraphs.map((text) => paragraph(text))} ${socialLinks(view, parts)}
-          ${view.isCheckout !== true && parts.map((part) => part.footerBlock)}
+          ${!view.isCheckout && parts.map((part) => part.footerBlock)}
         </div>
         ${columns.map(column)}
       </div>

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { administrator, anybody, textResponse } from '#http/core/routes/endpoint.ts'
+import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { pathId, pathParameter } from '#http/core/routes/input.ts'
 import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
@@ -26,13 +27,12 @@ const primaryTransferBody = requestObject('HandOver', {
 
 const memberBody = z
   .strictObject({
-    eligible: z.boolean().optional(),
-    draining: z.boolean().optional(),
+    eligible: optionalBoolean,
+    draining: optionalBoolean,
     capacity: z.number().min(0).max(1_000).optional(),
-    replaceable: z
-      .boolean()
-      .optional()
-      .describe('Let the next node that joins under this name replace the member. Only while it is down'),
+    replaceable: optionalBoolean.describe(
+      'Let the next node that joins under this name replace the member. Only while it is down',
+    ),
   })
   .refine((patch) => Object.keys(patch).length > 0, 'eligible, draining, capacity or replaceable')
   .openapi('MemberPatch')

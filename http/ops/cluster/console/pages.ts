@@ -45,7 +45,7 @@ function problemView(name: string): View {
 
 /** The operations console, the manual, the API reference and the documentation of the problem types. */
 export const clusterPages = [
-  operators.get('/cluster', { cost: costs.system }, async ({ shop, context }) => {
+  operators.get('/cluster', costs.system, async ({ shop, context }) => {
     const user = shop.auth.findUser(context)
     return consoleView(shop, user ? await shop.node.locateUser(user, locateTimeoutMs) : null)
   }),

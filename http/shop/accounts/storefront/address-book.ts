@@ -65,11 +65,11 @@ const form = shopperForm({
 
 /** The pages that add, edit and delete a saved address. */
 export const addressPages = [
-  customers().get(`${addressBookPath}/new`, { cost: costs.remote }, async (visit) => {
+  customers().get(`${addressBookPath}/new`, costs.remote, async (visit) => {
     const found = await Promise.all(addressDefaults.list(visit.shop).map(({ find }) => find(visit)))
     return await form.show(visit, addressToFormValues(found.find(Boolean) ?? {}))
   }),
-  customers().get(`${addressBookPath}/:address`, { cost: costs.remote }, async (visit) => {
+  customers().get(`${addressBookPath}/:address`, costs.remote, async (visit) => {
     const saved = await visit.shop.node.addresses.list(visit.user)
     const found = requireFound(
       saved.find(({ id }) => id === visit.context.req.param('address')),
@@ -77,11 +77,11 @@ export const addressPages = [
     )
     return await form.show(visit, addressToFormValues(found))
   }),
-  customers().post(`${addressBookPath}/:address`, { cost: costs.accountChange }, async (visit) => {
+  customers().post(`${addressBookPath}/:address`, costs.accountChange, async (visit) => {
     const typed = await readForm(visit.context)
     return await (typed['step'] === 'update' ? form.show : form.submit)(visit, typed)
   }),
-  customers().post(`${addressBookPath}/:address/delete`, { cost: costs.accountChange }, async (visit) => {
+  customers().post(`${addressBookPath}/:address/delete`, costs.accountChange, async (visit) => {
     await visit.shop.node.addresses.delete(visit.user, pathParameter(visit.context, 'address'))
     return seeOther(visit.shop, '/account')
   }),

@@ -55,6 +55,6 @@ const withProfile = (handler: (visit: EmailVisit) => PageResult) => async (visit
  * second time arrives logged out. It is redirected to the login page, where `ended=email` explains why.
  */
 export const emailPages = [
-  customers(`next=${path}`).get(path, { cost: costs.remote }, withProfile(form.show)),
-  customers('next=/account&ended=email').post(path, { cost: costs.password }, withProfile(form.submit)),
+  customers(`next=${path}`).get(path, costs.remote, withProfile(form.show)),
+  customers('next=/account&ended=email').post(path, costs.password, withProfile(form.submit)),
 ]

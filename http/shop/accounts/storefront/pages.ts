@@ -112,7 +112,7 @@ function authPages(kind: 'login' | 'register'): Page[] {
       const reason = visit.shop.i18n.t(ended === 'email' ? 'entry.endedEmail' : 'entry.ended')
       return await form.show(visit, { next, name, email }, ended === undefined ? undefined : reason)
     }),
-    visitors.post(`/${kind}`, { cost: costs.password }, form.submit),
+    visitors.post(`/${kind}`, costs.password, form.submit),
   ]
 }
 
@@ -188,12 +188,12 @@ export const accountPages = [
   movedPage('post', '/log-on', '/login'),
   movedPage('post', '/log-off', '/logout'),
   movedPage('post', '/account/log-off', '/account/logout'),
-  visitors.post('/logout', { cost: costs.remote }, async (visit) => {
+  visitors.post('/logout', costs.remote, async (visit) => {
     const { shop, shopper } = visit
     if (shopper !== null) await shop.node.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
     return loggedOutResponse(visit)
   }),
-  customers().get('/account', { cost: costs.remote }, async (visit) => {
+  customers().get('/account', costs.remote, async (visit) => {
     const { shop, context } = visit
     const changed = context.req.query('changed')
     if (changed !== 'password' && changed !== 'email') return await accountView(visit, '')

@@ -9,9 +9,9 @@ import {
   emptyState,
   exportLinks,
   dateRange,
-  pageHead,
   filterTabs,
   searchForm,
+  headedView,
 } from '#http/core/ui/admin-lists.ts'
 import { hidden, nextPageLink, smallText, table, textLink, withDetail } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -102,10 +102,16 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
   const input = searchInput(q, { placeholder: t('Name, invoice or order number') })
   const kinds = kindTabs.map(([value, label]) => [value, t(label)] as const)
   const controls = [hidden({ kind }), input, dateRange(filter)]
-  const body = html`${pageHead(t('Invoices'), exports)} ${filterTabs(t('Kind'), path, filter, 'kind', kinds)}
-  ${searchForm(path, t('Find invoices'), controls)} ${listHtml(shop, page, toQueryString(filter) !== '')}
-  ${nextPageLink(path, filter, page.next)}`
-  return { title: t('Invoices'), body }
+  return headedView(
+    t('Invoices'),
+    [
+      filterTabs(t('Kind'), path, filter, 'kind', kinds),
+      searchForm(path, t('Find invoices'), controls),
+      listHtml(shop, page, toQueryString(filter) !== ''),
+      nextPageLink(path, filter, page.next),
+    ],
+    exports,
+  )
 }
 
 /**

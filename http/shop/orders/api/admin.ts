@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
+import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { staleHeader, responseObject } from '#http/core/routes/response-schemas.ts'
@@ -58,10 +59,9 @@ const orderStatusBody = z
           'For other amounts than the whole, use `payments` and `refunds`',
       ),
     shipment: shipmentFields.optional().describe('With `shipped`, also to correct a shipped order'),
-    ignoreHolds: z
-      .boolean()
-      .optional()
-      .describe('With `shipped`: record it although the order has `holds`, except `unverified-buyer`'),
+    ignoreHolds: optionalBoolean.describe(
+      'With `shipped`: record it although the order has `holds`, except `unverified-buyer`',
+    ),
     hasLeft: hasLeftField,
   })
   .refine(({ status, shipment }) => shipment === undefined || status === 'shipped', {
@@ -104,11 +104,8 @@ async function implicitRevision({ node }: AppContext, id: OrderId, { status, shi
 }
 
 const releaseBody = requestObject('Release', {
-  issueDocuments: z.boolean().optional().describe('Issue the invoice and credit notes that were held back'),
-  notify: z
-    .boolean()
-    .optional()
-    .describe('Publish the events that were held back, with their emails and webhooks'),
+  issueDocuments: optionalBoolean.describe('Issue the invoice and credit notes that were held back'),
+  notify: optionalBoolean.describe('Publish the events that were held back, with their emails and webhooks'),
 })
 
 const reviewResponse = responseObject('Review', {

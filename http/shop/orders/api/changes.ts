@@ -3,6 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppRequest } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { priceBody, moneyResponse, createMoneyCodec, encode } from '#http/core/routes/money.ts'
 import { flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -40,10 +41,9 @@ import { nonNegativeInt, omitUndefined, positiveInt } from '#util/id-schemas.ts'
 // An amount of at least one minor unit. Unlike a product's price it has no upper limit, because an order's
 // total can exceed the highest allowed price.
 const amountField = createMoneyCodec(priceBody.extend({ amount: positiveInt }))
-const restockField = z
-  .boolean()
-  .optional()
-  .describe('Whether the units go back into stock. By default those do that have not shipped')
+const restockField = optionalBoolean.describe(
+  'Whether the units go back into stock. By default those do that have not shipped',
+)
 const lineField = z
   .strictObject({
     line: nonNegativeInt.describe('An index into the order’s `lines`, from 0'),
@@ -62,7 +62,7 @@ const goodsFields = {
     .max(orderLinesMax)
     .optional()
     .describe('The units or amounts to take off the order’s lines'),
-  shipping: z.boolean().optional().describe('Whether to take all that is left of the shipping off the order'),
+  shipping: optionalBoolean.describe('Whether to take all that is left of the shipping off the order'),
   shippingAmount: amountField
     .optional()
     .describe('A part of the shipping instead. It includes tax only if prices do'),
@@ -72,25 +72,18 @@ const goodsFields = {
       'A restocking fee for a shipped order: the part of `lines` and `shipping` that the shop keeps. ' +
         'It includes tax only if prices do',
     ),
-  alreadyCredited: z
-    .boolean()
-    .optional()
-    .describe(
-      'Earlier amounts that named nothing, such as a refund in a provider’s dashboard, ' +
-        'were for `lines` and the shipping. Only the rest of their value is credited',
-    ),
+  alreadyCredited: optionalBoolean.describe(
+    'Earlier amounts that named nothing, such as a refund in a provider’s dashboard, ' +
+      'were for `lines` and the shipping. Only the rest of their value is credited',
+  ),
   restock: restockField,
-  awaitsReturn: z
-    .boolean()
-    .optional()
-    .describe('The shipped units among `lines` have yet to come back. See `awaitedReturns`'),
-  isReturn: z
-    .boolean()
-    .optional()
-    .describe(
-      'For a partially shipped order: `lines` come back from a shipment. ' +
-        'Otherwise the units that have yet to ship are taken off first',
-    ),
+  awaitsReturn: optionalBoolean.describe(
+    'The shipped units among `lines` have yet to come back. See `awaitedReturns`',
+  ),
+  isReturn: optionalBoolean.describe(
+    'For a partially shipped order: `lines` come back from a shipment. ' +
+      'Otherwise the units that have yet to ship are taken off first',
+  ),
 }
 
 const paymentBody = requestObject('NewPayment', {
@@ -104,16 +97,12 @@ const refundFields = {
     'The id of the refund at the provider or bank, or your own id for a refund at a gateway. ' +
       'It makes retries idempotent',
   ),
-  manual: z
-    .boolean()
-    .optional()
-    .describe(
-      'Only record money that you have sent back yourself, although the order was paid through a gateway',
-    ),
-  isStoreCredit: z
-    .boolean()
-    .optional()
-    .describe('With the customer’s consent: e-mail a new gift card, instead of paying money back'),
+  manual: optionalBoolean.describe(
+    'Only record money that you have sent back yourself, although the order was paid through a gateway',
+  ),
+  isStoreCredit: optionalBoolean.describe(
+    'With the customer’s consent: e-mail a new gift card, instead of paying money back',
+  ),
   ...goodsFields,
   amount: amountField
     .optional()
@@ -140,20 +129,19 @@ const voidBody = requestObject('Void', {
   reference: referenceBody.describe('The reference that it was recorded with'),
 })
 const reopenBody = requestObject('Reopening', {
-  ignoreLimits: z.boolean().optional().describe('Proceed although its stock is sold, or its code is used up'),
+  ignoreLimits: optionalBoolean.describe('Proceed although its stock is sold, or its code is used up'),
 })
 const cancelBody = requestObject('Cancellation', {
   restock: restockField,
-  voidsReturn: z
-    .boolean()
-    .optional()
-    .describe('For an exchange: the customer keeps the items that it replaces. Otherwise they stay credited'),
+  voidsReturn: optionalBoolean.describe(
+    'For an exchange: the customer keeps the items that it replaces. Otherwise they stay credited',
+  ),
   ...reopenBody.shape,
 })
 const refundVoidBody = requestObject('RefundVoid', {
   ...voidBody.shape,
   ...reopenBody.shape,
-  keepsCredit: z.boolean().optional().describe('The customer is still owed the money, so its credit stays'),
+  keepsCredit: optionalBoolean.describe('The customer is still owed the money, so its credit stays'),
 })
 const entryVoidBody = requestObject('EntryVoid', {
   ...reopenBody.shape,

@@ -116,7 +116,7 @@ async function reorder(visit: Visit): Promise<Response> {
 
 /** The routes of the forms on a shopper's order page. */
 export const orderForms = [
-  visitors.post('/orders/:id/cancel', { cost: costs.accountChange }, cancel),
-  visitors.post('/orders/:id/payment-method', { cost: costs.accountChange }, choose),
-  visitors.post('/orders/:id/again', { cost: costs.cartChange }, reorder),
+  visitors.post('/orders/:id/cancel', costs.accountChange, cancel),
+  visitors.post('/orders/:id/payment-method', costs.accountChange, choose),
+  visitors.post('/orders/:id/again', costs.cartChange, reorder),
 ]

@@ -108,7 +108,7 @@ export async function showPreview(visit: AdminVisit, shop = withDraft(visit.shop
     url !== null && result === null
       ? await live.oldUrls?.findLocation(visit, url.pathname + url.search)
       : null
-  if (moved?.startsWith('/') === true) return seeOther(live, toPreviewHref(moved, base))
+  if (moved?.startsWith('/')) return seeOther(live, toPreviewHref(moved, base))
   const view = result !== null && 'title' in result ? result : unavailableView()
   const page = await pageHtml(shop, view, storefrontLayout(shop, null, view))
   return live.responses.html(confine(page.toString(), base), 200, { ...securityHeaders, ...previewHeaders })

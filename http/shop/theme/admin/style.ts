@@ -75,7 +75,7 @@ function listFonts({ fonts }: Theme, current: string, isForHeadings: boolean): C
     ['serif', t('The device’s serif')],
   ])
   const builtIn = [...builtInFonts]
-    .filter(([name, font]) => isForHeadings || font.isForHeadings !== true || name === current)
+    .filter(([name, font]) => isForHeadings || !font.isForHeadings || name === current)
     .map(([name]) => name)
   return [...builtIn, ...fonts.map(({ name }) => name)].map((name) => [name, labels.get(name) ?? name])
 }

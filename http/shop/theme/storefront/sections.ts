@@ -90,7 +90,7 @@ type Finder = ReturnType<typeof createFinder>
 
 function findPublished({ node }: SharedContext, handle: string): Collection[] {
   const collection = node.collections.find(handle)
-  return collection?.published === true ? [collection] : []
+  return collection?.published ? [collection] : []
 }
 
 function collectionSection(shop: SharedContext, section: SectionOf<'collection'>, find: Finder): Html | null {

@@ -101,10 +101,12 @@ function verificationView({ i18n }: AppContext, content: Html, status = 200): Vi
 export const verificationRoutes = [
   customers('next=/orders').post(`${path}/request`, { cost: costs.accountChange }, async (visit) => {
     await requestLink(visit)
-    return verificationView(visit.shop, html`<p>${visit.shop.i18n.t('account.verify.sent')}</p>`)
+    return seeOther(visit.shop, `${path}?sent=true`)
   }),
   visitors.get(path, { cost: costs.remote, hasLinkToken: true }, ({ shop, context, shopper: session }) => {
     const { i18n } = shop
+    if (context.req.query('sent'))
+      return verificationView(shop, html`<p>${i18n.t('account.verify.sent')}</p>`)
     const { id, token = '' } = readLink({ shop, context }) ?? {}
     const next = `${path}${toQueryString({ link: id })}`
     const link = textLink(`/login${toQueryString({ next })}`, i18n.t('orders.logOnLink'))

@@ -4,8 +4,9 @@
  */
 
 import { html } from 'hono/html'
+import { z } from 'zod'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
-import { readLink, toLinkHref } from '#http/core/routes/link-tokens.ts'
+import { keepResult, readLink, readResult, toLinkHref } from '#http/core/routes/link-tokens.ts'
 import { readForm, visitors, type PageResult, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { hidden, narrowView, strongText } from '#http/core/ui/components.ts'
@@ -76,13 +77,16 @@ function withShopLink({ i18n }: AppContext, text: Content): Html {
     <p><a href="/">${i18n.t('cart.look')}</a></p>`
 }
 
+function sentView(shop: AppContext, email: string): View {
+  const text = shop.i18n.write('subscribe.sentText', { email: strongText(formatEmail(email)) })
+  return narrowView(shop.i18n.t('subscribe.sent'), withShopLink(shop, text))
+}
+
 const requestForm = shopperForm({
   inputs: (input, i18n, _visit: Visit) => ({ email: input.email(i18n.t('entry.email'), ownEmail(i18n)) }),
   async run({ email }, visit) {
-    const { i18n } = visit.shop
     await requestSubscription(visit, email, 'footer')
-    const text = i18n.write('subscribe.sentText', { email: strongText(formatEmail(email)) })
-    return narrowView(i18n.t('subscribe.sent'), withShopLink(visit.shop, text))
+    return keepResult(visit, sentView(visit.shop, email), email)
   },
   errors: { 'too-many-requests': 'find.often' },
   view: ({ email }, { shop, message }) =>
@@ -130,7 +134,10 @@ const linkOptions = { cost: costs.remote, hasLinkToken: true }
  * list is turned off.
  */
 export const subscriberPages = [
-  visitors.get(path, { cost: costs.local }, whileOffered(requestForm.show)),
+  visitors.get(path, { cost: costs.local }, (visit) => {
+    const email = readResult(visit, z.string())
+    return email ? sentView(visit.shop, email) : whileOffered(requestForm.show)(visit)
+  }),
   visitors.post(path, { cost: costs.remote }, whileOffered(requestForm.submit)),
   visitors.get(linkPaths.confirm, linkOptions, (visit) => linkView(visit, 'confirm')),
   visitors.post(linkPaths.confirm, { cost: costs.accountChange }, async ({ shop, context }) => {

@@ -156,7 +156,7 @@ async function withdraw({ shop, context }: Visit, statement: Statement, typed: F
   try {
     const receipt = await submitWithdrawal({ shop, context }, statement, key)
     if (step === 'download') return receiptFile(shop, receipt)
-    return keepResult({ shop, context }, receiptView(shop, receipt, key), withdrawPath, { receipt, key })
+    return keepResult({ shop, context }, receiptView(shop, receipt, key), { receipt, key })
   } catch (error) {
     if (!isSoukError(error) || error.code === 'internal' || step === 'download') throw error
     const failure = failureHtml(shop, statement, error.code === 'outcome-unknown')

@@ -2,11 +2,14 @@
 
 import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
+import { mailingListSetting } from '#features/subscribers/schemas.ts'
+import { mailRunSetting, mailSetting } from '#node/shop/mail/mail.ts'
 import { configure } from '#test/fixtures/checkout.ts'
 import { stock } from '#test/fixtures/shop.ts'
 import { ada } from '#test/fixtures/shopper.ts'
 import { needs } from '#test/harness/requirements.ts'
 import { placeGuestOrder } from '#test/http/admin-client.ts'
+import { readMails } from '#test/http/shop/mail/mailbox.ts'
 import { chromium, fillIn } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
 
@@ -113,5 +116,68 @@ describe('with the service worker', needs(chromium), () => {
     await page.click('form[action$="/notes"] button', { noWaitAfter: true })
     expect(await page.textContent('#lost')).toContain('Nothing was saved')
     expect(await page.inputValue('form[action$="/notes"] [name=text]')).toBe('Typed')
+  })
+})
+
+describe('without scripts, Back after a successful form', needs(chromium), () => {
+  const shop = visitedShop(
+    async (app) => {
+      await stock(app)
+      await placeGuestOrder(app, 'Grace')
+      const { settings } = app.node
+      await settings.write(mailSetting, { senderAddress: 'shop@shop.example', merchantAddress: null }, 0)
+      await settings.update(mailRunSetting, () => ({ id: 'run', after: 0 }))
+      await settings.update(mailingListSetting, () => ({ enabled: true }))
+    },
+    1,
+    { publicUrl: 'https://shop.example' },
+  )
+  const email = 'grace@example.org'
+
+  async function open(path: string): Promise<Page> {
+    const { page } = await shop.visit({ javaScriptEnabled: false, viewport: { width: 375, height: 700 } })
+    await page.goto(path)
+    return page
+  }
+
+  /** Clicks a form's button, leaves the page that follows, and expects Back to load it with GET. */
+  async function expectBackToShow(page: Page, button: string, text: string): Promise<void> {
+    const loaded = page.waitForResponse(
+      (one) => one.request().isNavigationRequest() && one.request().method() === 'GET',
+    )
+    await page.click(button)
+    await loaded
+    await page.waitForSelector(`main:has-text("${text}")`)
+    await page.goto('/cart')
+    expect((await page.goBack())?.request().method()).toBe('GET')
+    expect(await page.textContent('main')).toContain(text)
+  }
+
+  test('shows a looked-up order, a withdrawal’s receipt and the request for a password', async () => {
+    const page = await open('/find-order')
+    await fillIn(page, '.find-order', { number: 'S-000001', email })
+    await expectBackToShow(page, '.find-order button', 'Brass Lamp')
+    await page.goto('/withdraw')
+    await fillIn(page, '.withdrawal', { name: 'Grace', order: 'A gift', email })
+    await page.click('.withdrawal button')
+    await expectBackToShow(page, '[value=confirm]', 'A gift')
+    await page.goto('/forgot')
+    await fillIn(page, 'main form', { email })
+    await expectBackToShow(page, 'main form button', email)
+  })
+
+  test('shows the steps of a subscription', async () => {
+    const page = await open('/subscribe')
+    await fillIn(page, 'main form', { email })
+    await expectBackToShow(page, 'main form button', email)
+    await page.goto(/\/subscribe\/confirm\?token=\S+/.exec((await readMails(shop.app)).at(-1)!.text)![0])
+    await expectBackToShow(page, 'main form button', 'You are subscribed')
+  })
+
+  test('shows that the link to verify an address was sent', async () => {
+    const page = await open('/register?next=/orders')
+    await fillIn(page, 'main form', { email: ada.email, password: 'a long pass phrase' })
+    await page.press('[name=password]', 'Enter')
+    await expectBackToShow(page, 'form[action="/verify-email/request"] button', 'sent you a link')
   })
 })

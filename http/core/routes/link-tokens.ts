@@ -109,13 +109,15 @@ export function forgetLinks(request: AppRequest): string[] {
 
 /**
  * Lets Back and a reload show a form's result again, such as a receipt. The browser gets a link of its own to
- * the page at `path`, which reads `result` with {@link readResult}. If `result` is too long for a cookie,
- * they show the form instead.
+ * the page at the form's path, which reads `result` with {@link readResult}. If `result` is too long for a
+ * cookie, the view gets no such link.
  */
-export function keepResult(request: AppRequest, view: View, path: string, result: object): View {
+export function keepResult(request: AppRequest, view: View, result: object | string): View {
+  const { path } = request.context.req
   const token = signToken(request.shop.signer, 'order', { path, result })
-  const cookies = [...(view.cookies ?? []), ...storeToken(request, token, resultMaxAgeSeconds)]
-  return { ...view, cookies, reloadHref: toLinkHref(path, token) }
+  const cookies = storeToken(request, token, resultMaxAgeSeconds)
+  if (cookies.length === 0) return view
+  return { ...view, cookies: [...(view.cookies ?? []), ...cookies], reloadHref: toLinkHref(path, token) }
 }
 
 /** Returns what {@link keepResult} has stored for the requested page, or null. */

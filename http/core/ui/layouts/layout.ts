@@ -19,7 +19,10 @@ export type View = ViewParts & {
   readonly status?: number
   /** Where the language switcher leads. By default, it leads to the requested page. */
   readonly href?: string
-  /** What Back and a reload show, if a form has returned this page. By default, they show the form's page. */
+  /**
+   * What Back and a reload show, if a form has returned this page. By default, they show the form's page. If
+   * the form has succeeded, a browser without scripts loads this URL at once, so it must show the same.
+   */
   readonly reloadHref?: string
   /** Set-Cookie values. */
   readonly cookies?: readonly string[]
@@ -153,10 +156,27 @@ function reloadAttribute({ shop, context }: AppRequest, { reloadHref }: View, { 
   return html`data-reload-fallback="${hasPage ? '' : home}"`
 }
 
+/**
+ * Lets a browser without scripts replace a successful form's response with the view's own URL, so that Back
+ * does not ask to send the form again. A redirect would also lose the result in browsers that run scripts but
+ * refuse cookies.
+ */
+function withRefresh({ shop, context }: AppRequest, view: View): View {
+  const { reloadHref, status = 200 } = view
+  if (context.req.method !== 'POST' || !reloadHref || status !== 200) return view
+  const refresh = html`<meta http-equiv="refresh" content="0; url=${shop.i18n.toPath(reloadHref)}" />`
+  return { ...view, head: html`${view.head}<noscript>${refresh}</noscript>` }
+}
+
 /** Renders a view inside a layout as an HTML response. */
 export async function render(request: AppRequest, view: View, layout: Layout): Promise<Response> {
   const { shop } = request
-  const text = await pageHtml(shop, view, layout, reloadAttribute(request, view, layout))
+  const text = await pageHtml(
+    shop,
+    withRefresh(request, view),
+    layout,
+    reloadAttribute(request, view, layout),
+  )
   const response = shop.responses.html(text.toString(), view.status, view.headers)
   for (const cookie of view.cookies ?? []) response.headers.append('Set-Cookie', cookie)
   return response

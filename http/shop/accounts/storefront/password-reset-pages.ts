@@ -2,10 +2,11 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
+import { z } from 'zod'
 import type { PasswordClaims } from '#http/core/auth/password-links.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { checkForm } from '#http/core/routes/input.ts'
-import { readLink, toLinkHref } from '#http/core/routes/link-tokens.ts'
+import { keepResult, readLink, readResult, toLinkHref } from '#http/core/routes/link-tokens.ts'
 import { readForm, visitors, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import {
@@ -32,7 +33,7 @@ import { prefillIdentity } from './prefill.ts'
  * enumeration.
  */
 function emailSentView({ i18n, node }: AppContext, email: string): View {
-  const values = { email: strongText(email) }
+  const values = { email: strongText(formatEmail(email)) }
   // Without an SMTP server, say only that the link was requested, not that it was sent. Staff or an
   // integration may still pass the link on to the customer.
   if (!node.mail.isConfigured())
@@ -47,9 +48,9 @@ const requestForm = shopperForm({
   inputs: (input, i18n, _visit: Visit & { readonly isLinkExpired?: true }) => ({
     email: input.email(i18n.t('entry.email'), ownEmail(i18n)),
   }),
-  async run(values, { shop, context, typed }) {
-    await requestPasswordReset({ shop, context }, values.email, typed['key'])
-    return emailSentView(shop, formatEmail(values.email))
+  async run({ email }, visit) {
+    await requestPasswordReset(visit, email, visit.typed['key'])
+    return keepResult(visit, emailSentView(visit.shop, email), email)
   },
   errors: { 'too-many-requests': 'find.often' },
   view({ email }, { shop: { i18n, node }, message, isLinkExpired }) {
@@ -100,6 +101,8 @@ const passwordForm = shopperForm({
 /** The `/forgot` and `/new-password` pages. */
 export const passwordResetPages = [
   visitors.get('/forgot', { cost: costs.remote }, async (visit) => {
+    const sentTo = readResult(visit, z.string())
+    if (sentTo) return emailSentView(visit.shop, sentTo)
     const { email = '' } = await prefillIdentity(visit)
     return await requestForm.show(visit, { email })
   }),

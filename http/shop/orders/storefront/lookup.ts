@@ -91,7 +91,8 @@ const form = shopperForm({
         other === undefined || challenge === null
           ? foundOrderView(localized.shop, found)
           : await other.respond({ ...localized, found, challenge }, typed)
-      return result instanceof Response ? result : keepResult(visit, result, path, values)
+      // An invoice is not kept, because it shows the customer's address.
+      return result instanceof Response || typed['invoice'] ? result : keepResult(visit, result, values)
     })
   },
   errors: { 'not-found': 'find.none', 'too-many-requests': 'find.often' },

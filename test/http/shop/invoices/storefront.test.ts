@@ -107,7 +107,10 @@ test('the order lookup shows an invoice only to a visitor who enters the postal 
   const { number } = await buyLamps(app)
   const open = (proof: string) =>
     lookUp(app, { number, email: buyerContact.email, invoice: 'INV-000001', proof })
-  expect((await open(' 51 147')).text).toContain(buyer.address)
+  const { text: shown } = await open(' 51 147')
+  expect(shown).toContain(buyer.address)
+  // A browser without scripts would leave the invoice at once.
+  expect(shown).not.toContain('http-equiv="refresh"')
   for (let count = 0; count < 20; count += 1) {
     const { status, text } = await open(count === 0 ? '' : String(10_000 + count))
     expect(status).toBe(404)

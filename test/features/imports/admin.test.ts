@@ -171,7 +171,7 @@ describe('a confirmed import', () => {
 test('the preview and the result list the values that are not imported, and variants are deleted only if staff ask for that', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
-  const prices = 'Handle,Variant SKU,Variant Price,Minimum age\nshirt,SHIRT-S,€5,2\n'
+  const prices = 'Handle,Variant SKU,Variant Price,Minimum age\nshirt,SHIRT-S,$5,2\n'
   expect((await clerk.get(await preview(clerk, app, prices))).text).toContain(
     '1 variant not in the file kept',
   )

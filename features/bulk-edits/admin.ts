@@ -7,11 +7,12 @@ import { previewRowsMax, differenceTable, warningTable } from '#features/imports
 import type { AppContext } from '#http/core/context.ts'
 import { largeForm } from '#http/core/limits.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { describeError } from '#http/core/ui/admin-components.ts'
 import { selectedIds } from '#http/core/ui/admin-lists.ts'
-import { alert, hidden, paragraph, select, itemList, textLink } from '#http/core/ui/components.ts'
+import { alert, hidden, paragraph, select, itemList, textLink, postForm } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -113,9 +114,7 @@ function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop
 /** Wraps the admin's product list in the form for bulk changes, and adds the toolbar above the list. */
 export const bulkForm = productSelectionForms.fill({
   render: (shop, { filter, total, list }) =>
-    html`<form method="post" action="/admin/bulk" class="selectable">
-      ${bulkActions(filter, total, shop)} ${list}
-    </form>`,
+    postForm('/admin/bulk', html`${bulkActions(filter, total, shop)} ${list}`, 'selectable'),
 })
 
 /**
@@ -181,11 +180,11 @@ function parseChange(shop: AppContext, inputs: Action): unknown {
 }
 
 const formSchema = z.object({
-  action: z.string().max(100),
+  action: boundedString(100),
   value: z.string().trim().max(20).default(''),
-  firstDay: z.string().max(20).default(''),
-  lastDay: z.string().max(20).default(''),
-  ending: z.string().max(3).default(''),
+  firstDay: boundedString(20).default(''),
+  lastDay: boundedString(20).default(''),
+  ending: boundedString(3).default(''),
   attribute: z.string().trim().default(''),
   values: z.string().default(''),
   scope: z.enum(['ticked', 'all']).default('all'),
@@ -193,7 +192,7 @@ const formSchema = z.object({
     .string()
     .regex(/^\d{1,15}$/)
     .optional(),
-  key: z.string().max(200).optional(),
+  key: boundedString(200).optional(),
 })
 const filterParsers = new Map<string, (text: string) => unknown>([
   ['minPrice', Number],
@@ -265,10 +264,12 @@ function describeCounts({ updated, unchanged, rejected }: BulkReport, isPreview:
 function correctionForm(shop: AppContext, form: FormValues): Html | '' {
   const { scope = 'all' } = form
   if (scope === 'ticked' && selectedIds(form).length === 0) return ''
-  return html`<form method="post" action="/admin/bulk" class="correction">
-    ${hidden({ ...readTargetFields(form), scope })}
-    <div class="actions">${actionInputs(shop, form)}<button>${t('Update preview')}</button></div>
-  </form>`
+  return postForm(
+    '/admin/bulk',
+    html`${hidden({ ...readTargetFields(form), scope })}
+      <div class="actions">${actionInputs(shop, form)}<button>${t('Update preview')}</button></div>`,
+    'correction',
+  )
 }
 
 async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
@@ -280,11 +281,13 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
     const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
     const { updated, catalogVersion } = report
     const confirmed = { ...form, scope, version: String(catalogVersion), key: randomUUID() }
-    const confirmForm = html`<form method="post" action="/admin/bulk" class="confirm-form row">
-      ${hidden(confirmed)}<button>
-        ${t('Update {count, plural, one {# product} other {# products}}', { count: updated })}
-      </button>
-    </form>`
+    const confirmForm = postForm(
+      '/admin/bulk',
+      html`${hidden(confirmed)}<button>
+          ${t('Update {count, plural, one {# product} other {# products}}', { count: updated })}
+        </button>`,
+      'confirm-form row',
+    )
     return {
       title: label,
       body: html`<h1>

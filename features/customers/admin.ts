@@ -109,11 +109,9 @@ function contactHtml({ branding }: AppContext, { email, account, addresses, cont
   const places = addresses.map((address) => addressHtml(branding.admin, address))
   return html`${section(
     t('Contact'),
-    html`<p class="breakable">
-        ${email ? textLink(`mailto:${email}`, formatEmail(email)) : t('No email address')}
-      </p>
-      ${contact?.phone && paragraph(contact.phone)}
-      ${mutedText(account === null ? t('Has no account.') : account.hasPassword ? status : imported)}`,
+    html`${paragraph(email ? textLink(`mailto:${email}`, formatEmail(email)) : t('No email address'), 'breakable')}
+    ${contact?.phone && paragraph(contact.phone)}
+    ${mutedText(account === null ? t('Has no account.') : account.hasPassword ? status : imported)}`,
   )}
   ${places.length > 0 && section(t('Addresses'), places)}`
 }

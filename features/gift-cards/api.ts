@@ -3,7 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { administrator, anybody, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
+import { optionalString, boundedString } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId, idempotencyKey, check } from '#http/core/routes/input.ts'
 import { createMoneyCodec, encode, moneyResponse, priceBody, inCurrency } from '#http/core/routes/money.ts'
 import { emailField, keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -113,7 +113,7 @@ export const adminGiftCardRoutes = [
     summary: 'List gift cards, newest first. Give at most one filter',
     query: cardsQuery.extend({
       email: emailField.optional(),
-      last4: z.string().max(4).toUpperCase().optional(),
+      last4: boundedString(4).toUpperCase().optional(),
       order: orderIdSchema.optional(),
     }),
     response: createListSchema(cardResponse),

@@ -42,8 +42,7 @@ function cardHtml(shop: AppContext, card: GiftCard, code: string | null): Html {
   return html`<section class="gift-card breakable">
     <h2>${shop.branding.brand.name}</h2>
     <p class="amount"><small>${i18n.t('giftCard.balance')}</small> ${amount}</p>
-    ${greeting.map((text) => paragraph(text))}
-    <p class="code">${code ?? `…${card.last4 ?? ''}`}</p>
+    ${greeting.map((text) => paragraph(text))} ${paragraph(code ?? `…${card.last4 ?? ''}`, 'code')}
     <small>${card.status === 'active' ? advice : i18n.t('giftCard.blocked')}<br />${shop.shopUrl}</small>
   </section>`
 }

@@ -3,7 +3,13 @@ import { wordingLengthMax } from '#features/subscribers/node/subscriber.ts'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import { tableChoiceSchema } from '#http/core/csv/choices.ts'
 import { createColumnsSchema } from '#http/core/csv/columns.ts'
-import { optionalString, nullableString, stringList, optionalInt } from '#http/core/routes/field-schemas.ts'
+import {
+  optionalString,
+  nullableString,
+  stringList,
+  optionalInt,
+  boundedString,
+} from '#http/core/routes/field-schemas.ts'
 import type { Problem } from '#http/core/routes/problems.ts'
 import { dryRunQuery, flagSchema } from '#http/core/routes/request-schemas.ts'
 import { timeField, responseObject } from '#http/core/routes/response-schemas.ts'
@@ -48,9 +54,7 @@ export const columnChoiceSchema = z.object({
     .describe('How to read a CSV file or a workbook. By default, its columns tell'),
   columns: createColumnsSchema('those of the `kind`, which docs/merchant/import.md lists'),
   language: languageField,
-  metafields: z
-    .string()
-    .max(100_000)
+  metafields: boundedString(100_000)
     .optional()
     .describe(
       'The Shopify metafields that become public attributes, such as `shopify.fabric,custom.care`. ' +

@@ -5,6 +5,7 @@ import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { validateMessage } from '#http/core/ui/i18n/check.ts'
@@ -28,14 +29,10 @@ export const textsQuery = pageQuery.extend({
     .optional()
     .describe('`open` is `missing` or `outdated`. By default, all but `unused`'),
   kind: z.enum(kinds).optional(),
-  q: z
-    .string()
-    .max(queryTextLengthMax)
+  q: boundedString(queryTextLengthMax)
     .optional()
     .describe('A part of the text, its translation or its place'),
-  product: z
-    .string()
-    .max(queryTextLengthMax)
+  product: boundedString(queryTextLengthMax)
     .optional()
     .describe('Only the texts of the product with this handle'),
 })

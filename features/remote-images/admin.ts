@@ -104,7 +104,7 @@ function imagesView(status: CopyStatus, cursor?: string, message: Content = ''):
     <p>${intro}</p>
     ${message}
     <section class="box" id="copies" data-state="${status.state}" ${isRunning(status) && polling}>
-      <p class="counts">${describeProgress(status) || t('No images are waiting to be copied.')}</p>
+      ${paragraph(describeProgress(status) || t('No images are waiting to be copied.'), 'counts')}
       ${progressBar(status)} ${isRunning(status) && refreshLink(href)} ${failuresHtml(status)}
     </section>`
   return { title: t('Images'), body }

@@ -6,7 +6,7 @@ import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { notice, hidden, textLink } from '#http/core/ui/components.ts'
+import { notice, hidden, textLink, smallText, badge } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { settingsHead } from '#http/core/ui/forms/form-page.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
@@ -103,10 +103,9 @@ function checklistHtml(visit: AdminVisit, checklist: Checklist): Html {
   const item = (step: Step): Html =>
     html`<li class="row step-${step.status}">
       <div>
-        ${stepLink(visit, step)}
-        ${step.status === 'skipped' && html`<span class="badge">${t('Skipped')}</span>`}
+        ${stepLink(visit, step)} ${step.status === 'skipped' && badge(t('Skipped'))}
         ${step.status === 'done' && html`<span class="visually-hidden">${t('step|Done')}</span>`}
-        ${step.status === 'open' && html`<small class="subline">${step.todo}</small>`}
+        ${step.status === 'open' && smallText(step.todo, 'subline')}
       </div>
       ${hasPermission(staff, 'system') && actionsHtml(step, checklist, from)}
     </li>`
@@ -125,7 +124,7 @@ function checklistHtml(visit: AdminVisit, checklist: Checklist): Html {
     <ol class="plain-list">
       ${steps.map(item)}
     </ol>
-    <small class="subline"> ${more} </small>
+    ${smallText(more, 'subline')}
   </section>`
 }
 

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, anybody, tagged, textResponse } from '#http/core/routes/endpoint.ts'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { emailField, pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -21,7 +22,7 @@ const path = '/api/admin/subscribers'
 /** The query of the list of subscribers. */
 export const subscribersQuery = pageQuery.extend({
   status: z.enum(subscriberStatuses).default('subscribed'),
-  email: z.string().max(254).optional().describe('Finds one address, whatever its status'),
+  email: boundedString(254).optional().describe('Finds one address, whatever its status'),
   cursor: z
     .string()
     .regex(/^\d{1,15}$/)

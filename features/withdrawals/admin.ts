@@ -26,6 +26,7 @@ import {
   textLink,
   warningNotice,
   withDetail,
+  toolbar,
 } from '#http/core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -126,9 +127,7 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
   const list = html`<form method="post" class="selectable" action="${path}">
     ${hidden({ status: status === 'open' ? 'resolved' : 'open' })}
     ${table('list withdrawals breakable', heads, rows)}
-    <div class="toolbar">
-      ${secondaryButton(status === 'open' ? t('Mark selected as resolved') : t('Reopen selected'))}
-    </div>
+    ${toolbar(secondaryButton(status === 'open' ? t('Mark selected as resolved') : t('Reopen selected')))}
   </form>`
   const legal = { a: linkTo('/admin/legal') }
   const empty = html`<p class="empty-state">

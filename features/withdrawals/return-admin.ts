@@ -5,7 +5,14 @@ import { hasPermission, type Permission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { buttonLink, factList, paragraph, secondaryButton, toolbar } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  factList,
+  paragraph,
+  secondaryButton,
+  toolbar,
+  postForm,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { settingPages } from '#http/core/ui/forms/editor.ts'
 import {
@@ -63,9 +70,10 @@ function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withd
     rows: 3,
     lengthMax: statementLengthsMax.reply,
   })
-  const decline = html`<form method="post" action="/admin/withdrawals/${one.id}/decline">
-    ${message} ${secondaryButton(t('Decline return'))}
-  </form>`
+  const decline = postForm(
+    `/admin/withdrawals/${one.id}/decline`,
+    html`${message} ${secondaryButton(t('Decline return'))}`,
+  )
   return [
     toolbar(
       link('orders:write', 'exchange', t('Review exchange'), exchange),

@@ -39,7 +39,7 @@ import { getReturnState, returnBody } from './schemas.ts'
 /** Renders a return's state and items, and what staff have replied. */
 function returnHtml(shop: AppContext, { found }: OrderAccess, one: Withdrawal): Content {
   return html`<h2>${shop.i18n.t(`withdraw.return.${getReturnState(one)}`)}</h2>
-    <p class="reply">${one.statement?.reply}</p>
+    ${paragraph(one.statement?.reply, 'reply')}
     ${factList('return-items', describeItems(shop, found.order, listShown(one)))}`
 }
 
@@ -61,8 +61,7 @@ export function orderReturnsHtml(shop: AppContext, access: OrderAccess, all: rea
 
 function toView({ i18n }: AppContext, access: OrderAccess, title: string, content: Content) {
   const back = textLink(orderPath(access), i18n.t('mail.viewOrder'))
-  const body = html`${content}
-    <p class="no-print">${back}</p>`
+  const body = html`${content} ${paragraph(back, 'no-print')}`
   return narrowView(title, body, 'narrow withdrawal')
 }
 

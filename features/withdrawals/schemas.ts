@@ -4,7 +4,7 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { EventFormat } from '#http/core/events.ts'
 import { listLimitDefault } from '#http/core/limits.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
+import { optionalString, boundedString } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { emailField, createLimitSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -172,7 +172,7 @@ export const withdrawalsQuery = z.object({
 /** A change of a withdrawal. */
 export const withdrawalPatchBody = requestObject('WithdrawalPatch', {
   status: statusSchema.optional(),
-  orderNumber: z.string().max(200).nullable().optional().describe('Assigns this order, or none'),
+  orderNumber: boundedString(200).nullable().optional().describe('Assigns this order, or none'),
 })
 
 /**

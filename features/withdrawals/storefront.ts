@@ -18,6 +18,7 @@ import {
   paragraph,
   quietNotice,
   textLink,
+  postForm,
 } from '#http/core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -85,7 +86,7 @@ export function formatReceipt(shop: Sources, receipt: Receipt): string {
  * it never records a second withdrawal.
  */
 function repeatForm(statement: Statement, key: string, buttons: Html): Html {
-  return html`<form method="post" action="${withdrawPath}">${hidden({ ...statement, key })} ${buttons}</form>`
+  return postForm(withdrawPath, html`${hidden({ ...statement, key })} ${buttons}`)
 }
 
 function reviewView(shop: AppContext, statement: Statement, key: string, failure: Html | null = null): View {
@@ -218,7 +219,7 @@ export async function orderWithdrawalHtml(shop: AppContext, access: ShopperOrder
   return [
     all ? orderReturnsHtml(shop, access, all) : '',
     received === undefined ? '' : quietNotice(received),
-    isOffered ? html`<p class="no-print">${textLink(href, i18n.t('withdraw.link'))}</p>` : '',
+    isOffered ? paragraph(textLink(href, i18n.t('withdraw.link')), 'no-print') : '',
   ]
 }
 

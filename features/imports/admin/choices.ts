@@ -6,7 +6,7 @@ import type { ColumnChoice, ImportJob } from '#features/imports/schemas.ts'
 import { wordingLengthMax } from '#features/subscribers/node/subscriber.ts'
 import { asksForChoice } from '#http/core/csv/choices.ts'
 import { toSentence } from '#http/core/ui/admin-components.ts'
-import { hidden, paragraph, secondaryButton } from '#http/core/ui/components.ts'
+import { hidden, paragraph, secondaryButton, smallText, postForm } from '#http/core/ui/components.ts'
 import { columnSelects } from '#http/core/ui/forms/columns.ts'
 import { disclosure, field, section, type Choice } from '#http/core/ui/forms/fields.ts'
 import { tableChoiceSelects } from '#http/core/ui/forms/table-choices.ts'
@@ -56,7 +56,7 @@ function metafieldSection({ metafields }: Columns): Html | '' {
     ({ id, name, isChosen }) =>
       html`<label class="check">
         <input type="checkbox" form="columns" name="metafield.${id}" ${isChosen && 'checked'} />
-        <span>${name} <small class="subline">${id}</small></span></label
+        <span>${name} ${smallText(id, 'subline')}</span></label
       >`,
   )
   const content = html`<div class="metafields">${boxes}</div>
@@ -73,11 +73,13 @@ function metafieldSection({ metafields }: Columns): Html | '' {
 function sheetForm({ sheets, sheet = '', kind, consent, wording }: Columns, action: string): Html | '' {
   if (sheets === undefined) return ''
   const choices = sheets.map((name): Choice => [name, name])
-  const form = html`<form method="post" action="${action}" class="kind-form needs-write">
-    ${kind === 'subscribers' && hidden({ kind, consent, wording })}
+  const form = postForm(
+    action,
+    html`${kind === 'subscribers' && hidden({ kind, consent, wording })}
     ${field({ typed: { sheet } }, { name: 'sheet', label: t('Sheet'), choices })}
-    ${secondaryButton(t('Preview this sheet'))}
-  </form>`
+    ${secondaryButton(t('Preview this sheet'))}`,
+    'kind-form needs-write',
+  )
   return html`<div class="box">${form}</div>`
 }
 

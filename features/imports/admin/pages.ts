@@ -17,7 +17,15 @@ import { exportQuery, keyField } from '#http/core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime, toSentence } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { alert, buttonLink, hidden, paragraph, smallText, textLink } from '#http/core/ui/components.ts'
+import {
+  alert,
+  buttonLink,
+  hidden,
+  paragraph,
+  smallText,
+  textLink,
+  postForm,
+} from '#http/core/ui/components.ts'
 import { readColumnSelects } from '#http/core/ui/forms/columns.ts'
 import { listChecked, type Content } from '#http/core/ui/forms/fields.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
@@ -171,7 +179,7 @@ function countsHtml({ kind, created, updated, unchanged, rejectedLines, dryRun, 
   if (variantsDeleted !== undefined) parts.push(t(texts.deleted, { count: variantsDeleted }))
   if (rejectedLines > 0)
     parts.push(t('{count, plural, one {# line} other {# lines}} skipped', { count: rejectedLines }))
-  return html`<p class="counts">${parts.join(' · ')}</p>`
+  return paragraph(parts.join(' · '), 'counts')
 }
 
 function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
@@ -192,11 +200,13 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
     ? t(listTexts[kind].confirm, { count })
     : t('Import {count, plural, one {# product} other {# products}}', { count })
   const caution = kind && kind !== 'redirects' ? smallText(t(listTexts[kind].caution)) : ''
-  return html`<form method="post" action="${importHref(id)}" class="confirm-form row">
-    <button>${label}</button>
-    ${caution} ${rejectedLines === 0 ? '' : smallText(t('Lines with errors will be skipped.'))}
-    ${textLink(path, t('Choose another file'))}
-  </form>`
+  return postForm(
+    importHref(id),
+    html`<button>${label}</button> ${caution}
+      ${rejectedLines === 0 ? '' : smallText(t('Lines with errors will be skipped.'))}
+      ${textLink(path, t('Choose another file'))}`,
+    'confirm-form row',
+  )
 }
 
 function describeProgress({ kind, read, products, done }: ImportJob): string {

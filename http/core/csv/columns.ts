@@ -3,7 +3,7 @@
  * The preview page and the API use the same syntax for the mapping, such as `order=Bestelnummer,tracking=3`.
  */
 
-import { z } from 'zod'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
 import { type ByName, mapValues } from '#util/objects.ts'
@@ -30,9 +30,7 @@ const offeredMax = 300
  * documentation.
  */
 export function createColumnsSchema(names: string) {
-  return z
-    .string()
-    .max(2_000)
+  return boundedString(2_000)
     .optional()
     .describe(
       'Columns that Souk does not find by their titles, as `FIELD=COLUMN,…`. A column is a title, a ' +

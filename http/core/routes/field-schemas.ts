@@ -8,12 +8,19 @@ export const optionalString = z.string().optional()
 export const nullableString = z.string().nullable()
 /** A list of strings. In a request, it needs `.max(…)`. */
 export const stringList = z.array(z.string())
+/** An object whose values are strings. */
+export const stringMap = z.record(z.string(), z.string())
 /** A boolean that may be absent. */
 export const optionalBoolean = z.boolean().optional()
 /** An integer that may be absent. */
 export const optionalInt = z.int().optional()
 /** An integer or null. */
 export const nullableInt = z.int().nullable()
+
+/** Returns the schema of a string with at most `lengthMax` characters. */
+export function boundedString(lengthMax: number): z.ZodString {
+  return z.string().max(lengthMax)
+}
 
 /** Returns the schema of a string with 1 to `lengthMax` characters. */
 export function nonEmptyString(lengthMax: number): z.ZodString {

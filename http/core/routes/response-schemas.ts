@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { nullableString } from './field-schemas.ts'
+import { nullableString, stringMap } from './field-schemas.ts'
 import type { HeaderList } from './responses.ts'
 
 /** An RFC 3339 timestamp in a response. */
@@ -54,4 +54,4 @@ export function pickFields({ shape }: z.ZodObject, record: Fields): Fields {
  * The schema of an object's `metadata` field in a response. The field is omitted if the object has no
  * metadata.
  */
-export const metadataResponse = z.record(z.string(), z.string()).optional()
+export const metadataResponse = stringMap.optional()

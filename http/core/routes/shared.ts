@@ -19,6 +19,7 @@ import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
 import { hasErrorCode, assert, notFound } from '#util/errors.ts'
 import type { ByName } from '#util/objects.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
+import { stringMap } from './field-schemas.ts'
 import type { PublicRouteOptions } from './options.ts'
 import { getPageHref, remoteImageHeaders, withErrorPage, publicFile, type Page } from './page.ts'
 import type { HeaderList } from './responses.ts'
@@ -185,7 +186,7 @@ type EndpointDefinition<Query extends z.ZodObject> = EndpointSpec &
     readonly handler: (visit: SharedVisit<z.output<Query>>) => object & { then?: never }
   }
 
-const labelsField = z.record(z.string(), z.string())
+const labelsField = stringMap
 /** The fields that `translateJson` adds to a response. */
 const labelFields = {
   labels: labelsField

@@ -207,3 +207,8 @@ export function narrowView(title: string, content: Html, classes = 'narrow'): Vi
 export function mutedText(text: Markup): Html {
   return html`<p class="muted">${text}</p>`
 }
+
+/** Renders a form that is posted to `action`. `style` holds CSS classes. */
+export function postForm(action: string, content: Markup, style = ''): Html {
+  return html`<form method="post" action="${action}" ${style && html` class="${style}"`}>${content}</form>`
+}

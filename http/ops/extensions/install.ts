@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import type { Feature } from '#http/core/feature.ts'
 import { inLanguage } from '#http/core/languages.ts'
-import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
+import { optionalBoolean, boundedString } from '#http/core/routes/field-schemas.ts'
 import type { Page } from '#http/core/routes/page.ts'
 import type { Fill } from '#http/core/slots.ts'
 import type { AssetSource } from '#http/core/ui/assets/sources.ts'
@@ -38,10 +38,10 @@ const extensionSchema = z.strictObject({
   gateways: z.array(z.object({ id: z.string(), create: functionSchema })).optional(),
 })
 const methodSchema = z.enum(['GET', 'POST']).transform((method) => method.toLowerCase() as 'get' | 'post')
-const pathSchema = z
-  .string()
-  .max(200)
-  .regex(/^\/\.?[\w-][\w.-]*(\/(:\w+|\.?[\w-][\w.-]*))*$/, 'a path such as /blog or /blog/:handle')
+const pathSchema = boundedString(200).regex(
+  /^\/\.?[\w-][\w.-]*(\/(:\w+|\.?[\w-][\w.-]*))*$/,
+  'a path such as /blog or /blog/:handle',
+)
 const textsSchema = z.record(z.string(), textSchema)
 const menuSchema = z.strictObject({
   section: z.enum(['orders', 'products', 'customers', 'finances', 'store', 'settings']),

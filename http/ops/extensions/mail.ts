@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import { getLocaleToStore, inLanguage } from '#http/core/languages.ts'
-import { optionalString, nullableString } from '#http/core/routes/field-schemas.ts'
+import { optionalString, nullableString, boundedString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { queuedMailSchema } from '#node/shop/mail/queued.ts'
@@ -17,10 +17,7 @@ import { noPrimary } from '#util/timing.ts'
 const { subject, text, links } = queuedMailSchema.shape
 const linkSchema = z.strictObject({
   label: links.element.shape.label,
-  href: z
-    .string()
-    .max(2_200)
-    .regex(/^(\/|https?:\/\/)\S*$/),
+  href: boundedString(2_200).regex(/^(\/|https?:\/\/)\S*$/),
 })
 const mailSchema = z.strictObject({
   key: z.string().min(1),

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { currentActor } from '#http/core/auth/actor.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
+import { optionalString, boundedString } from '#http/core/routes/field-schemas.ts'
 import type { RecordKind } from '#node/api.ts'
 import type { Fields } from '#node/extension.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
@@ -21,9 +21,7 @@ const definitionSchema = z
     idField: z.string(),
     personField: optionalString,
     countMax: positiveInt.max(10_000),
-    urlPrefix: z
-      .string()
-      .max(100)
+    urlPrefix: boundedString(100)
       .regex(/^(\/[\w.-]+)+$/, 'a path such as /blog')
       .optional(),
   })

@@ -13,6 +13,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { createGuest } from '#http/shop/carts/actions.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
 import { rethrowAfterSideEffect } from '#util/errors.ts'
+import { optionalTrue } from '#util/id-schemas.ts'
 import {
   register,
   logIn,
@@ -53,10 +54,7 @@ const sessionResponse = responseObject('Session', {
     kind: z.enum(['guest', 'account']),
     email: optionalString,
     name: optionalString,
-    isEmailVerified: z
-      .literal(true)
-      .optional()
-      .describe('The account then also has the guests’ orders with its email'),
+    isEmailVerified: optionalTrue.describe('The account then also has the guests’ orders with its email'),
   }),
   home: nodeResponse,
   epoch: z.int(),

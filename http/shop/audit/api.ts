@@ -2,7 +2,12 @@ import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { optionalString, nullableString, nonEmptyString } from '#http/core/routes/field-schemas.ts'
+import {
+  optionalString,
+  nullableString,
+  nonEmptyString,
+  boundedString,
+} from '#http/core/routes/field-schemas.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import { resolvePeriod } from '#http/core/ui/i18n/days.ts'
@@ -11,9 +16,7 @@ import type { AuditPage } from '#node/shop/audit/entry.ts'
 
 /** The query of the audit log. */
 export const auditQuery = pageQuery.extend({
-  q: z
-    .string()
-    .max(queryTextLengthMax)
+  q: boundedString(queryTextLengthMax)
     .optional()
     .describe(
       'Words that must each be part of the actor’s name, the action, the subject or a change. ' +

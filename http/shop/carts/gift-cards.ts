@@ -3,6 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { defineSlot } from '#http/core/slots.ts'
 import { strongText } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -13,7 +14,7 @@ import type { OrderId, UserId } from '#util/ids.ts'
 import { sumOf } from '#util/lists.ts'
 
 /** A gift card's code in a request, as it was typed. */
-export const cardCodeField = z.string().max(100)
+export const cardCodeField = boundedString(100)
 /** Matches a text that contains a code as Souk prints it, even a mistyped or shortened one, but no UUID. */
 export const printedCardCode = /(?<![\w-])([\dA-HJKMNP-TV-Z]{4}-){3}\w/i
 /** Why a gift card pays nothing for a cart. */

@@ -7,6 +7,7 @@
 import { z } from 'zod'
 import type { Contact } from '#crdt/order-details.ts'
 import type { AppRequest } from '#http/core/context.ts'
+import { stringMap } from '#http/core/routes/field-schemas.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { decidesPrice } from '#http/shop/addresses/api-input.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
@@ -30,7 +31,7 @@ const deliverySchema = z.object({
   /** Absent unless the shopper has chosen a method. */
   shippingMethod: boundedText(shippingMethodLengthMax).optional(),
   /** The input of a checkout form that the shopper has left to log in. */
-  draft: z.record(z.string(), z.string()).optional(),
+  draft: stringMap.optional(),
 })
 /** What the shopper's cookie says about the delivery. */
 type SavedDelivery = z.output<typeof deliverySchema>

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { getCurrency } from '#http/core/currencies.ts'
 import { anybody, shopper } from '#http/core/routes/endpoint.ts'
-import { optionalString, nullableString, stringList } from '#http/core/routes/field-schemas.ts'
+import { optionalString, nullableString, stringList, stringMap } from '#http/core/routes/field-schemas.ts'
 import { encode, moneyResponse, serializeMoney } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -77,8 +77,7 @@ const quoteResponse = responseObject('Quote', {
     .boolean()
     .describe('Whether `contact.vatId` fails its check digit. Warn the shopper; the order is accepted'),
   vatIdNotice: optionalString.describe('What an extension tells the shopper about `contact.vatId`'),
-  labels: z
-    .record(z.string(), z.string())
+  labels: stringMap
     .optional()
     .describe('With `language`: the translations of the shipping options’ names and pickup instructions'),
 })

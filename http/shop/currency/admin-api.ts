@@ -3,6 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, pickFields, responseObject } from '#http/core/routes/response-schemas.ts'
 import { readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
@@ -13,7 +14,7 @@ import { normalizePercent } from '#util/money.ts'
 
 const path = '/api/admin/currencies'
 const { step, less, isEnabled, languages, account } = currencyFieldsSchema.shape
-const rate = z.union([z.string().max(20), z.number()]).transform((given) => normalizePercent(String(given)))
+const rate = z.union([boundedString(20), z.number()]).transform((given) => normalizePercent(String(given)))
 const fields = {
   step: step.describe('A price is rounded up to a multiple of `step`, less `less`. In minor units'),
   less,

@@ -4,7 +4,7 @@ import { hasPermission, isReadOnly } from '#http/core/auth/roles.ts'
 import { type AppContext, hasRoute } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import type { EventStream } from '#http/core/routes/event-streams.ts'
-import { stringList } from '#http/core/routes/field-schemas.ts'
+import { stringList, boundedString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '#http/core/routes/streams.ts'
@@ -25,9 +25,7 @@ const feedQuery = z.object({
       'An event `id` or a page’s `next`, to resume after it. ' +
         '`latest` returns only the cursor of the feed’s end',
     ),
-  types: z
-    .string()
-    .max(500)
+  types: boundedString(500)
     .transform((types) => types.split(',').filter((type) => type !== ''))
     .pipe(stringList.max(100))
     .default([])

@@ -7,7 +7,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable } from '#http/core/ui/admin-lists.ts'
-import { badge, textLink } from '#http/core/ui/components.ts'
+import { badge, textLink, smallText } from '#http/core/ui/components.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Delivery, ReaderState } from '#node/shop/events/delivery/delivery.ts'
@@ -41,7 +41,7 @@ export function readerStateHtml(shop: AppContext, state: ReaderState | null, nou
 function responseCell({ status, answer, durationMs, node }: Delivery): Html {
   const isSuccess = status !== null && status >= 200 && status < 300
   return html`${badge(status ?? t('no response'), isSuccess ? 'active' : 'dead')}
-    <small class="nowrap">${t('after {durationMs, number} ms, at {node}', { durationMs, node })}</small>
+    ${smallText(t('after {durationMs, number} ms, at {node}', { durationMs, node }), 'nowrap')}
     <span class="answer muted breakable">${answer}</span>`
 }
 
@@ -49,7 +49,7 @@ function eventCell({ event, type, subject }: Delivery): Html {
   if (event === null) return html`${t('test event')}`
   const isOrder = type.startsWith('order.')
   return html`${type}
-    <small class="nowrap">${isOrder ? textLink(`/admin/orders/${subject}`, t('order')) : subject}</small>`
+  ${smallText(isOrder ? textLink(`/admin/orders/${subject}`, t('order')) : subject, 'nowrap')}`
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import { html } from 'hono/html'
-import { hidden } from '#http/core/ui/components.ts'
+import { hidden, postForm } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { unchecked, shopperForm } from '#http/core/ui/forms/shopper-form.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -20,7 +20,7 @@ import { downloadOrShow, invoiceListHtml, invoiceView, loadInvoiceHeads } from '
  * `content`.
  */
 function repeatForm({ number, email }: FormValues, content: Html): Html {
-  return html`<form method="post" action="/find-order">${hidden({ number, email })} ${content}</form>`
+  return postForm('/find-order', html`${hidden({ number, email })} ${content}`)
 }
 
 const foundForm = shopperForm({

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { SharedContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { listShownProducts } from '#http/shop/catalog/actions.ts'
 
 const productsMax = 6
@@ -19,5 +20,5 @@ export function suggest(node: SharedContext['node'], typed: string) {
 
 /** The query for search suggestions. */
 export const suggestionsQuery = z.object({
-  q: z.string().max(queryTextLengthMax).describe('The text typed so far'),
+  q: boundedString(queryTextLengthMax).describe('The text typed so far'),
 })

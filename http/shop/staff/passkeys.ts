@@ -8,6 +8,7 @@ import { isIP } from 'node:net'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { publicFile } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
@@ -35,7 +36,7 @@ const algorithms = [-8, -7, -257]
 
 const challengeSchema = z.object({ atMs: z.number() })
 const credentialSchema = z.object({
-  id: z.string().max(keyLengthMax),
+  id: boundedString(keyLengthMax),
   rawId: z.string(),
   type: z.literal('public-key'),
 })

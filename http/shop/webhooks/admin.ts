@@ -16,6 +16,7 @@ import {
   table,
   textLink,
   itemList,
+  smallText,
 } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import {
@@ -169,7 +170,7 @@ function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, mess
       ? ''
       : html`<p>${translateMessage(disabled.why ?? t('Disabled by an owner.'))} ${resumption}</p>`
   return html`${breadcrumb(path, t('Webhooks'))}
-    ${pageHead(html`${name} <small class="receiver breakable">${url}</small>`)} ${message}
+    ${pageHead(html`${name} ${smallText(url, 'receiver breakable')}`)} ${message}
     <p>${stateHtml(shop, found)}</p>
     ${disabledNote} ${actions} ${state && failedEventsHtml(shop, name, state)}
     <h2>${t('Recent deliveries')}</h2>

@@ -96,7 +96,7 @@ function header(shop: SharedContext, view: Shown, accountName: AccountName, part
     (announcement.href === null || isDead(parts, announcement.href)
       ? announcement.text
       : textLink(announcement.href, announcement.text))
-  const bar = announcement && html`<p class="announcement-bar">${announced}</p>`
+  const bar = announcement && paragraph(announced, 'announcement-bar')
   const items = parts.flatMap((part) => part.menu ?? [])
   const orders = menuLink('/orders', 'parcel', i18n.t('frame.orders'))
   return html`<header class="site-header logo-${logoPosition}">

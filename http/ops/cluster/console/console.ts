@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { toVisibleAddress } from '#http/core/routes/audience.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
-import { descriptionList, paragraph, strongText, textLink } from '#http/core/ui/components.ts'
+import { descriptionList, paragraph, strongText, textLink, smallText } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { remedyHtml } from '#http/core/ui/manual-links.ts'
 import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
@@ -145,10 +145,7 @@ function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
     catalogVersion < view.catalog.version &&
       `Catalog is behind, at version ${catalogVersion} of ${view.catalog.version}.`,
   ]
-  return [
-    ...problems,
-    ...notes.filter((note) => note !== false).map((note) => html`<p class="note">${note}</p>`),
-  ]
+  return [...problems, ...notes.filter((note) => note !== false).map((note) => paragraph(note, 'note'))]
 }
 
 function renderActions({ view }: ConsoleState, member: MemberStatus): Html[] {
@@ -182,14 +179,10 @@ function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): 
   >
     <header>
       ${statusIconHtml(member)}
-      <h3>
-        ${textLink(`${url}/cluster`, node)}
-        <small class="subline">${stateText(snapshot, member)}</small>
-      </h3>
+      <h3>${textLink(`${url}/cluster`, node)} ${smallText(stateText(snapshot, member), 'subline')}</h3>
       <span class="roles chips">${renderRoles(snapshot, member)}</span>
     </header>
-    ${renderNotes(snapshot, member)}
-    <p class="counts muted">${counts}</p>
+    ${renderNotes(snapshot, member)} ${paragraph(counts, 'counts muted')}
     <nav aria-label="Actions for ${node}">${renderActions(snapshot, member)}</nav>
   </article>`
 }
@@ -199,7 +192,7 @@ function eventHtml(nowMs: number, { at, kind, sentence }: ClusterEvent): Html {
   return html`<li class="${kind}">
     <time class="muted" datetime="${at}">${at.slice(11, 19)}</time>
     <span>${sentence}</span>
-    <small class="muted">${agoMs < 10_000 ? 'just now' : `${formatDuration(agoMs)} ago`}</small>
+    ${smallText(agoMs < 10_000 ? 'just now' : `${formatDuration(agoMs)} ago`, 'muted')}
   </li>`
 }
 
@@ -238,7 +231,7 @@ function clusterHtml(shop: AppContext, snapshot: ConsoleState): Html {
   const aliveCount = view.members.filter(({ alive }) => alive).length
   return html`${healthHtml(view)}
     <h2>Nodes <small>${aliveCount} of ${view.members.length} up, as seen by ${view.node}</small></h2>
-    <p class="muted">${describeCart(cart)}</p>
+    ${paragraph(describeCart(cart), 'muted')}
     <div class="nodes">
       ${view.members.map((member) => memberCard(snapshot, member, toVisibleAddress(shop, member).url))}
     </div>

@@ -15,6 +15,7 @@ import {
   paragraph,
   secondaryButton,
   textLink,
+  postForm,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { blankForm, type Content, type FormValues } from '#http/core/ui/forms/fields.ts'
@@ -89,12 +90,13 @@ function authPages(kind: 'login' | 'register'): Page[] {
       // After a failed attempt, offer to email a link that sets a password, because customers imported from
       // another shop have no password yet. The offer follows every failure, so it doesn't reveal whether the
       // account exists.
-      const offer = html`<form method="post" action="/forgot">
-        ${hidden({ email: typed['email'], key: randomUUID() })}
-        <hr />
-        <p>${i18n.t('entry.noPassword')}</p>
-        <button class="secondary outline">${i18n.t('entry.noPasswordDo')}</button>
-      </form>`
+      const offer = postForm(
+        '/forgot',
+        html`${hidden({ email: typed['email'], key: randomUUID() })}
+          <hr />
+          <p>${i18n.t('entry.noPassword')}</p>
+          <button class="secondary outline">${i18n.t('entry.noPasswordDo')}</button>`,
+      )
       const hiddenFields = hidden({ next, key: randomUUID() })
       const body = html`${message}
         ${shopperFormHtml(`/${kind}`, titles[kind], hiddenFields, Object.values(fields))}

@@ -14,6 +14,7 @@ import {
   paragraph,
   table,
   textLink,
+  smallText,
 } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
@@ -108,10 +109,7 @@ function listHtml({ shop, staff }: AdminVisit, page: Overview['page']): Html {
   if (page === null) return emptyState(t('Emails are temporarily unavailable.'))
   const rows = page.items.map(({ event, audience, mail: { to, subject } }) => {
     const title = mayReadMail(staff, event) ? textLink(mailHref(event.number, audience), subject) : subject
-    return [
-      relativeTime(shop, event.at),
-      html`${title} <small class="receiver breakable">${formatEmail(to)}</small>`,
-    ]
+    return [relativeTime(shop, event.at), html`${title} ${smallText(formatEmail(to), 'receiver breakable')}`]
   })
   const empty = t('No recent emails. Place an order to see its confirmation here.')
   return html`${listTable('list mails', [], rows, empty)}

@@ -10,7 +10,7 @@ import { adminPage } from '#http/core/routes/admin-page.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { rowCheckbox } from '#http/core/ui/admin-lists.ts'
-import { alert, hidden, paragraph, titledView } from '#http/core/ui/components.ts'
+import { alert, hidden, paragraph, titledView, postForm } from '#http/core/ui/components.ts'
 import { type Content, rowError } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
@@ -185,10 +185,12 @@ function confirmationView(action: Action, selection: OrderSelection, message: st
     ]
   })
   const title = t(action.title)
-  const form = html`<form method="post" action="${action.path}" class="selectable">
-    ${hidden({ confirmed: 'true' })} ${action.explain(selection)} ${selectionActions(selection, title)}
-    ${ordersTable(rows, action.amount?.title)}
-  </form>`
+  const form = postForm(
+    action.path,
+    html`${hidden({ confirmed: 'true' })} ${action.explain(selection)} ${selectionActions(selection, title)}
+    ${ordersTable(rows, action.amount?.title)}`,
+    'selectable',
+  )
   return titledView(title, alert(message), form)
 }
 

@@ -5,7 +5,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { check, computeCommandId } from '#http/core/routes/input.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { rowCheckbox, selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
-import { alert, finePrint, table, titledView } from '#http/core/ui/components.ts'
+import { alert, finePrint, table, titledView, postForm } from '#http/core/ui/components.ts'
 import { datalist, rowError } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -111,11 +111,13 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
   })
   const heads = [selectAllCheckbox(), t('Order'), t('Ship to'), t('Items'), t('Tracking number')]
   const title = errors === undefined ? t('Ship orders') : t('Some orders were not shipped')
-  const parcels = html`<form method="post" action="/admin/orders/ship" class="selectable">
-    ${noImplicitSubmit} ${selectionActions(selection, t('Ship'), carrierField(form['carrier']))}
+  const parcels = postForm(
+    '/admin/orders/ship',
+    html`${noImplicitSubmit} ${selectionActions(selection, t('Ship'), carrierField(form['carrier']))}
     ${carrierList()} ${table('list parcels', heads, rows)}
-    ${finePrint(t('Tracking numbers are optional. Enter goes to the next order.'))}
-  </form>`
+    ${finePrint(t('Tracking numbers are optional. Enter goes to the next order.'))}`,
+    'selectable',
+  )
   return titledView(title, alert(message), parcels)
 }
 

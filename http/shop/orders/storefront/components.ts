@@ -5,13 +5,14 @@ import type { AppContext } from '#http/core/context.ts'
 import {
   addressBlock,
   badge,
-  type Fact,
   factList,
   notice,
   paragraph,
   quietNotice,
   textLink,
   totalLine,
+  smallText,
+  type Fact,
 } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import type { I18n, MessageKey } from '#http/core/ui/i18n/messages.ts'
@@ -348,7 +349,7 @@ function orderLines(shop: AppContext, order: OrderRecord): Html | '' {
     detail: describeLine(i18n, order, line),
     sum: i18n.money(line.unitPrice * line.quantity, currency),
   }))
-  const items = rows.length === 0 ? html`<p class="muted">${i18n.t('order.noItems')}</p>` : lineList(rows)
+  const items = rows.length === 0 ? paragraph(i18n.t('order.noItems'), 'muted') : lineList(rows)
   return html`${items} ${totalsHtml(withSoldTexts(i18n, order), quote, currency)} ${balanceHtml(i18n, order)}`
 }
 
@@ -362,7 +363,7 @@ export function orderHistory(i18n: I18n, stored: OrderRecord): Html {
       html`<li>
         ${label}
         <small><time datetime="${event.at}">${i18n.time(event.at)}</time></small>
-        ${listGone(i18n, order, event).map((text) => html`<small class="subline">${text}</small>`)}
+        ${listGone(i18n, order, event).map((text) => smallText(text, 'subline'))}
       </li>`
     )
   })
@@ -413,7 +414,7 @@ export function orderContact(i18n: I18n, order: OrderRecord): Html {
   const recipient = html`${addresses} ${vatId && vatIdWarning(i18n, vatId)}
     <p>${contacts.join(' · ')}</p>`
   return html`${contact && recipient}
-  ${note !== undefined && html`<p class="note">${i18n.t('order.note', { note })}</p>`}`
+  ${note !== undefined && paragraph(i18n.t('order.note', { note }), 'note')}`
 }
 
 /** Renders the heading of an order's page, with its status. */

@@ -8,7 +8,7 @@ import { check } from '#http/core/routes/input.ts'
 import { readForm, type Page } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { moveButtons } from '#http/core/ui/admin-lists.ts'
-import { buttonLink, hidden, itemList } from '#http/core/ui/components.ts'
+import { buttonLink, hidden, itemList, smallText } from '#http/core/ui/components.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { type Edit, editPages } from '#http/core/ui/forms/editor.ts'
 import { type Content, section as box } from '#http/core/ui/forms/fields.ts'
@@ -83,7 +83,7 @@ function listView(visit: AdminVisit, message: Content = doneNotice(visit, '', no
   const row = (section: Section, index: number): Html => {
     const type = t(sectionNames[section.type])
     return html`<a href="${listPath}/sections/${section.id}"
-        >${type} <small class="subline truncated">${summarize(visit.shop, section)}</small></a
+        >${type} ${smallText(summarize(visit.shop, section), 'subline truncated')}</a
       >
       <form class="row-buttons" method="post" action="${listPath}">
         ${hidden({ id: section.id })}${moveButtons(type, index + 1, sections.length, 'link')}

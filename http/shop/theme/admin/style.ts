@@ -56,7 +56,7 @@ function presetButton(name: Preset, theme: Theme): Html {
       <rect x="72" y="20" width="40" height="14" rx="${radius}" fill="${fill}" />
       ${[8, 44, 80].map(photo)}
     </svg>
-    ${t(title)} <small class="subline">${t(hint)}</small>
+    ${t(title)} ${smallText(t(hint), 'subline')}
   </button>`
 }
 

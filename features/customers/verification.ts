@@ -12,6 +12,7 @@ import { signToken, verifyToken } from '#http/core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { getLocaleToStore } from '#http/core/languages.ts'
 import { shopper, tagged } from '#http/core/routes/endpoint.ts'
+import { nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { readLink } from '#http/core/routes/link-tokens.ts'
 import { bestEffort, hasAccount, readForm, seeOther, visitors } from '#http/core/routes/page.ts'
@@ -99,7 +100,7 @@ function verificationView({ i18n }: AppContext, content: Html, status = 200): Vi
 
 /** The pages and endpoints that request and use the link. */
 export const verificationRoutes = [
-  customers('next=/orders').post(`${path}/request`, { cost: costs.accountChange }, async (visit) => {
+  customers('next=/orders').post(`${path}/request`, costs.accountChange, async (visit) => {
     await requestLink(visit)
     return seeOther(visit.shop, `${path}?sent=true`)
   }),
@@ -116,7 +117,7 @@ export const verificationRoutes = [
       return verificationView(shop, html`<p>${i18n.t('account.verify.expired')}</p>`, 410)
     return verificationView(shop, buttonForm(path, i18n.t('account.verify.confirm'), '', hidden({ token })))
   }),
-  customers('next=/orders').post(path, { cost: costs.accountChange }, async (visit) => {
+  customers('next=/orders').post(path, costs.accountChange, async (visit) => {
     await verify(visit, (await readForm(visit.context))['token'] ?? '')
     return seeOther(visit.shop, '/orders')
   }),
@@ -134,7 +135,7 @@ export const verificationRoutes = [
         'Verify the address with the link’s `token`. ' +
         'The account then has the guests’ orders with that address',
       cost: costs.accountChange,
-      body: requestObject('Verification', { token: z.string().min(1).max(2_000) }),
+      body: requestObject('Verification', { token: nonEmptyString(2_000) }),
       response: 'Verified',
       problems: ['forbidden', 'no-primary', 'outcome-unknown'],
       handler: (request) => verify(request, request.body.token),

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, anybody, tagged, textResponse } from '#http/core/routes/endpoint.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
+import { boundedString, trimmedString } from '#http/core/routes/field-schemas.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { emailField, pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -46,7 +46,7 @@ export async function listSubscribers(shop: AppContext, query: z.output<typeof s
 }
 
 const importBody = requestObject('SubscriberImport', {
-  wording: z.string().trim().min(1).max(wordingLengthMax).describe('How these people have agreed'),
+  wording: trimmedString(wordingLengthMax).describe('How these people have agreed'),
   subscribers: z
     .array(
       z.strictObject({

@@ -134,13 +134,13 @@ const linkOptions = { cost: costs.remote, hasLinkToken: true }
  * list is turned off.
  */
 export const subscriberPages = [
-  visitors.get(path, { cost: costs.local }, (visit) => {
+  visitors.get(path, costs.local, (visit) => {
     const email = readResult(visit, z.string())
     return email ? sentView(visit.shop, email) : whileOffered(requestForm.show)(visit)
   }),
-  visitors.post(path, { cost: costs.remote }, whileOffered(requestForm.submit)),
+  visitors.post(path, costs.remote, whileOffered(requestForm.submit)),
   visitors.get(linkPaths.confirm, linkOptions, (visit) => linkView(visit, 'confirm')),
-  visitors.post(linkPaths.confirm, { cost: costs.accountChange }, async ({ shop, context }) => {
+  visitors.post(linkPaths.confirm, costs.accountChange, async ({ shop, context }) => {
     const { token = '' } = await readForm(context)
     if (!(await subscribersOf(shop).confirm(token))) return resultView(shop, 'expired', 410)
     return { ...resultView(shop, 'confirmed'), reloadHref: toLinkHref(linkPaths.confirm, token) }
@@ -150,7 +150,7 @@ export const subscriberPages = [
   // mail provider posts to the link with the token in its query. A provider does that for many users from one
   // IP address. So the route counts toward the rate limit like an ordinary request, and not like an account
   // change.
-  visitors.post(linkPaths.unsubscribe, { cost: costs.remote }, async ({ shop, context }) => {
+  visitors.post(linkPaths.unsubscribe, costs.remote, async ({ shop, context }) => {
     const token = context.req.query('token') ?? (await readForm(context))['token'] ?? ''
     const found = await subscribersOf(shop).findByToken(token, 'unsubscribe')
     if (found === null) return resultView(shop, 'unknown', 410)

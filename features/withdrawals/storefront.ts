@@ -228,13 +228,13 @@ export async function orderWithdrawalHtml(shop: AppContext, access: ShopperOrder
  * e-mails may link to them.
  */
 export const withdrawalPages = [
-  visitors.get(withdrawPath, { cost: costs.remote }, async (visit) => {
+  visitors.get(withdrawPath, costs.remote, async (visit) => {
     const kept = readResult(visit, keptSchema)
     return kept
       ? receiptView(visit.shop, kept.receipt, kept.key)
       : await form.show(visit, await prefill(visit))
   }),
-  visitors.post(withdrawPath, { cost: costs.remote }, async (visit) => {
+  visitors.post(withdrawPath, costs.remote, async (visit) => {
     const typed = await readForm(visit.context)
     return await (typed['step'] === 'edit' ? form.show : form.submit)(visit, typed)
   }),

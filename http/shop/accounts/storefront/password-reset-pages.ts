@@ -100,13 +100,13 @@ const passwordForm = shopperForm({
 
 /** The `/forgot` and `/new-password` pages. */
 export const passwordResetPages = [
-  visitors.get('/forgot', { cost: costs.remote }, async (visit) => {
+  visitors.get('/forgot', costs.remote, async (visit) => {
     const sentTo = readResult(visit, z.string())
     if (sentTo) return emailSentView(visit.shop, sentTo)
     const { email = '' } = await prefillIdentity(visit)
     return await requestForm.show(visit, { email })
   }),
-  visitors.post('/forgot', { cost: costs.remote }, requestForm.submit),
+  visitors.post('/forgot', costs.remote, requestForm.submit),
   visitors.get('/new-password', { cost: costs.remote, hasLinkToken: true }, (visit) => {
     const token = readLink(visit)?.token ?? ''
     const claims = visit.shop.passwordLinks.verify(token)
@@ -115,7 +115,7 @@ export const passwordResetPages = [
     const isExpired = claims === null || visit.shop.node.users.isRevoked({ ...claims, id: '' })
     return isExpired ? linkExpiredView(visit) : passwordForm.show({ ...visit, claims }, { token })
   }),
-  visitors.post('/new-password', { cost: costs.password }, async (visit) => {
+  visitors.post('/new-password', costs.password, async (visit) => {
     const typed = await readForm(visit.context)
     const claims = visit.shop.passwordLinks.verify(typed['token'] ?? '')
     return await (claims === null ? linkExpiredView(visit) : passwordForm.submit({ ...visit, claims }, typed))

@@ -104,9 +104,9 @@ const form = shopperForm({
 
 /** The `/find-order` page. */
 export const lookupPages = [
-  visitors.get(path, { cost: costs.remote }, (visit) => {
+  visitors.get(path, costs.remote, (visit) => {
     const search = readResult(visit, searchSchema)
     return search === null ? form.show(visit) : form.submit(visit, search)
   }),
-  visitors.post(path, { cost: costs.remote }, form.submit),
+  visitors.post(path, costs.remote, form.submit),
 ]

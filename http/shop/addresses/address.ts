@@ -5,12 +5,13 @@ import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import { addressBlock, hidden } from '#http/core/ui/components.ts'
 import {
   checkable,
-  field,
   type Errors,
   type Field,
+  field,
   type FormState,
   type FormValues,
   hasErrors,
+  listChecked,
 } from '#http/core/ui/forms/fields.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
@@ -69,8 +70,9 @@ const billingPrefix = 'billing.'
 
 /** Returns the form values whose names start with `billing.`, without that prefix. */
 function pickBilling(typed: FormValues): FormValues {
-  const entries = Object.entries(typed).filter(([name]) => name.startsWith(billingPrefix))
-  return Object.fromEntries(entries.map(([name, value]) => [name.slice(billingPrefix.length), value]))
+  return Object.fromEntries(
+    listChecked(typed, billingPrefix).map((name) => [name, typed[billingPrefix + name]!]),
+  )
 }
 
 function isLocalLanguage({ locale }: I18n, { language }: AddressRules): boolean {
@@ -248,9 +250,7 @@ export function addressFields(i18n: I18n, filled: FormState, options: AddressFor
     input(name, {
       label: i18n.t(`address.${rules.labels[name]}`),
       isOptional: !rules.required.includes(name) && options.isNeeded?.(country, name) !== true,
-      ...(name === 'region' && rules.regions.length > 0
-        ? { options: regionOptions(i18n, country, region) }
-        : {}),
+      ...(name === 'region' && rules.regions.length > 0 && { options: regionOptions(i18n, country, region) }),
     })
   const secondLine = input('address', {
     name: `${prefix}address2`,

@@ -40,7 +40,7 @@ export function validateBilling(
   return {
     billing: omitUndefined({ company, vatId: vatId ?? undefined, billingAddress: other?.address }),
     errors: {
-      ...(isTooLong ? { company: i18n.t('address.tooLong', { length: companyLengthMax }) } : {}),
+      ...(isTooLong && { company: i18n.t('address.tooLong', { length: companyLengthMax }) }),
       ...(vatId === null && { vatId: i18n.t('billing.vatIdWrong') }),
       ...other?.errors,
     },

@@ -48,7 +48,7 @@ function listReadings(country: string, text: string, { pattern, prefix }: Postal
     .filter((letters) => letters !== '' && characters.startsWith(letters))
     .map((letters) => characters.slice(letters.length))
   const shared = /^[A-Z]{2}/.exec(pattern)?.[0]
-  return [characters, ...bare, ...(shared === undefined ? [] : [`${shared}${characters}`])]
+  return [characters, ...bare, ...(shared ? [shared + characters] : [])]
 }
 
 /**

@@ -93,15 +93,19 @@ export function listDeclaredKeys(
   return keys.length === 0 ? undefined : keys
 }
 
+/** Returns the custom fields that have a valid value in `metadata`. */
+function listValidFields(shop: FieldContext, place: Place, metadata: Metadata): DeclaredField[] {
+  return listFields(shop, place).filter(
+    ({ key, check }) => key in metadata && check(shop.i18n, metadata[key]!) === null,
+  )
+}
+
 /**
  * Returns only those metadata entries that are valid values of the checkout's custom fields and are not free
  * text, such as a checkbox or a date.
  */
 export function omitFreeText(shop: FieldContext, metadata: Metadata = {}): Metadata {
-  const kept = listFields(shop, 'checkout').filter(
-    ({ key, isFreeText, check }) =>
-      !isFreeText && key in metadata && check(shop.i18n, metadata[key]!) === null,
-  )
+  const kept = listValidFields(shop, 'checkout', metadata).filter(({ isFreeText }) => !isFreeText)
   return Object.fromEntries(kept.map(({ key }) => [key, metadata[key]!]))
 }
 
@@ -136,10 +140,7 @@ export function readFields(
   owner: string,
   metadata: Metadata = {},
 ): Metadata {
-  const own = listFields(shop, place).filter(
-    ({ key, check }) =>
-      key.startsWith(`${owner}.`) && key in metadata && check(shop.i18n, metadata[key]!) === null,
-  )
+  const own = listValidFields(shop, place, metadata).filter(({ key }) => key.startsWith(`${owner}.`))
   return Object.fromEntries(own.map(({ key }) => [key.slice(owner.length + 1), metadata[key]!]))
 }
 

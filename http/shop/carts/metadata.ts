@@ -1,8 +1,8 @@
 /** The metadata that shoppers send with a cart line or an order, and how it is shown to them. */
 
-import { html } from 'hono/html'
 import { toLineId } from '#crdt/lines.ts'
 import type { AppRequest } from '#http/core/context.ts'
+import { smallText } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { CartChange, CartView } from '#node/shop/carts/cart.ts'
@@ -83,7 +83,7 @@ export function metadataHtml(
   line: TitledLine | undefined,
   audience?: 'shopper' | 'staff',
 ): Html[] {
-  return (line === undefined ? [] : listMetadata(shop, line, audience)).map(
-    (text) => html`<small class="subline breakable metadata">${text}</small>`,
+  return (line === undefined ? [] : listMetadata(shop, line, audience)).map((text) =>
+    smallText(text, 'subline breakable metadata'),
   )
 }

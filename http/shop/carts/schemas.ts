@@ -1,10 +1,10 @@
 import { z } from '@hono/zod-openapi'
 import { moneyResponse } from '#http/core/routes/money.ts'
 import { metadataResponse, nodeResponse, responseObject } from '#http/core/routes/response-schemas.ts'
-import { variantFields, pricePerUnitField } from '#http/shop/catalog/response-schemas.ts'
+import { pricePerUnitField, unitFields, variantFields } from '#http/shop/catalog/response-schemas.ts'
 import { giftsField, totalsFields, missingForFreeShippingField } from '#http/shop/quotes/schemas.ts'
 
-const quantities = z.array(z.object({ ...variantFields, title: z.string(), quantity: z.int() }))
+const quantities = z.array(z.object(unitFields))
 /** The response schema of a shopping cart. */
 export const cartResponse = responseObject('Cart', {
   user: z.string(),

@@ -36,8 +36,7 @@ export async function commitProductChange(
   const { outcomes, version } = await (stock.some((one) => one !== null)
     ? shop.node.stock.import([{ change, stock }], id, { by, importId: 0, copiesImages: false })
     : shop.node.catalog.change([change], by, id))
-  const outcome = outcomes[0]
-  if (outcome === undefined) throw new Error('a change has no outcome')
+  const outcome = outcomes[0]!
   if (outcome.outcome !== 'rejected') return { ...outcome, version }
   throw new SoukError(outcome.code ?? 'invalid-request', outcome.reason ?? 'the change was rejected')
 }
@@ -95,7 +94,7 @@ export function toProductQuery(
   const words = q?.trim() ?? ''
   return {
     ...omitUndefined({ ...filters, options, status }),
-    ...(words === '' ? {} : { q: words }),
+    ...(words && { q: words }),
     // Without search terms there is no relevance to sort by, so sort by title.
     sort: sort === 'relevance' && words === '' ? 'title' : sort,
   }
@@ -166,6 +165,11 @@ export type ListedProduct = {
   readonly image: string | null
 }
 
+/** Returns a product for a list that prefers none of its variants. */
+export function toListed(product: Product): ListedProduct {
+  return { product, variant: undefined, image: product.images[0]?.src ?? null }
+}
+
 /** Returns the first of the `matching` variants that is not sold out, or the first of all if every one is. */
 export function chooseVariant({ stock }: SharedContext['node'], matching: readonly VariantId[]): VariantId {
   return matching.find((id) => !stock.isSoldOut(id)) ?? matching[0]!
@@ -174,8 +178,7 @@ export function chooseVariant({ stock }: SharedContext['node'], matching: readon
 /** Returns the products on a page of a list, as the storefront shows them. */
 export function listShownProducts(node: SharedContext['node'], page: ProductPage): ListedProduct[] {
   return parseProducts(page).map((product) => {
-    if (!Object.hasOwn(page.matchingVariants, product.handle))
-      return { product, variant: undefined, image: product.images[0]?.src ?? null }
+    if (!Object.hasOwn(page.matchingVariants, product.handle)) return toListed(product)
     const ids = page.matchingVariants[product.handle]!
     const variant = chooseVariant(node, ids)
     const matching = new Set(ids)

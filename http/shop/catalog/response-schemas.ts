@@ -28,6 +28,9 @@ const skuResponse = z
 /** The response fields that name the variant of a cart item, an order line or a price change. */
 export const variantFields = { variant: z.string().describe('The `id` of the variant'), sku: skuResponse }
 
+/** The response fields of some units of a variant. */
+export const unitFields = { ...variantFields, title: z.string(), quantity: z.int() }
+
 /** The response schema of a variant. Responses have exactly these fields, in this order. */
 export const variantResponse = z.object({
   id: z.string().describe('Never changes. Carts and orders refer to it'),
@@ -66,6 +69,8 @@ export const variantResponse = z.object({
   releaseDate: z.iso.date().optional().describe('Before this day, it is sold as a pre-order'),
 } satisfies ShapeOf<ApiVariant>)
 
+const namedValues = z.array(z.object({ name: z.string(), values: z.array(z.string()) }))
+
 /** The response schema of a product. Responses have exactly these fields, in this order. */
 export const productResponse = responseObject('Product', {
   handle: z.string(),
@@ -77,11 +82,9 @@ export const productResponse = responseObject('Product', {
   images: z.array(
     z.object({ src: z.string(), alt: z.string(), focalPoint: z.object(focalPointSchema.shape).optional() }),
   ),
-  status: z.enum(productStatusSchema.options),
-  options: z.array(z.object({ name: z.string(), values: z.array(z.string()) })),
-  attributes: z
-    .array(z.object({ name: z.string(), values: z.array(z.string()) }))
-    .describe('The public endpoints append the attributes of the vendor'),
+  status: productStatusSchema,
+  options: namedValues,
+  attributes: namedValues.describe('The public endpoints append the attributes of the vendor'),
   variants: z.array(variantResponse),
   metadata: metadataResponse.describe('Staff only'),
   seoTitle: z.string(),
@@ -155,7 +158,7 @@ export const productListResponse = createListSchema(productResponse, {
   total: z.int(),
   catalogVersion: z.int(),
   facets: facetsResponse.optional(),
-  nearest: nearestSchema.nullable().optional(),
+  nearest: nearestSchema.nullish(),
   matchingVariants: z
     .record(z.string(), z.array(z.string()))
     .optional()

@@ -151,26 +151,22 @@ export const variantPatchBody = z.strictObject({
   id: variantField
     .optional()
     .describe('Without it, the variant is recognized by its options or its SKU, or else gets a new id'),
-  sku: skuField.nullable().optional(),
+  sku: skuField.nullish(),
   title: z.string().max(500).optional().describe('Default: the option values'),
   options: z.record(name, name).optional(),
   price: priceBody.optional(),
-  compareAtPrice: priceBody.nullable().optional().describe('The former price'),
+  compareAtPrice: priceBody.nullish().describe('The former price'),
   saleEndsAt: saleEndField
     .optional()
     .describe('When `compareAtPrice` becomes the price again. Without this field, a sale keeps its end'),
   scheduledSale: z
     .strictObject({ price: priceBody, startsAt: saleTimeField, endsAt: saleEndField.default(null) })
-    .nullable()
-    .optional()
+    .nullish()
     .describe('A sale that begins later. Null cancels it. Without this field, it stays'),
-  cost: priceBody
-    .nullable()
-    .optional()
-    .describe('Without tax. Null removes it. Without this field, it stays'),
+  cost: priceBody.nullish().describe('Without tax. Null removes it. Without this field, it stays'),
   priorPrice: readOnlyField,
-  image: z.string().trim().min(1).max(2_000).nullable().optional().describe('The URL of its own image'),
-  barcode: name.nullable().optional(),
+  image: z.string().trim().min(1).max(2_000).nullish().describe('The URL of its own image'),
+  barcode: name.nullish(),
   weightGrams: variantShape.weightGrams.optional(),
   taxable: variantShape.taxable.optional(),
   requiresShipping: variantShape.requiresShipping.optional(),
@@ -237,22 +233,22 @@ export const productBody = requestObject('ProductBody', {
 export const productPatchBody = requestObject('ProductPatch', {
   handle: handleField.optional(),
   title: fields.title.optional(),
-  description: fields.description.nullable().optional(),
-  vendor: trimmed.nullable().optional(),
-  category: trimmed.nullable().optional(),
-  tags: tagsField.nullable().optional(),
-  images: imagesField.nullable().optional(),
-  status: fields.status.nullable().optional(),
-  options: optionsField.nullable().optional(),
-  attributes: attributesField.nullable().optional(),
+  description: fields.description.nullish(),
+  vendor: trimmed.nullish(),
+  category: trimmed.nullish(),
+  tags: tagsField.nullish(),
+  images: imagesField.nullish(),
+  status: fields.status.nullish(),
+  options: optionsField.nullish(),
+  attributes: attributesField.nullish(),
   variants: z
     .array(variantPatchBody)
     .min(1)
     .max(variantsMax)
     .optional()
     .describe('All variants: the others are deleted. Each keeps the fields that it omits'),
-  seoTitle: fields.seoTitle.nullable().optional(),
-  seoDescription: fields.seoDescription.nullable().optional(),
+  seoTitle: fields.seoTitle.nullish(),
+  seoDescription: fields.seoDescription.nullish(),
   isGiftCard: fields.isGiftCard,
   metadata: metadataField,
   catalogVersion: readOnlyField,

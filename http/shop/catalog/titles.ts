@@ -7,6 +7,11 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import type { VariantId } from '#util/ids.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 
+/** Returns a product's title, translated. */
+export function translateTitle({ translate }: Translator, product: Product): string {
+  return translate(product.title, toProductContext(product))
+}
+
 /** Returns the title, the description and the texts for search engines of a product, translated. */
 export function translateProductTexts({ translate }: Translator, product: Product) {
   const context = toProductContext(product)

@@ -58,14 +58,12 @@ async function toRefusalError(
   const { reason = 'conflict', total, newTotal = total, discountRefusal = { reason: 'unknown' } } = order
   const currency = shop.node.currency.resolve(order.currency)
   const changes = encode(priceChangesResponse, order.changes ?? [], currency)
-  const explain: Record<Refusal, () => ErrorData | Promise<ErrorData>> = {
+  const explain: { [refusal in Refusal]?: () => ErrorData | Promise<ErrorData> } = {
     'price-changed': () => ({ changes }),
     'not-for-sale': () => ({ changes }),
     'cart-changed': async () => ({ cart: serializeCart(shop, cart ?? (await readCart(shop, user))) }),
     'already-sold': () => ({ order: order.soldTo ?? Object.values(order.soldTags ?? {})[0] ?? null }),
-    'empty-cart': () => ({}),
-    'too-large': () => ({}),
-    'gift-card-changed': () => ({}),
+
     'out-of-stock': () => ({ shortages: order.shortages ?? [] }),
     'unpaid-limit': () => ({ ...order.unpaidLimit }),
     'total-changed': () => ({
@@ -76,7 +74,7 @@ async function toRefusalError(
     'not-shippable': async () => await explainNotShippable(attempt, await readCart(shop, user), body),
     conflict: () => ({ order: serializeForShopper(shop, order) }),
   }
-  return new SoukError(reason, refusalMessages[reason], await explain[reason]())
+  return new SoukError(reason, refusalMessages[reason], await explain[reason]?.())
 }
 
 /**

@@ -37,6 +37,7 @@ import { SoukError, rethrowUnexpected } from '#util/errors.ts'
 import { nonNegativeInt, orderIdSchema, variantIdSchema } from '#util/id-schemas.ts'
 import { isGuest } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
+import { filterKeys } from '#util/objects.ts'
 import { placeOrder, readShortages } from './actions.ts'
 import { isForCart, isMethodRefusal } from './payment-methods.ts'
 import { prefillForm, toDraft } from './prefill.ts'
@@ -170,7 +171,7 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
     message,
     shortages: readShortages(error),
     isLimited: limit !== undefined,
-    ...(isFinal ? {} : { attemptedHash: hash }),
+    ...(!isFinal && { attemptedHash: hash }),
   }
   return withProblemStatus(checkoutView(priced, feedback), error)
 }
@@ -286,14 +287,15 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
   if (hasErrors(errors)) return { ...(await pricedView(checkout, { errors })), status: 422 }
   const objection = await findObjection(checkout, hash)
   if (objection !== null) return objection
-  const choices = ['note', 'shippingMethod', 'discountCode']
-    .filter((name) => (typed[name]?.trim() ?? '') !== '')
-    .map((name) => [name, typed[name]] as const)
+  const choices = filterKeys(
+    typed,
+    (name) => ['note', 'shippingMethod', 'discountCode'].includes(name) && typed[name]!.trim() !== '',
+  )
   const { method, payPath } = parsePaymentChoice(typed['paymentMethod'])
   try {
     const body = check(
       orderBody,
-      { hash, contact, metadata, gifts: readShown(typed)?.gifts, ...method, ...Object.fromEntries(choices) },
+      { hash, contact, metadata, gifts: readShown(typed)?.gifts, ...method, ...choices },
       'form',
     )
     const giftCards = await readCardPayments(checkout)

@@ -14,7 +14,7 @@ import type { PaymentMethod, Purchase } from '#node/shop/orders/payment-methods.
 import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import type { QuoteChoices } from '#node/shop/quotes/quote.ts'
 import { isSoukError } from '#util/errors.ts'
-import { type FieldError, invalidField } from '#util/field-errors.ts'
+import { getFieldErrors, invalidField } from '#util/field-errors.ts'
 import { onlyRetry } from './extended.ts'
 import { quoteCart } from './quote.ts'
 
@@ -126,6 +126,5 @@ export async function requireOfferedMethod(
 
 /** Returns whether an error rejects an order's payment method. */
 export function isMethodRefusal(error: unknown): boolean {
-  const errors = (isSoukError(error) ? error.data['errors'] : undefined) as FieldError[] | undefined
-  return errors?.some(({ path }) => path === 'paymentMethod') ?? false
+  return isSoukError(error) && getFieldErrors(error).some(({ path }) => path === 'paymentMethod')
 }

@@ -31,6 +31,7 @@ import type { Shortage } from '#node/shop/stock/stock.ts'
 import type { SoukError } from '#util/errors.ts'
 import type { OrderId, VariantId } from '#util/ids.ts'
 import { mergeMetadata, type Metadata } from '#util/metadata.ts'
+import type { Address } from '#util/postal-address.ts'
 import { isForCart, toPurchase } from './payment-methods.ts'
 import { quoteCart } from './quote.ts'
 import { readShown } from './shown.ts'
@@ -102,22 +103,24 @@ export function toAddressOptions(checkout: Checkout): AddressFormOptions {
 
 /** Returns the valid parts of the form's contact, and the errors of all fields. */
 export function validateContact(checkout: Checkout): { contact: Contact; errors: Errors } {
-  const { shop, typed, saved } = checkout
+  const { shop, typed } = checkout
   const { i18n } = shop
   const email = emailField.safeParse(typed['email'] ?? '')
   const emailError = (typed['email'] ?? '').trim() === '' ? 'checkout.emailMissing' : 'checkout.emailWrong'
-  const chosen = saved.find(({ id }) => id === typed['to'])
+  const chosen = findChosenAddress(checkout)
   const { address, errors } =
-    chosen === undefined ? validateAddress(i18n, typed, toAddressOptions(checkout)) : fromSavedAddress(chosen)
+    chosen === undefined
+      ? validateAddress(i18n, typed, toAddressOptions(checkout))
+      : { address: chosen, errors: {} }
   const note = typed['note'] ?? ''
   const billed = validateBilling(i18n, typed, address.country)
   return {
-    contact: { ...address, ...(email.success ? { email: email.data } : {}), ...billed.billing },
+    contact: { ...address, ...(email.success && { email: email.data }), ...billed.billing },
     errors: {
-      ...(email.success ? {} : { email: i18n.t(emailError) }),
+      ...(!email.success && { email: i18n.t(emailError) }),
       ...errors,
       ...billed.errors,
-      ...(note.length > noteLengthMax ? { note: i18n.t('address.tooLong', { length: noteLengthMax }) } : {}),
+      ...(note.length > noteLengthMax && { note: i18n.t('address.tooLong', { length: noteLengthMax }) }),
     },
   }
 }
@@ -134,8 +137,12 @@ export function validateFields({ shop, cart, typed }: Checkout): {
   return { metadata, errors: Object.fromEntries(problems.map(({ key, text }) => [toControlName(key), text])) }
 }
 
-function fromSavedAddress({ id: _id, ...address }: SavedAddress): { address: Contact; errors: Errors } {
-  return { address, errors: {} }
+/** Returns the saved address that the form has selected, if any. */
+function findChosenAddress({ saved, typed }: Checkout): Address | undefined {
+  const chosen = saved.find(({ id }) => id === typed['to'])
+  if (chosen === undefined) return undefined
+  const { id: _id, ...address } = chosen
+  return address
 }
 
 /**
@@ -244,13 +251,15 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
  * correct it.
  */
 export function openInvalidAddress(checkout: Checkout): Checkout {
-  const { shop, saved, typed } = checkout
-  const chosen = saved.find(({ id }) => id === typed['to'])
+  const { shop, typed } = checkout
+  const address = findChosenAddress(checkout)
   // Validate the saved address with `isConfirmed`. If it has an unrecognized region or postal code, the
   // shopper already confirmed that when saving the address.
-  if (chosen === undefined || readShopperContact(shop, { ...chosen, isConfirmed: true }).errors.length === 0)
+  if (
+    address === undefined ||
+    readShopperContact(shop, { ...address, isConfirmed: true }).errors.length === 0
+  )
     return checkout
-  const { id: _id, ...address } = chosen
   const empty = {
     name: '',
     address: '',

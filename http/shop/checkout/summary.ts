@@ -1,7 +1,7 @@
 /** The parts of the checkout form that depend on its quote. `checkout.js` replaces them by their ids. */
 
 import { html } from 'hono/html'
-import { hidden, textLink, quietNotice } from '#http/core/ui/components.ts'
+import { hidden, paragraph, quietNotice, smallText, strongText, textLink } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { privateThumbnail } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -74,15 +74,14 @@ export function shippingFields(checkout: PricedCheckout): Html {
   const choices = quoted.shippingOptions.map((option, index) => {
     const price = option.price === 0 ? i18n.t('totals.free') : i18n.money(option.price, cart.currency)
     const label = html`<span
-        >${i18n.translate(option.name, 'shipping')}
-        <small class="subline">${deliveryText(i18n, option)}</small></span
+        >${i18n.translate(option.name, 'shipping')} ${smallText(deliveryText(i18n, option), 'subline')}</span
       >
       <strong class="nowrap">${price}</strong>`
     return choiceCard('shippingMethod', option.name, option.name === chosen, label, `shipping-${index}`)
   })
   const fields = html`<fieldset>
     <legend>${i18n.t('shipping.method')}</legend>
-    ${refusal === '' || isSubstitute ? '' : html`<p class="error">${refusal}</p>`} ${choices}
+    ${refusal === '' || isSubstitute ? '' : paragraph(refusal, 'error')} ${choices}
     ${freeShippingHint(i18n, quoted, cart.currency)}
     ${hasChosenMethod(checkout.typed) ? '' : hidden({ preselected: chosen })}
   </fieldset>`
@@ -128,9 +127,7 @@ export function paymentRemark(checkout: PricedCheckout): Html {
   const next = isNext
     ? html`<p class="pay-next">${checkout.shop.i18n.t('checkout.payNext')} ${marks}</p>`
     : ''
-  return html`<div id="payment-remark">
-    ${refusal === '' ? next : html`<p class="pay-next error">${refusal}</p>`}
-  </div>`
+  return html`<div id="payment-remark">${refusal === '' ? next : paragraph(refusal, 'pay-next error')}</div>`
 }
 
 /** Renders the choice of a payment method, unless nothing is to pay. `checkout.js` replaces it by its id. */
@@ -142,9 +139,7 @@ export function paymentFields(checkout: PricedCheckout): Html {
   const chosen = methods.find(({ value }) => value === typed['paymentMethod']) ?? methods[0]
   const choice = (method: PaymentChoice): Html => {
     const { value, name, description, brands } = method
-    const label = html`<span
-      >${name} ${brandMarks(brands)} <small class="subline">${description}</small></span
-    >`
+    const label = html`<span>${name} ${brandMarks(brands)} ${smallText(description, 'subline')}</span>`
     return choiceCard('paymentMethod', value, method === chosen, label, `payment-${value.replace(':', '-')}`)
   }
   return html`<div id="payment">
@@ -212,10 +207,9 @@ function isTaxOpen({ shop, destination }: PricedCheckout): boolean {
  * the shopper saw. Both are in one element, so that the script can never update one without the other.
  */
 export function summaryTotals(checkout: PricedCheckout): Html {
-  const { shop, cart } = checkout
+  const { shop, cart, lostGifts, savedCode } = checkout
   const { i18n } = shop
   const { hash, quote, shippingProblem } = checkout.quoted
-  const { lostGifts, savedCode } = checkout
   const gifts = [...lostGifts, ...listGiftVariants(quote)].slice(0, automaticDiscountsMax)
   const shown: Shown = {
     gifts,
@@ -224,7 +218,7 @@ export function summaryTotals(checkout: PricedCheckout): Html {
     currency: cart.currency,
     atMs: Math.floor(shop.node.clusterTime.calendarMs()),
   }
-  const remark = (text: string): Html => html`<p class="total-remark muted">${text}</p>`
+  const remark = (text: string): Html => paragraph(text, 'total-remark muted')
   const homeCountry = (): string => countryName(i18n, shop.node.quotes.settings().value.country ?? '')
   // For a tax-free sale within the EU, show its reason instead of the usual remark about the deducted tax.
   // That remark warns of import duties, which don't apply within the EU.
@@ -249,28 +243,25 @@ export function summaryTotals(checkout: PricedCheckout): Html {
 export function totalPreview({ shop: { i18n }, cart, quoted }: PricedCheckout): Html {
   return html`<a id="total-preview" class="total-preview spread" href="#summary">
     <span>${i18n.t('checkout.summary')}</span>
-    <strong>${i18n.money(quoted.quote.total, cart.currency)}</strong>
+    ${strongText(i18n.money(quoted.quote.total, cart.currency))}
   </a>`
 }
 
 /** Renders the live region that tells screen readers the result of an update. */
 export function updateStatus(checkout: PricedCheckout): Html {
-  const { shop, cart } = checkout
+  const { shop, cart, quoted, enteredCode: code } = checkout
   const { i18n } = shop
-  const { quoted, enteredCode: code } = checkout
-  const { quote } = quoted
   const applied =
     code === undefined ? '' : unusedCodeText(i18n, code, quoted) || `${i18n.t('discount.applied', { code })}.`
-  const total = i18n.t('checkout.totalNow', { total: i18n.money(quote.total, cart.currency) })
+  const total = i18n.t('checkout.totalNow', { total: i18n.money(quoted.quote.total, cart.currency) })
   const texts = [
     checkout.codeError?.text ?? applied,
-    checkout.lostGifts.length === 0 ? '' : i18n.t('checkout.giftGone'),
+    checkout.lostGifts.length > 0 && i18n.t('checkout.giftGone'),
     shippingRefusalText(checkout),
     paymentRefusalText(checkout),
     total,
-    checkout.entered.cards.length === 0
-      ? ''
-      : i18n.labeled(i18n.t('pay.due'), i18n.money(checkout.purchase.total!, cart.currency)),
+    checkout.entered.cards.length > 0 &&
+      i18n.labeled(i18n.t('pay.due'), i18n.money(checkout.purchase.total!, cart.currency)),
   ]
   return html`<p id="checkout-status" class="visually-hidden" role="status">
     ${texts.filter(Boolean).join(' ')}

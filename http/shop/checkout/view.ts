@@ -10,8 +10,10 @@ import {
   buttonLink,
   finePrint,
   hidden,
+  itemList,
   paragraph,
   textLink,
+  titledView,
   warningNotice,
 } from '#http/core/ui/components.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
@@ -171,10 +173,7 @@ function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]
           ${i18n.t('checkout.adjust')}
         </button>`
   return html`<div class="notice shortages">
-    <ul>
-      ${short.map((line) => html`<li>${shortageText(i18n, cartItemTitle(shop, line), line)}</li>`)}
-    </ul>
-    ${action}
+    ${itemList(short.map((line) => shortageText(i18n, cartItemTitle(shop, line), line)))} ${action}
   </div>`
 }
 
@@ -200,7 +199,7 @@ function legalLinks({ i18n, node }: AppContext): Html | '' {
           >${i18n.translate(page.title, 'page')}</a
         >`,
   )
-  return html`<p class="legal-links muted">${i18n.write('checkout.legal', { links: html`${links}` })}</p>`
+  return paragraph(i18n.write('checkout.legal', { links: html`${links}` }), 'legal-links muted')
 }
 
 /** Renders the legal guarantee notice. It precedes the summary, which must stay next to the order button. */
@@ -279,8 +278,8 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
       <p id="update-failed" class="error" role="alert" data-text="${i18n.t('checkout.updateFailed')}"></p>
     </aside>
     <div class="place-order">
-      ${legalLinks(checkout.shop)}
-      <button id="order">${orderButtonLabel(checkout.shop)}</button>
+      ${legalLinks(shop)}
+      <button id="order">${orderButtonLabel(shop)}</button>
       ${isRepeat ? '' : paymentRemark(checkout)}
     </div>
   </form>`
@@ -304,7 +303,7 @@ export function saveChoices(checkout: PricedCheckout, draft?: FormValues): strin
 export function checkoutView(checkout: PricedCheckout, feedback: Feedback = {}): View {
   const { shop, cart } = checkout
   const { i18n } = shop
-  const title = i18n.t('checkout.title')
+
   const { message = null, errors = {}, attemptedHash } = feedback
   const count = Object.keys(errors).length
   const problem = count > 0 ? i18n.t('checkout.wrong', { count }) : message
@@ -315,12 +314,19 @@ export function checkoutView(checkout: PricedCheckout, feedback: Feedback = {}):
   const asksAboutGift = message !== null && cart.items.length > 0 && checkout.lostGifts.length > 0
   const form = (): Html => checkoutForm(asksAboutGift ? { ...checkout, lostGifts: [] } : checkout, feedback)
   const nothing = paragraph(buttonLink('/', i18n.t('cart.look')))
-  const body = html`<h1>${title}</h1>
-    ${alert(notice === null ? null : paragraph(html`${asksAboutGift && `${i18n.t('checkout.giftGone')} `}${notice}`))}
-    ${mergedNotice(shop, cart)} ${cart.items.length === 0 && attemptedHash === undefined ? nothing : form()}`
+  const view = titledView(
+    i18n.t('checkout.title'),
+    alert(
+      notice === null
+        ? null
+        : paragraph(html`${asksAboutGift && `${i18n.t('checkout.giftGone')} `}${notice}`),
+    ),
+    mergedNotice(shop, cart),
+    cart.items.length === 0 && attemptedHash === undefined ? nothing : form(),
+  )
   // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account
   // holders keep the default `no-store`, because their address book must not reappear after logout.
   const headers = isGuest(cart.user) ? { 'Cache-Control': 'private, no-cache' } : {}
   const cookies = cart.items.length === 0 ? [] : saveChoices(checkout)
-  return { title, body, headers, cookies, isCheckout: true, scripts: [checkoutScript] }
+  return { ...view, headers, cookies, isCheckout: true, scripts: [checkoutScript] }
 }

@@ -8,7 +8,7 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { addLink, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
-import { paragraph, textLink } from '#http/core/ui/components.ts'
+import { paragraph, smallText, textLink } from '#http/core/ui/components.ts'
 import { editPages, toRecordPaths, type Edit } from '#http/core/ui/forms/editor.ts'
 import { pair, section } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
@@ -47,7 +47,7 @@ function listView(visit: AdminVisit): View {
       ? html`${t('Rates entered')}: ${branding.admin.time(getRatesSetAt(one))}`
       : t('Switched off')
     return [
-      html`${link}<small class="subline">${state}</small>`,
+      html`${link}${smallText(state, 'subline')}`,
       formatDecimal(one.rate, i18n.locale),
       formatDecimal(one.bookRate, i18n.locale),
     ]

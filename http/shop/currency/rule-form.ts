@@ -9,6 +9,7 @@ import { createInputs, type InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { formatAmount, formatDecimal, readAmount, readPercent } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { parseProducts } from '#http/shop/catalog/actions.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { convertPrice, sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
@@ -57,9 +58,9 @@ export function previewHtml(shop: AppContext, typed: FormValues): Html {
   const { data: currency } = sellingCurrencySchema.safeParse(
     rule instanceof Invalid ? null : { ...rule, code, digits, ownDigits: own.digits, bookRate: '1' },
   )
-  const products = (['price', 'newest', '-price'] as const)
-    .flatMap((sort) => node.search.products({ status: 'active', sort, limit: 2 }).items)
-    .map((json) => JSON.parse(json) as Product)
+  const products = (['price', 'newest', '-price'] as const).flatMap((sort) =>
+    parseProducts(node.search.products({ status: 'active', sort, limit: 2 })),
+  )
   const toRow = ({ title, variants: [variant] }: Product, wanted: SellingCurrency) => [
     title,
     ...[own, wanted].map((one) => {

@@ -12,10 +12,11 @@ import {
   badge,
   buttonLink,
   nextPageLink,
+  paragraph,
   smallText,
+  strongText,
   textLink,
   withDetail,
-  strongText,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
@@ -188,9 +189,13 @@ const formPages = editPages({
       section(t('Conditions'), [
         pair(fields.subtotalMin, fields.quantityMin, fields.usesMax),
         fields.isOncePerCustomer,
-        html`<p class="sale-advice muted">
-          ${tLink('A percentage needs a minimum. To lower prices for everybody, <a>select products, and start a sale</a>.', '/admin/products')}
-        </p>`,
+        paragraph(
+          tLink(
+            'A percentage needs a minimum. To lower prices for everybody, <a>select products, and start a sale</a>.',
+            '/admin/products',
+          ),
+          'sale-advice muted',
+        ),
       ]),
       section(
         t('discount|Availability'),

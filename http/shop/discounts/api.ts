@@ -140,12 +140,14 @@ const discountResponse = responseObject('Discount', {
 
 /** Serializes a discount for the API and the feed, with its status at the instant `at`. */
 function serializeDiscount(discount: Discount, currency: Currency, at: string, obstacle?: Obstacle) {
-  const { isEnabled: enabled, isOncePerCustomer: oncePerCustomer } = discount
-  const status = getDiscountStatus(discount, at)
   const { collections = null, excludesReduced = false, isAutomatic: automatic = false } = discount
-  const scope = { collections, excludesReduced, automatic }
-  const state = { enabled, oncePerCustomer, status, ...omitUndefined({ obstacle }) }
-  return encode(discountResponse, { ...discount, ...scope, ...state }, currency)
+  const renamed = { enabled: discount.isEnabled, oncePerCustomer: discount.isOncePerCustomer, automatic }
+  const status = getDiscountStatus(discount, at)
+  return encode(
+    discountResponse,
+    { ...discount, ...renamed, collections, excludesReduced, status, obstacle },
+    currency,
+  )
 }
 
 function toResult(shop: AppContext, discount: Discount, headers: HeaderList = {}): JsonResult {

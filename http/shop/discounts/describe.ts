@@ -45,14 +45,14 @@ export function listConditions(shop: AppContext, discount: Omit<DiscountFields, 
   const format = (day: string): string => new Date(day).toLocaleDateString(getAdminLanguage(), dayStyle)
   const names = collections?.map((handle) => nameCollection(shop, handle)).join(', ')
   return [
-    names === undefined ? [] : t('only for {names}', { names }),
-    discount.excludesReduced ? t('not for reduced items') : [],
-    quantityMin === undefined ? [] : t('when they buy at least {count}', { count: quantityMin }),
-    subtotalMin === null ? [] : t('on orders from {amount}', { amount: formatMoney(shop, subtotalMin) }),
-    isOncePerCustomer ? t('once per customer') : [],
-    startsAt === null ? [] : t('from {day}', { day: format(toDay(startsAt, timeZone)) }),
-    endsAt === null ? [] : t('through {day}', { day: format(toLastDay(endsAt, timeZone)) }),
-  ].flat()
+    names !== undefined && t('only for {names}', { names }),
+    discount.excludesReduced && t('not for reduced items'),
+    quantityMin !== undefined && t('when they buy at least {count}', { count: quantityMin }),
+    subtotalMin !== null && t('on orders from {amount}', { amount: formatMoney(shop, subtotalMin) }),
+    isOncePerCustomer && t('once per customer'),
+    startsAt !== null && t('from {day}', { day: format(toDay(startsAt, timeZone)) }),
+    endsAt !== null && t('through {day}', { day: format(toLastDay(endsAt, timeZone)) }),
+  ].filter((text) => typeof text === 'string')
 }
 
 /** Returns one sentence that says what a discount does. */

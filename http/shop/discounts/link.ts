@@ -8,7 +8,7 @@ import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import { bestEffort, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { buttonLink, narrowView } from '#http/core/ui/components.ts'
+import { buttonLink, narrowView, paragraph } from '#http/core/ui/components.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { discountRefusalText, limitGuesses } from '#http/shop/quotes/codes.ts'
 import { discountCodeSchema, normalizeCode, type DiscountRefusal } from '#node/shop/discounts/discount.ts'
@@ -79,8 +79,7 @@ function codeView(shop: AppContext, code: string, refusal: DiscountRefusal | nul
   const { i18n } = shop
   const reason = refusal === null ? '' : discountRefusalText(i18n, refusal, getCurrency(shop).code)
   const text = isFinalRefusal(refusal) ? reason : i18n.t('discount.kept', { code, reason })
-  const content = html`<p class="breakable">${text}</p>
-    <p>${buttonLink(next, i18n.t('cart.look'))}</p>`
+  const content = html`${paragraph(text, 'breakable')} ${paragraph(buttonLink(next, i18n.t('cart.look')))}`
   return narrowView(i18n.t('discount.code'), content)
 }
 

@@ -1,4 +1,4 @@
-import type { AppContext } from '#http/core/context.ts'
+import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { type Invoice, omitRetainedBuyer } from '#node/shop/invoices/invoice.ts'
 import { SoukError, notFound } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
@@ -17,6 +17,11 @@ export async function requireInvoice({ node }: AppContext, number = ''): Promise
   const invoice = isInvoiceNumber(number) ? await node.invoices.get(number) : null
   if (invoice === null) throw noSuchInvoice()
   return invoice
+}
+
+/** Returns the invoice or credit note in the path. Throws like `requireInvoice`. */
+export function loadPathInvoice({ shop, context }: AppRequest): Promise<Invoice> {
+  return requireInvoice(shop, context.req.param('number'))
 }
 
 /**

@@ -1,7 +1,7 @@
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { mapPage } from '#http/core/routes/responses.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
-import { reissueInvoice, requireInvoice } from './actions.ts'
+import { loadPathInvoice, reissueInvoice, requireInvoice } from './actions.ts'
 import { downloadPdf } from './attachments.ts'
 import { exportInvoices } from './export.ts'
 import {
@@ -39,8 +39,7 @@ export const adminInvoiceRoutes = [
     summary: 'Get an invoice or credit note',
     response: invoiceResponse,
     problems: ['not-found', 'no-primary'],
-    handler: async ({ shop, context }) =>
-      serializeInvoiceForStaff(shop, await requireInvoice(shop, context.req.param('number'))),
+    handler: async (request) => serializeInvoiceForStaff(request.shop, await loadPathInvoice(request)),
   }),
   administrator('finances:read').get('/api/admin/invoices/{number}/pdf', {
     summary:
@@ -49,12 +48,7 @@ export const adminInvoiceRoutes = [
     response: pdfResponse,
     problems: ['not-found', 'conflict', 'no-primary', 'overloaded'],
     handler: async (request) =>
-      await downloadPdf(
-        request,
-        await requireInvoice(request.shop, request.context.req.param('number')),
-        'staff',
-        request.query.fallback,
-      ),
+      await downloadPdf(request, await loadPathInvoice(request), 'staff', request.query.fallback),
   }),
   administrator('payments:write').post('/api/admin/invoices/{number}/reissue', {
     summary:

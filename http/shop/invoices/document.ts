@@ -6,7 +6,14 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { defineAsset, coreAssets } from '#http/core/ui/assets/sources.ts'
-import { addressBlock, factList, paragraph, smallText, tableRow } from '#http/core/ui/components.ts'
+import {
+  addressBlock,
+  factList,
+  paragraph,
+  smallText,
+  strongText,
+  tableRow,
+} from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -38,8 +45,7 @@ function rowsHtml(name: string, rows: readonly SheetRow[]): Html {
 }
 
 function partyHtml({ label, lines }: Party): Html {
-  return html`<p class="label">${label}</p>
-    ${addressBlock(lines)}`
+  return html`${paragraph(label, 'label')} ${addressBlock(lines)}`
 }
 
 /**
@@ -59,7 +65,7 @@ function goodsHtml({ heads, rows }: Sheet['goods']): Html | '' {
       ${rows.map(
         ({ title, sku, brief, cells }) =>
           html`<tr>
-            <td>${title}<small>${sku}</small><small class="brief">${brief}</small></td>
+            <td>${title}${smallText(sku)}${smallText(brief, 'brief')}</td>
             ${cells.map((cell, index) => html`<td class="${classOf(index + 1)}">${cell}</td>`)}
           </tr>`,
       )}
@@ -94,7 +100,7 @@ function accountHtml({ account, qrCode }: Sheet): Html | '' {
         <rect x="-4" y="-4" width="${size}" height="${size}" fill="#fff" />
         <path d="${toQrPath(qrCode.modules)}" fill="#000" shape-rendering="crispEdges" />
       </svg>
-      <figcaption><small>${qrCode.label}</small></figcaption>
+      <figcaption>${smallText(qrCode.label)}</figcaption>
     </figure>`
   return html`<div class="parties">${rowsHtml('dates', account)} ${figure}</div>`
 }
@@ -110,10 +116,7 @@ export function invoiceHtml(shop: AppContext, invoice: Invoice): Html {
   const sheet = toSheet(i18n, invoice)
   const { seller, intro, finePrint } = sheet
   return html`<article class="invoice" lang="${i18n.languages.document}">
-    <div class="seller">
-      <strong>${seller.label}</strong>
-      <p>${seller.lines.join('\n')}</p>
-    </div>
+    <div class="seller">${strongText(seller.label)} ${paragraph(seller.lines.join('\n'))}</div>
     <div class="parties">
       <div>${sheet.parties.map(partyHtml)}</div>
       ${rowsHtml('dates', sheet.facts)}
@@ -121,7 +124,7 @@ export function invoiceHtml(shop: AppContext, invoice: Invoice): Html {
     <h1>${sheet.title}</h1>
     ${intro && paragraph(intro)} ${goodsHtml(sheet.goods)}
     <div class="closing">${rowsHtml('sums', sheet.sums)} ${taxesHtml(sheet.taxes)}</div>
-    ${sheet.remarks.map((remark) => html`<p class="instructions">${remark}</p>`)} ${accountHtml(sheet)}
-    ${finePrint && html`<p class="fine-print">${finePrint}</p>`}
+    ${sheet.remarks.map((remark) => paragraph(remark, 'instructions'))} ${accountHtml(sheet)}
+    ${finePrint && paragraph(finePrint, 'fine-print')}
   </article>`
 }

@@ -96,13 +96,14 @@ export const numberingPages = editPages({
   }),
   save: (numbering, { shop, revision }) => shop.node.invoices.setNumbering(numbering, revision),
   layout: (fields, { stored: { next } }) => {
-    const intro = t(
-      'If you move in from another system, enter its prefix and the number after its last one. You can correct both until a document has that prefix. From then on, its numbers continue without gaps.',
-    )
     return {
       title: t('Invoice numbers'),
       listLabel: t('Checkout'),
-      intro: introText(intro),
+      intro: introText(
+        t(
+          'If you move in from another system, enter its prefix and the number after its last one. You can correct both until a document has that prefix. From then on, its numbers continue without gaps.',
+        ),
+      ),
       fields: [
         section(t('Invoices'), fields.invoices, t('The next number is {number}.', { number: next.invoices })),
         section(

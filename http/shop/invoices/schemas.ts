@@ -75,7 +75,7 @@ const booksResponse = z.object({
 /** The response schema of an invoice or credit note. */
 export const invoiceResponse = responseObject('Invoice', {
   number: z.string().describe('A series, a hyphen, and a number without gaps, such as `INV-000123`'),
-  kind: z.enum(invoiceKindSchema.options).describe('Amounts are positive in a credit note too'),
+  kind: invoiceKindSchema.describe('Amounts are positive in a credit note too'),
   corrects: z.string().nullable().describe('For a credit note: the number of its invoice'),
   isReversal: z.boolean().optional().describe('Set on the credit note that withdraws its invoice'),
   isRepeat: z.boolean().optional().describe('Set on a credit note that repeats one of a withdrawn invoice'),
@@ -193,12 +193,12 @@ export function serializeInvoice(invoice: Invoice, own: Currency) {
   const { books } = invoice
 
   const dueAt = findDueAt(invoice)
-  const due = dueAt === undefined ? {} : { dueDate: toDay(dueAt, invoice.timeZone) }
+
   const exemption = invoice.exemption && serializeExemption(invoice.exemption)
   const fields = {
     ...invoice,
     ...sumLines(invoice),
-    ...due,
+    dueDate: dueAt && toDay(dueAt, invoice.timeZone),
     tax: sumTax(invoice.taxes),
     exemption,
     books: undefined,

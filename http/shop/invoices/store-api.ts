@@ -1,8 +1,8 @@
-import { shopper } from '#http/core/routes/endpoint.ts'
+import { shopper, type ShopperRequest } from '#http/core/routes/endpoint.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { requireOrder } from '#http/shop/orders/actions.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
-import { omitRetainedBuyer } from '#node/shop/invoices/invoice.ts'
+import { type Invoice, omitRetainedBuyer } from '#node/shop/invoices/invoice.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { requireOwnInvoice } from './actions.ts'
 import { downloadPdf } from './attachments.ts'
@@ -14,6 +14,11 @@ import {
   pdfResponse,
   serializeInvoice,
 } from './schemas.ts'
+
+async function loadOwnInvoice({ shop, context, user }: ShopperRequest): Promise<Invoice> {
+  const { order } = await requireOrder(shop, user, pathOrder(context))
+  return await requireOwnInvoice(shop, order.id, context.req.param('number'))
+}
 
 /** The endpoints with which a shopper reads the invoice and the credit notes of an order. */
 export const invoiceRoutes = [
@@ -39,11 +44,8 @@ export const invoiceRoutes = [
     cost: costs.remote,
     response: invoiceResponse,
     problems: ['not-found', 'no-primary', 'no-home'],
-    handler: async ({ shop, context, user }) => {
-      const { order } = await requireOrder(shop, user, pathOrder(context))
-      const invoice = await requireOwnInvoice(shop, order.id, context.req.param('number'))
-      return serializeInvoice(invoice, shop.node.catalog.currency())
-    },
+    handler: async (request) =>
+      serializeInvoice(await loadOwnInvoice(request), request.shop.node.catalog.currency()),
   }),
   shopper.get('/api/orders/{id}/invoices/{number}/pdf', {
     summary: 'Download an invoice or credit note of an order of the user as PDF',
@@ -51,10 +53,7 @@ export const invoiceRoutes = [
     query: pdfQuery,
     response: pdfResponse,
     problems: ['not-found', 'conflict', 'no-primary', 'no-home', 'overloaded'],
-    handler: async ({ shop, context, user, query }) => {
-      const { order } = await requireOrder(shop, user, pathOrder(context))
-      const invoice = await requireOwnInvoice(shop, order.id, context.req.param('number'))
-      return await downloadPdf({ shop, context }, invoice, 'shopper', query.fallback)
-    },
+    handler: async (request) =>
+      downloadPdf(request, await loadOwnInvoice(request), 'shopper', request.query.fallback),
   }),
 ]

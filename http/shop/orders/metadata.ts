@@ -1,6 +1,6 @@
 /** Shows the metadata of an order and of its lines. */
 
-import { html } from 'hono/html'
+import { paragraph } from '#http/core/ui/components.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { describeField, listFields, type FieldContext } from '#http/shop/carts/fields.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
@@ -25,7 +25,7 @@ export function listOrderFields(shop: FieldContext, order: OrderRecord): { label
 
 /** Renders the order's custom checkout fields as "label: value" paragraphs. */
 export function orderFieldsHtml(shop: FieldContext, order: OrderRecord): Html[] {
-  return listOrderFields(shop, order).map(
-    ({ label, value }) => html`<p class="breakable metadata">${shop.i18n.labeled(label, value)}</p>`,
+  return listOrderFields(shop, order).map(({ label, value }) =>
+    paragraph(shop.i18n.labeled(label, value), 'breakable metadata'),
   )
 }

@@ -13,7 +13,7 @@ import {
 import { addressShape } from '#http/shop/addresses/schemas.ts'
 import { cardCodeField, type CardPayment } from '#http/shop/carts/gift-cards.ts'
 import { newMetadataField } from '#http/shop/carts/metadata.ts'
-import { variantFields } from '#http/shop/catalog/response-schemas.ts'
+import { unitFields, variantFields } from '#http/shop/catalog/response-schemas.ts'
 import { choiceFields, taxesResponse, totalsFields } from '#http/shop/quotes/schemas.ts'
 import { shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import { giftsSchema } from '#node/shop/discounts/discount.ts'
@@ -79,8 +79,7 @@ export const orderBody = requestObject('NewOrder', {
     .optional()
     .describe('The recipient. The built-in checkout requires name, email and address'),
   ...choiceFields,
-  paymentMethod: z
-    .enum(paymentMethodSchema.options)
+  paymentMethod: paymentMethodSchema
     .optional()
     .describe('Default: the first of the quote’s `paymentMethods`'),
   giftCards: z
@@ -170,9 +169,7 @@ export const creditResponse = responseObject('Credit', {
 
 /** The response fields of lines with their prices, and their total. */
 export const itemsFields = {
-  lines: z.array(
-    z.object({ ...variantFields, title: z.string(), quantity: z.int(), unitPrice: moneyResponse }),
-  ),
+  lines: z.array(z.object({ ...unitFields, unitPrice: moneyResponse })),
   total: moneyResponse,
 }
 /** The response schema of an order's totals as they are now. */
@@ -210,8 +207,8 @@ export const orderResponse = responseObject('Order', {
   id: z.string(),
   number: z.string().nullable(),
   user: z.string(),
-  status: z.enum(orderStatusSchema.options),
-  reason: z.enum(refusalReasonSchema.options).optional(),
+  status: orderStatusSchema,
+  reason: refusalReasonSchema.optional(),
   ...orderDetailsSchema.shape,
   metadata: metadataResponse.describe('Shoppers see only what they sent'),
   erasure: z
@@ -285,8 +282,7 @@ export const orderResponse = responseObject('Order', {
   balance: moneyResponse.describe(
     'total − credited − paid + refunded − writtenOff. Below 0, a refund is due',
   ),
-  paymentMethod: z
-    .enum(paymentMethodSchema.options)
+  paymentMethod: paymentMethodSchema
     .optional()
     .describe('Absent if the order is free, or the shop offered none'),
   amountToCollect: moneyResponse
@@ -319,7 +315,7 @@ export const orderResponse = responseObject('Order', {
       'That payment waits for the shopper, as with a voucher. `paymentUrl` leads to its instructions',
     ),
   holds: z
-    .array(z.enum(holdSchema.options))
+    .array(holdSchema)
     .optional()
     .describe('Why the order must not ship. Absent if there is no reason. Staff only'),
   locale: z
@@ -347,8 +343,7 @@ export const orderResponse = responseObject('Order', {
   catalogVersion: z.int(),
   createdAt: timeField,
   placedAt: timeField.optional(),
-  payment: z
-    .enum(orderPaymentSchema.options)
+  payment: orderPaymentSchema
     .optional()
     .describe(
       'Absent while nothing is paid. On `refund-due`, refund the negative `balance`, and report that',
@@ -406,7 +401,7 @@ export const orderResponse = responseObject('Order', {
           'For `edited`: the lines and earlier credits stay. It added what came, and `credit` has what went',
         ),
       voidsReturn: optionalTrue.describe('The customer of a canceled exchange keeps the items'),
-      paymentMethod: z.enum(paymentMethodSchema.options).optional().describe('For `changed`: the new method'),
+      paymentMethod: paymentMethodSchema.optional().describe('For `changed`: the new method'),
       isPaymentFailure: z
         .literal(true)
         .optional()

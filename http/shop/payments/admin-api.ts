@@ -25,7 +25,7 @@ import { preparePaymentSettings } from './settings.ts'
 
 const source = { gateway: z.string(), provider: z.string().describe('The name of the gateway’s provider') }
 const wait = {
-  turn: z.enum(turnSchema.options).optional().describe('Who must act next, if the provider says so'),
+  turn: turnSchema.optional().describe('Who must act next, if the provider says so'),
   reason: z.string().optional().describe('As the provider gives it'),
 }
 const orderField = z.object({

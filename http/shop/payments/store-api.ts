@@ -12,7 +12,7 @@ import { describeMethod } from './actions.ts'
 
 /** The response schema of a payment method. */
 export const methodResponse = responseObject('PaymentMethod', {
-  id: z.enum(paymentMethodSchema.options).describe('The `paymentMethod` of an order'),
+  id: paymentMethodSchema.describe('The `paymentMethod` of an order'),
   name: z.string().describe('In the shop’s own language, or in that of `language`'),
   description: z.string().describe('Plain text with line breaks'),
   gateways: z

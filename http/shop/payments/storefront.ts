@@ -7,7 +7,8 @@ import { seeOther, visitors } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { buttonLink, paragraph, quietNotice, strongText, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
-import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { Content } from '#http/core/ui/forms/fields.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '#http/core/ui/layouts/parts.ts'
 import { withProblemStatus } from '#http/core/ui/problem-view.ts'
 import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
@@ -35,35 +36,32 @@ async function forwardView(request: AppRequest, access: OrderAccess, gateway?: s
   const { i18n } = shop
   const { order } = access.found
   const title = i18n.t('pay.title')
-  const page = (content: Html): Html =>
-    html`<section class="order">
+  const page = (...content: Content[]): View => ({
+    title,
+    body: html`<section class="order">
       <h1>${title}</h1>
-      <p>${i18n.write('order.arrived', { number: strongText(order.number) })}</p>
-      ${content}
-    </section>`
-  if (gateway === undefined)
-    return {
-      title,
-      body: page(html`${paragraph(payButtons(shop, order))} ${otherMethodsHtml(shop, access)}`),
-    }
+      ${paragraph(i18n.write('order.arrived', { number: strongText(order.number) }))} ${content}
+    </section>`,
+  })
+  if (gateway === undefined) return page(paragraph(payButtons(shop, order)), otherMethodsHtml(shop, access))
   try {
     const url = await startPayment(request, order, gateway, access.link?.sharesAddress ?? true)
-    const content = html`<p>${i18n.t('pay.onward')}</p>
-      <p>${buttonLink(url, i18n.t('pay.now'), 'pay')}</p>`
-    return { title, body: page(content), headers: { Refresh: `0; url=${url}` } }
+    const view = page(paragraph(i18n.t('pay.onward')), paragraph(buttonLink(url, i18n.t('pay.now'), 'pay')))
+    return { ...view, headers: { Refresh: `0; url=${url}` } }
   } catch (error) {
     rethrowUnexpected(error)
-    if (error.code === 'forbidden')
-      return { title, body: page(quietNotice(i18n.t('pay.instructionsPrivate'))) }
+    if (error.code === 'forbidden') return page(quietNotice(i18n.t('pay.instructionsPrivate')))
     // Don't log a refusal by the rate limiter, which writes its own throttled message.
     const isLimited = error.code === 'too-many-requests'
     if (!isLimited)
       shop.logger.warn({ order: order.id, code: error.code }, 'failed to start an online payment')
     const failure = error.data['failure'] === 'amount' ? 'pay.amountRefused' : 'pay.unavailable'
-    const content = html`<p class="notice" role="alert">${i18n.t(isLimited ? 'pay.tooMany' : failure)}</p>
-      ${paymentNotice(shop, order, access)}
-      <p>${textLink(orderPath(access), i18n.t('checkout.orderedLink'))}</p>`
-    return withProblemStatus({ title, body: page(content) }, error)
+    const view = page(
+      html`<p class="notice" role="alert">${i18n.t(isLimited ? 'pay.tooMany' : failure)}</p>`,
+      paymentNotice(shop, order, access),
+      paragraph(textLink(orderPath(access), i18n.t('checkout.orderedLink'))),
+    )
+    return withProblemStatus(view, error)
   }
 }
 

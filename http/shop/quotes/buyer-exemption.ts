@@ -8,7 +8,7 @@ const { note, proof } = orderExemptionSchema.shape
 /** The schema of `taxExemption`, in the result of a quote hook and in a staff order. */
 export const buyerExemptionSchema = z
   .strictObject({
-    reason: z.enum(euSaleSchema.options).optional().describe('For goods or services to a company in the EU'),
+    reason: euSaleSchema.optional().describe('For goods or services to a company in the EU'),
     note: note.min(1).optional().describe('Invoices print it. Required without `reason`'),
     proof: proof.describe('How the buyer was checked, such as the answer of VIES. Only staff see it'),
   })

@@ -43,7 +43,7 @@ export const shippingOptionResponse = responseObject('ShippingOption', {
 })
 /** The response schema of the reason why an order or a document has no tax. */
 export const exemptionResponse = z
-  .object({ reason: z.enum(reasonSchema.options), note: z.string() })
+  .object({ reason: reasonSchema, note: z.string() })
   .optional()
   .describe('Why no tax is charged')
 

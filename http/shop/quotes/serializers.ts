@@ -42,11 +42,14 @@ export function serializeTotals(quote: Quote, currency: Currency) {
     subtotal: serializeMoney(quote.subtotal, currency),
     discount: serializeMoney(quote.discount, currency),
     discountCode: quote.discountCode?.code ?? null,
-    ...(quote.discountCode?.isAutomatic && { isDiscountAutomatic: quote.discountCode.isAutomatic }),
+    ...(quote.discountCode?.isAutomatic && { isDiscountAutomatic: true as const }),
     ...(quote.promotions && {
-      promotions: listCurrentPromotions(quote).map(({ code, title, type, amount }) => {
-        return { code, title, type, amount: serializeMoney(amount, currency) }
-      }),
+      promotions: listCurrentPromotions(quote).map(({ code, title, type, amount }) => ({
+        code,
+        title,
+        type,
+        amount: serializeMoney(amount, currency),
+      })),
     }),
     shipping: shippingMethod && serializeShippingOption({ ...shippingMethod, price }, currency),
     taxes: serializeTaxes(taxes, currency),

@@ -5,7 +5,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { textLink } from '#http/core/ui/components.ts'
+import { textLink, warningNotice } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listRegions } from '#http/shop/addresses/regions.ts'
@@ -133,16 +133,14 @@ export function describeTaxGaps(shop: AppContext): string | null {
   const partial = countries.filter((country) => listCountryRates(settings, country).length > 0)
   const texts = [
     note,
-    countries.length === 0
-      ? ''
-      : t('{countries}: enter a tax rate, or say why you charge no tax.', {
-          countries: describeCountries(countries, settings.country),
-        }),
-    partial.length === 0
-      ? ''
-      : t('Your rates for {countries} don’t cover the whole country.', {
-          countries: describeCountries(partial, settings.country),
-        }),
+    countries.length > 0 &&
+      t('{countries}: enter a tax rate, or say why you charge no tax.', {
+        countries: describeCountries(countries, settings.country),
+      }),
+    partial.length > 0 &&
+      t('Your rates for {countries} don’t cover the whole country.', {
+        countries: describeCountries(partial, settings.country),
+      }),
     isEuOpen ? t('Choose which VAT your customers in other EU countries pay.') : '',
     describeLocationGap(settings),
   ]
@@ -156,7 +154,7 @@ export function describeTaxGaps(shop: AppContext): string | null {
 export function taxGapsNotice(shop: AppContext): Html | '' {
   const text = shop.node.quotes.settings().value.country === null ? null : describeTaxGaps(shop)
   if (text === null) return ''
-  return html`<p class="notice warning">
-    ${t('Orders may get the wrong tax.')} ${text} ${textLink('/admin/tax', t('Set tax rates'))}
-  </p>`
+  return warningNotice(
+    html`${t('Orders may get the wrong tax.')} ${text} ${textLink('/admin/tax', t('Set tax rates'))}`,
+  )
 }

@@ -63,6 +63,11 @@ export function listTotals(
   return { before: added.length === 0 ? [] : [subtotal, ...added], included: pricesIncludeTax ? taxes : [] }
 }
 
+/** Converts a row of amounts to a row of a `factList`. */
+export function toFact({ label, value }: Amount): Fact {
+  return [label, value]
+}
+
 /** Renders a quote's total with the rows of `listTotals`. `totalId` is the id of the total's element. */
 export function totalsHtml(
   i18n: Formats,
@@ -72,10 +77,10 @@ export function totalsHtml(
   totalId?: string,
 ): Html {
   const { before, included } = listTotals(i18n, quote, currency)
-  const rows = (amounts: Amount[]): Fact[] => amounts.map(({ label, value }) => [label, value])
+
   const total = i18n.money(quote.total, currency)
   const amount = totalId === undefined ? strongText(total) : html`<strong id="${totalId}">${total}</strong>`
-  return html`${factList('totals', rows(before))}
+  return html`${factList('totals', before.map(toFact))}
     <p class="total">${totalLabel} ${amount}</p>
-    ${factList('totals included', rows(included))}`
+    ${factList('totals included', included.map(toFact))}`
 }

@@ -4,7 +4,7 @@ import { hasSeveralCurrencies } from '#http/core/currencies.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { sharedPage, toHtmlRepresentation } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { strongText } from '#http/core/ui/components.ts'
+import { paragraph, smallText, strongText } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { productImage } from '#http/core/ui/image.ts'
@@ -14,7 +14,7 @@ import { formatListPrice } from '#http/shop/catalog/prices.ts'
 import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import { describeCorrection } from '#http/shop/catalog/storefront/correction.ts'
 import { listNotes } from '#http/shop/catalog/storefront/price-notes.ts'
-import { toProductContext } from '#util/text-contexts.ts'
+import { translateTitle } from '#http/shop/catalog/titles.ts'
 import { suggest, suggestionsQuery } from './actions.ts'
 
 /**
@@ -40,8 +40,7 @@ function list(shop: SharedContext, q: string, found: ReturnType<typeof suggest>)
     const product = toShownProduct(shop, stored)
     const price = strongText(formatListPrice(i18n, product))
     const text = html`<span
-      >${i18n.translate(product.title, toProductContext(product))} ${price}
-      ${listNotes(shop, product, stored)}</span
+      >${translateTitle(i18n, product)} ${price} ${listNotes(shop, product, stored)}</span
     >`
     return option(productPath(product.handle, variant), productImage(image, '', 'thumbnail'), text)
   })
@@ -49,12 +48,12 @@ function list(shop: SharedContext, q: string, found: ReturnType<typeof suggest>)
     const filter = { q: nearest?.q ?? q, category: name }
     const text = html`<span
         >${i18n.t('suggestions.in', { ...filter, category: i18n.translate(name, 'category') })}</span
-      ><small>${count}</small>`
+      >${smallText(count)}`
     return option(`/products${toQueryString(filter)}`, text)
   })
   const all = html`<span>${i18n.t('suggestions.all', { count: total })}</span>`
   const note = describeCorrection(i18n, q, nearest)
-  return html`<p class="note">${total === 0 && nearest === null ? i18n.t('suggestions.none') : note}</p>
+  return html`${paragraph(total === 0 && nearest === null ? i18n.t('suggestions.none') : note, 'note')}
     <div role="listbox" id="suggestions-list" aria-label="${i18n.t('suggestions.title')}">
       ${products} ${categories} ${total !== 0 && option(`/products${toQueryString({ q })}`, all)}
     </div>`

@@ -2,7 +2,7 @@ import type { Context } from 'hono'
 import { html } from 'hono/html'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
-import { buttonLink, quietNotice, strongText } from '#http/core/ui/components.ts'
+import { buttonLink, paragraph, quietNotice, smallText, strongText } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { privateThumbnail, productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -68,7 +68,7 @@ function backorderRemark(shop: AppContext, item: CartItemView | undefined): Html
 }
 
 function remark(text: string): Html {
-  return html`<small class="remark subline">${text}</small>`
+  return smallText(text, 'remark subline')
 }
 
 /** Renders a remark if too few units are left for this item and the earlier lines of its variant. */
@@ -119,7 +119,7 @@ export function giftRows(shop: AppContext, quoted: CartQuote): Html[] {
     ({ image, title, promotion }) =>
       html`<li class="gift">
         <span class="thumb">${privateThumbnail(image)}</span>
-        <span class="item-details breakable">${title}<small class="subline">${promotion}</small></span>
+        <span class="item-details breakable">${title}${smallText(promotion, 'subline')}</span>
         <span class="sum">${shop.i18n.t('totals.gift')}</span>
       </li>`,
   )
@@ -129,7 +129,7 @@ export function giftRows(shop: AppContext, quoted: CartQuote): Html[] {
 export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string): Html | '' {
   if (quoted.missingForFreeShipping === null) return ''
   const amount = strongText(i18n.money(quoted.missingForFreeShipping, currency))
-  return html`<p class="free-shipping">${i18n.write('cart.freeShipping', { amount })}</p>`
+  return paragraph(i18n.write('cart.freeShipping', { amount }), 'free-shipping')
 }
 
 /**
@@ -147,7 +147,7 @@ export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuo
   return html`${freeShippingHint(i18n, estimate, cart.currency)}
     <div>
       ${totalsHtml(i18n, estimate.quote, cart.currency, i18n.t('cart.estimate'), 'total')}
-      <small class="muted">${note}</small>
+      ${smallText(note, 'muted')}
     </div>`
 }
 
@@ -193,10 +193,10 @@ export async function addedNotice(
   const total = sumOf(toShownItems(shop.node, { ...cart, items }), 'lineTotal')
   const content = html`${productImage(item?.image, '', 'thumbnail')}
     <p>
-      <strong>${i18n.t('cart.added')}</strong><br />
+      ${strongText(i18n.t('cart.added'))}<br />
       ${quantity} × ${title}<br />
       ${metadataHtml(shop, item)} ${backorderRemark(shop, item)} ${shortageRemark(i18n, item, shortages)}
-      <small>${i18n.t(totalKey, { total: i18n.money(total, cart.currency) })}</small>
+      ${smallText(i18n.t(totalKey, { total: i18n.money(total, cart.currency) }))}
     </p>
     <div class="next">
       ${buttonLink('/cart', i18n.t('cart.show'), 'secondary outline')}

@@ -18,7 +18,16 @@ import {
 } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { alert, buttonLink, hidden, quietNotice, textLink, paragraph } from '#http/core/ui/components.ts'
+import {
+  alert,
+  buttonLink,
+  hidden,
+  paragraph,
+  quietNotice,
+  smallText,
+  textLink,
+  titledView,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { privateThumbnail } from '#http/core/ui/image.ts'
@@ -184,9 +193,7 @@ function itemRow(
     ${thumbnail}
     <div class="item-details breakable">
       ${forSale ? textLink(href, title) : html`<span>${title}</span>`} ${metadataHtml(shop, item)}
-      <small class="subline"
-        >${i18n.t(prices.price === prices.net ? 'cart.each' : 'cart.eachWithTax', prices)}</small
-      >
+      ${smallText(i18n.t(prices.price === prices.net ? 'cart.each' : 'cart.eachWithTax', prices), 'subline')}
       ${itemUnitPrice(shop, shown, currency)} ${itemRemark(shop, cart, shown, shortages)}
     </div>
     ${quantityField(shop, item, available)}
@@ -207,7 +214,7 @@ function notices(shop: AppContext, cart: CartView): Html {
 /** An incomplete cart may only look empty, so the page does not call it empty. */
 function emptyCart(i18n: I18n, isComplete = true): Html {
   return html`${isComplete ? paragraph(i18n.t('cart.empty')) : ''}
-    <p>${buttonLink('/', i18n.t('cart.look'))}</p>`
+  ${paragraph(buttonLink('/', i18n.t('cart.look')))}`
 }
 
 function cartList(shop: AppContext, cart: CartView, estimate: Estimate, { codeError }: CartMessages): Html {
@@ -230,7 +237,7 @@ function cartList(shop: AppContext, cart: CartView, estimate: Estimate, { codeEr
       ${rows} ${giftRows(shop, quoted)}
     </ul>
     <div class="cart-end">
-      ${note && code === undefined && html`<p class="notice breakable">${note}</p>`}
+      ${note && code === undefined && paragraph(note, 'notice breakable')}
       <form method="post" action="/cart/code">
         ${codePanel(shop, cart, { action, applied: code, note, error: codeError ?? null })}
       </form>
@@ -240,7 +247,7 @@ function cartList(shop: AppContext, cart: CartView, estimate: Estimate, { codeEr
       ${
         cart.items.every((item) => isAvailable(shop, item))
           ? html`<a role="button" id="checkout" href="/checkout">${i18n.t('cart.checkout')}</a>`
-          : html`<p class="remark subline">${i18n.t(cart.complete ? 'cart.goneFirst' : 'checkout.later')}</p>`
+          : paragraph(i18n.t(cart.complete ? 'cart.goneFirst' : 'checkout.later'), 'remark subline')
       }
       ${textLink('/', i18n.t('cart.look'))}
     </div>
@@ -388,20 +395,27 @@ function deriveAdditionKey({ shop, context }: AppRequest, shopper: Shopper, chan
   )
 }
 
-async function add({ shop, context, shopper, form }: CartFormRequest<z.output<typeof addForm>>) {
+/** Validates a change's custom fields, changes the cart once per `key`, and charges for its metadata. */
+async function applyChange(
+  request: CartFormRequest<unknown>,
+  change: CartChange,
+  key: string,
+): Promise<CartView> {
+  const { shop, shopper } = request
+  requireValidFields(shop, change)
+  const cart = await changeCart(shop, shopper.claims.user, change, key)
+  chargeMetadata(request, shopper.claims.user, cart, change)
+  return cart
+}
+
+async function add(request: CartFormRequest<z.output<typeof addForm>>) {
+  const { shop, context, shopper, form } = request
   const count = requireQuantity(form.quantity, 1)
   const selector = readLine(shop.i18n, form)
   const change = { kind: 'add', ...selector, quantity: count } as const
-  requireValidFields(shop, change)
-  const cart = await changeCart(
-    shop,
-    shopper.claims.user,
-    change,
-    form.key ?? deriveAdditionKey({ shop, context }, shopper, change),
-  )
-  chargeMetadata({ shop, context }, shopper.claims.user, cart, change)
+  const cart = await applyChange(request, change, form.key ?? deriveAdditionKey(request, shopper, change))
   if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart') }
-  return { cart, response: await addedNotice({ shop, context }, cart, selector, count) }
+  return { cart, response: await addedNotice(request, cart, selector, count) }
 }
 
 /** Renders the status message for a cart change. After a removal, it includes an undo button. */
@@ -429,7 +443,8 @@ function changedText(
   return html`<span>${i18n.t('cart.removed', { title, total })}</span> ${undo}`
 }
 
-async function change({ shop, context, shopper, form }: CartFormRequest<z.output<typeof changeForm>>) {
+async function change(request: CartFormRequest<z.output<typeof changeForm>>) {
+  const { shop, context, form } = request
   const { key, quantity: typed, step = 0, remove } = form
   const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
   // Include the quantity in the idempotency key. If the shopper changes the quantity twice before the form is
@@ -437,11 +452,9 @@ async function change({ shop, context, shopper, form }: CartFormRequest<z.output
   const idempotencyKey = deriveIdempotencyKey(key, String(count))
   const selector = readLine(shop.i18n, form)
   const wanted = quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count))
-  requireValidFields(shop, wanted)
-  const cart = await changeCart(shop, shopper.claims.user, wanted, idempotencyKey)
-  chargeMetadata({ shop, context }, shopper.claims.user, cart, wanted)
+  const cart = await applyChange(request, wanted, idempotencyKey)
   if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart') }
-  const estimate = await estimateCart({ shop, context }, cart)
+  const estimate = await estimateCart(request, cart)
   return { cart, response: cartView(shop, cart, estimate, { done: changedText(shop, cart, estimate, form) }) }
 }
 
@@ -475,12 +488,7 @@ async function changeCode(visit: Visit): Promise<View | Response> {
 export const cartPages = [
   visitors.get('/cart', { cost: costs.remote }, async ({ shop, context, shopper }) => {
     const { i18n } = shop
-    if (shopper === null)
-      return {
-        title: i18n.t('cart.title'),
-        body: html`<h1>${i18n.t('cart.title')}</h1>
-          ${emptyCart(i18n)}`,
-      }
+    if (shopper === null) return titledView(i18n.t('cart.title'), emptyCart(i18n))
     const cart = await readCart(shop, shopper.claims.user)
     const leftOut = context.req.query('missing') === 'true'
     const estimate = await estimateCart({ shop, context }, cart)
@@ -488,9 +496,7 @@ export const cartPages = [
     const nextAddition = shop.auth.createShopperCookie(context, shopper, additionCookie, randomUUID())
     return { ...view, cookies: [itemCountCookie(shop, context, cart), nextAddition, ...estimate.cookies] }
   }),
-  cartForm('/cart/items', addForm, add, (shop, text) =>
-    noticeFragment(shop, html`<p class="error">${text}</p>`),
-  ),
+  cartForm('/cart/items', addForm, add, (shop, text) => noticeFragment(shop, paragraph(text, 'error'))),
   cartForm('/cart/change', changeForm, change),
   visitors.post('/cart/code', { cost: costs.remote }, changeCode),
 ]

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
 import { capitalize } from '#http/core/ui/admin-components.ts'
-import { itemList } from '#http/core/ui/components.ts'
+import { itemList, strongText } from '#http/core/ui/components.ts'
 import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import {
@@ -28,7 +28,7 @@ const pricePattern = /^(\d+) ([A-Z]{3})$/
 
 function formatMoney(text: string, i18n: I18n): string {
   const [, amount, currency] = pricePattern.exec(text) ?? []
-  return amount === undefined || currency === undefined ? text : i18n.money(Number(amount), currency)
+  return currency ? i18n.money(Number(amount), currency) : text
 }
 
 /**
@@ -184,9 +184,7 @@ export function changeHtml(i18n: I18n, { change, fields }: Pick<CatalogHistoryEn
   const kind = t(changeLabels[change])
   if (fields.length === 0) return kind
   const items = describeChanges(i18n, fields).map(([label, before, after]) =>
-    before === ''
-      ? label
-      : html`<strong>${label}</strong>: ${change !== 'created' && `${before} → `}${after}`,
+    before === '' ? label : html`${strongText(label)}: ${change !== 'created' && `${before} → `}${after}`,
   )
   return itemList(change === 'created' ? [kind, ...items] : items, 'field-changes plain-list breakable')
 }

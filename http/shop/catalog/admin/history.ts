@@ -8,7 +8,14 @@ import { nonEmptyQuery, adminPage, type AdminVisit } from '#http/core/routes/adm
 import { checkQuery } from '#http/core/routes/input.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
-import { hidden, nextPageLink, paragraph, smallText, withDetail } from '#http/core/ui/components.ts'
+import {
+  type Cells,
+  hidden,
+  nextPageLink,
+  paragraph,
+  smallText,
+  withDetail,
+} from '#http/core/ui/components.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -24,24 +31,20 @@ import { changeHtml } from './changes.ts'
 /** The number of history entries below the product form. */
 const recentEntriesMax = 10
 
-function authorHtml(shop: AppContext, { by, at }: CatalogHistoryEntry): Html {
-  return withDetail(by, relativeTime(shop, at))
-}
-
-async function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): Promise<Html> {
+/** Renders a row for each entry, which begins with its author. */
+async function historyTable(
+  shop: AppContext,
+  heads: Cells,
+  items: readonly CatalogHistoryEntry[],
+  toCells: (entry: CatalogHistoryEntry) => Cells,
+): Promise<Html> {
   const rows = []
   for (const entry of items) {
-    // Yield to the event loop for each row, because looking up a title parses a product of up to 2 MB.
+    // Yield to the event loop for each row, because its cells read a product of up to 2 MB.
     await setImmediate()
-    const link = productLink(entry.handle, shop.node.catalog.product(entry.handle)?.title)
-    rows.push([authorHtml(shop, entry), link, changeHtml(shop.i18n, entry)])
+    rows.push([withDetail(entry.by, relativeTime(shop, entry.at)), ...toCells(entry)])
   }
-  return listTable(
-    'list history',
-    [t('Changed by'), t('Product'), t('noun|Change')],
-    rows,
-    t('No changes recorded.'),
-  )
+  return listTable('list history', heads, rows, t('No changes recorded.'))
 }
 
 /**
@@ -75,15 +78,11 @@ export async function productHistory(visit: AdminVisit, handle: Handle, current:
   const { shop } = visit
   try {
     const { items, next } = await readHistory(visit, { handle, limit: recentEntriesMax })
-    const rows = []
-    for (const entry of items) {
-      // Yield to the event loop for each row, because rendering its restore button reads a product version of
-      // up to 2 MB.
-      await setImmediate()
-      rows.push([authorHtml(shop, entry), changeHtml(shop.i18n, entry), restoreForm(shop, entry, current)])
-    }
-    const more = nextPageLink('/admin/history', { handle }, next)
-    return historySection(html`${listTable('list history', [], rows, t('No changes recorded.'))} ${more}`)
+    const list = await historyTable(shop, [], items, (entry) => [
+      changeHtml(shop.i18n, entry),
+      restoreForm(shop, entry, current),
+    ])
+    return historySection(html`${list} ${nextPageLink('/admin/history', { handle }, next)}`)
   } catch (error) {
     rethrowUnless(error, 'no-primary')
     return historySection(paragraph(t('The history is temporarily unavailable.')))
@@ -100,8 +99,16 @@ export const historyPages = [
     const all = html`<p class="active-filters breakable">
       <a href="/admin/history">${t('Product: {handle}', { handle: handle ?? '' })} ×</a>
     </p>`
-    const body = html`${pageHead(t('Product history'))} ${handle !== undefined && all}
-    ${await historyTable(shop, items)}
+    const list = await historyTable(
+      shop,
+      [t('Changed by'), t('Product'), t('noun|Change')],
+      items,
+      (entry) => [
+        productLink(entry.handle, shop.node.catalog.product(entry.handle)?.title),
+        changeHtml(shop.i18n, entry),
+      ],
+    )
+    const body = html`${pageHead(t('Product history'))} ${handle !== undefined && all} ${list}
     ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
     return { title: t('History'), body }
   }),

@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import { type AppContext, hasRoute } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
-import { capitalize, relativeTime } from '#http/core/ui/admin-components.ts'
+import { relativeTime } from '#http/core/ui/admin-components.ts'
 import {
   rowCheckbox,
   searchInput,
@@ -42,10 +42,10 @@ import {
   removalLink,
   toFilter,
 } from '#http/shop/catalog/storefront/filters.ts'
-import { productStatusSchema, type Product } from '#node/shop/catalog/product.ts'
+import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice } from '#node/shop/catalog/variant.ts'
 import { formatSaleEnd } from './sale-end.ts'
-import { formatProductStatus } from './status.ts'
+import { formatProductStatus, listStatusChoices } from './status.ts'
 
 const pageLength = 50
 
@@ -55,8 +55,8 @@ function priceRange(shop: AppContext, { variants }: Product): string {
   return Array.from(bounds, (amount) => formatMoney(shop, amount)).join(' – ')
 }
 
-/** Returns the notes to show below a product's price in the admin list, such as "On sale" or "Untaxed". */
-function listPriceNotes(shop: AppContext, product: Product): string[] {
+/** Renders the notes below a product's price in the admin list, such as "On sale" or "Untaxed". */
+function priceNotes(shop: AppContext, product: Product): Html {
   const { variants } = product
   const [end] = variants.flatMap(({ saleEndsAt }) => saleEndsAt ?? []).sort()
   const [start] = variants.flatMap(({ scheduledSale }) => scheduledSale?.startsAt ?? []).sort()
@@ -64,14 +64,13 @@ function listPriceNotes(shop: AppContext, product: Product): string[] {
     end === undefined
       ? t('On sale')
       : t('On sale until {time}', { time: formatSaleEnd(shop.branding.admin, end) })
-  return [
-    ...(variants.some((variant) => findFormerPrice(variant) !== null) ? [sale] : []),
-    ...(start === undefined ? [] : [t('Sale from {time}', { time: shop.branding.admin.time(start) })]),
-    ...(limitToPriorPrices(shop.node, product) === product
-      ? []
-      : [t('30-day rule limits the compare-at price')]),
-    ...(variants.every(({ taxable }) => taxable) ? [] : [t('Untaxed')]),
+  const notes = [
+    variants.some((variant) => findFormerPrice(variant) !== null) && sale,
+    start && t('Sale from {time}', { time: shop.branding.admin.time(start) }),
+    limitToPriorPrices(shop.node, product) !== product && t('30-day rule limits the compare-at price'),
+    variants.some(({ taxable }) => !taxable) && t('Untaxed'),
   ]
+  return html`${notes.map((note) => note && smallText(note))}`
 }
 
 /** Returns the table cells that summarize a product in admin lists. */
@@ -80,14 +79,14 @@ export function productRow(shop: AppContext, product: Product): Html[] {
   const skus =
     variants.length === 1 ? (variants[0]?.sku ?? '') : t('{count} variants', { count: variants.length })
   const image = images[0]?.src ?? variants.find((variant) => variant.image !== null)?.image
-  const priceNotes = listPriceNotes(shop, product).map((note) => smallText(note))
+
   return [
     html`<span class="thumb">${productImage(image, '')}</span>`,
     withDetail(textLink(productHref(handle), title), skus),
     badge(formatProductStatus(status), status),
     html`${category}`,
     relativeTime(shop, updatedAt),
-    html`${priceRange(shop, product)}${priceNotes}`,
+    html`${priceRange(shop, product)}${priceNotes(shop, product)}`,
   ]
 }
 
@@ -98,9 +97,10 @@ export function productRow(shop: AppContext, product: Product): Html[] {
 function saveFilterLink({ q, untaxed, category, tag, vendor, minPrice, maxPrice }: FormValues): Html | '' {
   const query = toQueryString({ category, tag, vendor, minPrice, maxPrice })
   if (query === '' || q !== undefined || untaxed !== undefined) return ''
-  return html`<p class="needs-write">
-    ${textLink(`/admin/add-collection${query}`, t('Save this filter as a collection'))}
-  </p>`
+  return paragraph(
+    textLink(`/admin/add-collection${query}`, t('Save this filter as a collection')),
+    'needs-write',
+  )
 }
 
 function importAndExportLinks(): Html {
@@ -156,9 +156,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
     i18n: shop.branding.admin,
     locale: shop.i18n.locale,
   }
-  const statuses = productStatusSchema.options.map(
-    (status) => [status, capitalize(formatProductStatus(status))] as const,
-  )
+
   const products = parseProducts(found)
   const facets = search.facets(wanted)
   const list = await productTable(shop, products, { filter, total: found.total })
@@ -167,10 +165,10 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const toggled = path + toQueryString({ ...filter, untaxed: isUntaxed ? '' : 'true' })
   const searchField = searchInput(query.q, { placeholder: t('Search products') })
   const body = html`<header class="page-head">
-      <h1>${t('Products')} <small>${found.total.toLocaleString(getAdminLanguage())}</small></h1>
+      <h1>${t('Products')} ${smallText(found.total.toLocaleString(getAdminLanguage()))}</h1>
       ${toolbar(buttonLink('/admin/new', t('New product'), 'needs-write'), hasRoute(shop, '/admin/import') ? importAndExportLinks() : '')}
     </header>
-    ${filterTabs(t('Status'), path, filter, 'status', [[undefined, t('All')], ...statuses])}
+    ${filterTabs(t('Status'), path, filter, 'status', [[undefined, t('All')], ...listStatusChoices()])}
     ${searchForm(path, t('Find products'), [hidden(others), searchField])}
     <details class="filter-panel">
       <summary>${t('Filter')}</summary>

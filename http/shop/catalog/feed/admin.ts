@@ -21,8 +21,8 @@ import { audienceSchema, audienceSetting, wordsMax } from './audience.ts'
 import { feedPath } from './feed.ts'
 import { listRefused } from './problems.ts'
 
-/** Returns the reasons for which Google would reject the whole feed. */
-function listWarnings({ publicUrl, node }: AppContext): string[] {
+/** Renders the reasons for which Google would reject the whole feed. */
+function warningsHtml({ publicUrl, node }: AppContext): Html {
   const { country, pricesIncludeTax, taxRates } = node.quotes.settings().value
   const expectsTax = !expectsNetPrices(country)
   const isTaxWrong = pricesIncludeTax && !expectsTax && taxRates.some(({ rate }) => rate !== '0')
@@ -30,7 +30,7 @@ function listWarnings({ publicUrl, node }: AppContext): string[] {
   const urlWarning = t(
     'Google needs your shop’s public address. Start the servers with --public-url, so that the feed and its links have it.',
   )
-  return [...(publicUrl === null ? [urlWarning] : []), ...(isTaxWrong ? [taxWarning] : [])]
+  return html`${publicUrl === null && warningNotice(urlWarning)}${isTaxWrong && warningNotice(taxWarning)}`
 }
 
 const querySchema = z.object({ after: z.string().max(255).default('') })
@@ -57,10 +57,6 @@ async function refusedSection({ shop, context }: AdminVisit): Promise<{ content:
 async function feedView(visit: AdminVisit): Promise<View> {
   const { shop, context } = visit
   const refused = await refusedSection(visit)
-  const audience = tLink(
-    'For clothing, the attributes “Gender” and “Age group”. <a>Say what your own words for them mean</a>.',
-    '/admin/feed/audience',
-  )
   const intro = t(
     'The feed lists every variant of your active products, with its current price and availability.',
   )
@@ -68,10 +64,19 @@ async function feedView(visit: AdminVisit): Promise<View> {
     'In <a>Merchant Center</a>, add products from a file.',
     'https://merchants.google.com/',
   )
-  const properties = tLink(
-    'The color, size, material and pattern. <a>Choose which options or attributes have them</a>.',
-    '/admin/attributes',
-  )
+  const needs = [
+    t('A photo of at least 500 × 500 pixels. Souk can’t measure a photo at another host.'),
+    t('The vendor as the brand, and the barcode (GTIN, EAN or UPC) if the product has one.'),
+    tLink(
+      'The color, size, material and pattern. <a>Choose which options or attributes have them</a>.',
+      '/admin/attributes',
+    ),
+    tLink(
+      'For clothing, the attributes “Gender” and “Age group”. <a>Say what your own words for them mean</a>.',
+      '/admin/feed/audience',
+    ),
+    t('The total quantity of goods that are sold by weight, volume, length or area.'),
+  ]
   const codes = shop.node.currency.listOffered()
   const urls = listLanguages(shop).flatMap(({ i18n, inOwnLanguage }) =>
     codes.map((code) => {
@@ -82,11 +87,10 @@ async function feedView(visit: AdminVisit): Promise<View> {
   )
   const body = html`${settingsHead(shop, '/admin/feed')}
     <div class="settings">
-      ${listWarnings(shop).map(warningNotice)}
+      ${warningsHtml(shop)}
       <section class="box">
         <h2>Google Merchant Center</h2>
-        <p>${intro}</p>
-        ${urls}
+        ${paragraph(intro)} ${urls}
         <ol>
           <li>${firstStep}</li>
           <li>${t('Enter this URL, and have Google fetch it daily.')}</li>
@@ -94,17 +98,7 @@ async function feedView(visit: AdminVisit): Promise<View> {
         </ol>
         <a role="button" class="secondary outline" href="${feedPath}" download>${t('Download feed')}</a>
       </section>
-      <section class="box">
-        <h2>${t('What Google needs')}</h2>
-        <ul>
-          <li>${t('A photo of at least 500 × 500 pixels. Souk can’t measure a photo at another host.')}</li>
-          <li>${t('The vendor as the brand, and the barcode (GTIN, EAN or UPC) if the product has one.')}</li>
-          <li>${properties}</li>
-          <li>${audience}</li>
-          <li>${t('The total quantity of goods that are sold by weight, volume, length or area.')}</li>
-        </ul>
-      </section>
-      ${refused.content}
+      ${section(t('What Google needs'), itemList(needs))} ${refused.content}
     </div>`
   return { title: t('Product feed'), body }
 }

@@ -61,7 +61,7 @@ function respond(base: AppContext, context: Context): Response {
     Vary: 'Accept-Encoding',
     // A new rate changes every price at once, so no cache may keep such a feed.
     ...(shop.currencyCode && { 'Cache-Control': 'no-cache' }),
-    ...(isCompressed ? { 'Content-Encoding': 'gzip' } : {}),
+    ...(isCompressed && { 'Content-Encoding': 'gzip' }),
   })
 }
 

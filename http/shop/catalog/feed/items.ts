@@ -167,11 +167,23 @@ function toImageLink(src: string | undefined, base: string): string | undefined 
   return URL.parse(url.startsWith('/') ? base + url : url)?.href
 }
 
-/** Like `mapProperties`, and a name also counts by its translations into the shop's languages. */
-export function mapFeedProperties(shop: AppContext, product: Product): ReadonlyMap<string, string> {
-  return mapProperties(shop, product, (name) =>
+/**
+ * Returns a product with its vendor's attributes, and the functions that find what the feed says about each
+ * variant. The name of a property also counts by its translations into the shop's languages.
+ */
+export function prepareProduct(shop: AppContext, stored: Product) {
+  const product = withVendorAttributes(shop.node, stored)
+  const properties = mapProperties(shop, product, (name) =>
     listLanguages(shop).map((one) => one.i18n.translate(name, 'option')),
   )
+  return {
+    product,
+    properties,
+    listProperties: createPropertyLister(shop.i18n, product, properties),
+    findGender: createAudienceFinder(shop, 'gender', product),
+    findAgeGroup: createAudienceFinder(shop, 'age_group', product),
+    findPhoto: createPhotoFinder(product),
+  }
 }
 
 /** Renders one item per variant. `base` is the shop's URL. */
@@ -182,14 +194,12 @@ export function* renderItems(
   base: string,
 ): Generator<string> {
   const { i18n } = shop
-  const product = withVendorAttributes(shop.node, stored)
+  const { product, properties, listProperties, findGender, findAgeGroup, findPhoto } = prepareProduct(
+    shop,
+    stored,
+  )
   const { handle, vendor, category, variants, images } = product
   const { title, description, seoDescription } = translateProductTexts(i18n, product)
-  const findGender = createAudienceFinder(shop, 'gender', product)
-  const findAgeGroup = createAudienceFinder(shop, 'age_group', product)
-  const findPhoto = createPhotoFinder(product)
-  const properties = mapFeedProperties(shop, product)
-  const listProperties = createPropertyLister(i18n, product, properties)
   const links = images.slice(0, additionalImagesMax + 1).flatMap(({ src }) => toImageLink(src, base) ?? [])
   const shared = [
     attribute('description', plainText(description, lengthsMax['description']) || seoDescription || title),

@@ -4,14 +4,11 @@ import { setImmediate } from 'node:timers/promises'
 import type { AppContext } from '#http/core/context.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { findImageUrl } from '#http/core/ui/image.ts'
-import { withVendorAttributes } from '#http/shop/catalog/attributes.ts'
-import { createPropertyLister, isLetterSize } from '#http/shop/catalog/properties.ts'
-import { createPhotoFinder } from '#http/shop/catalog/storefront/gallery.ts'
+import { isLetterSize } from '#http/shop/catalog/properties.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { parseImageUrl } from '#util/image.ts'
 import { unique } from '#util/lists.ts'
-import { createAudienceFinder } from './audience.ts'
-import { mapFeedProperties } from './items.ts'
+import { prepareProduct } from './items.ts'
 
 /**
  * Google's minimum for the width and the height of a photo (support.google.com/merchants/answer/16989427).
@@ -35,12 +32,10 @@ function checkPhoto(src: string | undefined): string | null {
  * counts as clothing if it names a gender, or has a size such as XL.
  */
 function listReasons(shop: AppContext, stored: Product): string[] {
-  const product = withVendorAttributes(shop.node, stored)
-  const properties = mapFeedProperties(shop, product)
-  const listProperties = createPropertyLister(shop.i18n, product, properties)
-  const findGender = createAudienceFinder(shop, 'gender', product)
-  const findAgeGroup = createAudienceFinder(shop, 'age_group', product)
-  const findPhoto = createPhotoFinder(product)
+  const { product, properties, listProperties, findGender, findAgeGroup, findPhoto } = prepareProduct(
+    shop,
+    stored,
+  )
   const isShown = (src: string | undefined): boolean => src !== undefined && findImageUrl(src) !== null
   const firstPhoto = product.images.map(({ src }) => src).find(isShown)
   const hasLetterSizes = product.options.some(

@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
-import { badge } from '#http/core/ui/components.ts'
+import { badge, smallText } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { findImageUrl, productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -12,10 +12,11 @@ import { productPath } from '#http/shop/catalog/paths.ts'
 import { cardPrice } from '#http/shop/catalog/prices.ts'
 import { toShownProduct } from '#http/shop/catalog/shown-prices.ts'
 import { productCardNotes } from '#http/shop/catalog/slots.ts'
+import { translateTitle } from '#http/shop/catalog/titles.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import { unique } from '#util/lists.ts'
-import { toProductContext, toValueContext } from '#util/text-contexts.ts'
+import { toValueContext } from '#util/text-contexts.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { createPhotoFinder } from './gallery.ts'
 import { findDefaultVariant } from './options.ts'
@@ -86,10 +87,10 @@ export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false
   const other = showsMainPhoto(shop, listed) ? '' : 'data-other-photo'
   return html`<a class="product-card" href="${productPath(product.handle, variant)}" ${hover} ${other}>
     ${productImage(image, '', 'card', isAtTop, { focalPoint, frame: shop.branding.theme.photoRatio })}
-    <span class="card-title">${i18n.translate(product.title, toProductContext(product))}</span>
+    <span class="card-title">${translateTitle(i18n, product)}</span>
     <span class="card-details"
       ><span class="card-price">${cardPrice(i18n, product)} ${listNotes(shop, product, stored)}</span>
-      ${delay && html`<small class="price-note">${delay}</small>`}
+      ${delay && smallText(delay, 'price-note')}
       ${productCardNotes.render(shop, product)}${colors(i18n, product)}</span
     >
     ${statusBadge}

@@ -1,8 +1,8 @@
 /** What a product's page says about stock and delivery. */
 
-import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
+import { itemList, paragraph } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
@@ -58,9 +58,10 @@ function findDelivery(shop: SharedContext, variant: Variant, advertised: readonl
   const paid = { ...cheapest, price: cheapest.price || 1 }
   const waivers = advertised.filter((one) => listWaived([paid], one, true).length > 0)
   const byRate = cheapest.price === 0 ? 0 : findFreeThreshold(rates, weightGrams, amount)
-  const byPromotion = waivers.map((promotion) => {
-    return { promotion, minimum: Math.max(promotion.subtotalMin ?? 0, (promotion.quantityMin ?? 1) * amount) }
-  })
+  const byPromotion = waivers.map((promotion) => ({
+    promotion,
+    minimum: Math.max(promotion.subtotalMin ?? 0, (promotion.quantityMin ?? 1) * amount),
+  }))
   const [best] = [{ promotion: undefined, minimum: byRate }, ...byPromotion].sort(
     ascending(({ minimum }) => minimum),
   )
@@ -128,22 +129,17 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
 export function stockNote(shop: SharedContext, variant: Variant): Html | '' {
   const { i18n, node, branding } = shop
   if (findPreorderDate(shop, variant))
-    return html`<p class="remark">${describePreorder(i18n, variant.releaseDate!)}</p>`
+    return paragraph(describePreorder(i18n, variant.releaseDate!), 'remark')
   const date = findBackorderDate(shop, variant)
-  if (date !== null)
-    return html`<p class="remark">${i18n.t('backorder.expected', { day: i18n.day(date) })}</p>`
+  if (date !== null) return paragraph(i18n.t('backorder.expected', { day: i18n.day(date) }), 'remark')
   return branding.theme.lowStockNote && node.stock.isLow(variant.id)
-    ? html`<p class="remark low-stock">${i18n.t('product.lowStock')}</p>`
+    ? paragraph(i18n.t('product.lowStock'), 'remark low-stock')
     : ''
 }
 
 /** Renders the notes about a variant's delivery time and free shipping. */
 export function deliveryNotes({ delivery: texts }: Promises): Html | '' {
-  return texts.length === 0
-    ? ''
-    : html`<ul class="delivery plain-list">
-        ${texts.map((text) => html`<li>${text}</li>`)}
-      </ul>`
+  return texts.length === 0 ? '' : itemList(texts, 'delivery plain-list')
 }
 
 /** Returns the delivery time of a shipping method, or when and where a pickup is ready. It may be empty. */

@@ -2,7 +2,7 @@
 
 import type { z } from '@hono/zod-openapi'
 import { html, raw } from 'hono/html'
-import { hidden, itemList, smallText } from '#http/core/ui/components.ts'
+import { hidden, itemList, paragraph, smallText } from '#http/core/ui/components.ts'
 import { toQueryString, type QueryValues } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { formatAmount } from '#http/core/ui/forms/numbers.ts'
@@ -14,7 +14,8 @@ import type { productsQuery } from '#http/shop/catalog/schemas.ts'
 import type { FacetCount, ProductFacets } from '#node/shop/search/product-query.ts'
 import type { Currency } from '#util/currencies.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { fromKeys } from '#util/objects.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
+import { filterKeys, fromKeys, mapValues } from '#util/objects.ts'
 import type { Translate } from '#util/text-contexts.ts'
 
 /** What the facet menus need to render their links. */
@@ -44,18 +45,16 @@ export function toFilter(query: z.output<typeof productsQuery>): FormValues {
     option: _option,
     ...filters
   } = query
-  const given = Object.entries(filters).filter(([, value]) => value !== undefined)
-  return Object.fromEntries(given.map(([name, value]) => [name, String(value)]))
+  return mapValues<unknown, string>(omitUndefined(filters), String)
 }
 
 /** Returns the non-empty query parameters, with the typed prices `from` and `to` converted to minor units. */
 export function parseFilterParams(query: FormValues, currency: Currency): { [name: string]: string } {
-  const given = Object.entries(query).filter(([, value]) => value !== '')
-  const { from, to, ...rest } = Object.fromEntries(given)
+  const { from, to, ...rest } = filterKeys(query, (name) => query[name] !== '')
   return {
     ...rest,
-    ...(from === undefined ? {} : { minPrice: parseMinorUnits('from', from, currency) }),
-    ...(to === undefined ? {} : { maxPrice: parseMinorUnits('to', to, currency) }),
+    ...(from && { minPrice: parseMinorUnits('from', from, currency) }),
+    ...(to && { maxPrice: parseMinorUnits('to', to, currency) }),
   }
 }
 
@@ -197,5 +196,5 @@ export function activeFilters(panel: FacetPanel, others: readonly Html[] = []): 
     ]
   })
   links.push(...others)
-  return links.length === 0 ? '' : html`<p class="active-filters breakable">${links}</p>`
+  return links.length === 0 ? '' : paragraph(links, 'active-filters breakable')
 }

@@ -8,6 +8,7 @@ import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { findImageSize, fullImageUrl, productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { translateTitle } from '#http/shop/catalog/titles.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import { toProductContext } from '#util/text-contexts.ts'
@@ -76,7 +77,7 @@ export function gallery(i18n: I18n, product: Product, photos: readonly Photo[]):
     >`
   return html`<section class="gallery ${chooseFrame(product)}" aria-label="${i18n.t('product.photos')}">
     <div class="product-images">
-      ${photos.length === 0 ? productImage(null, i18n.translate(product.title, toProductContext(product)), 'page') : photos.map(slide)}
+      ${photos.length === 0 ? productImage(null, translateTitle(i18n, product), 'page') : photos.map(slide)}
     </div>
     ${photos.length < 2 ? '' : html`<div class="thumbnails">${photos.map(thumbnail)}</div>`}
   </section>`

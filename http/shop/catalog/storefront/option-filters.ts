@@ -5,7 +5,7 @@
 
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
-import { hidden } from '#http/core/ui/components.ts'
+import { hidden, smallText, submitButton } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { formatOptionFilter } from '#http/shop/catalog/schemas.ts'
@@ -42,7 +42,7 @@ type Chosen = {
 function checkbox(name: string, value: string, isChecked: boolean, label: Html, count: number): Html {
   return html`<label
     ><input type="checkbox" name="${name}" value="${value}" ${isChecked && 'checked'} />${label}
-    <small>${count}</small></label
+    ${smallText(count)}</label
   >`
 }
 
@@ -71,7 +71,7 @@ function optionMenu(
     const parameter = isChecked || all.length < optionValuesMax ? 'option' : excessParameter
     return checkbox(parameter, formatOptionFilter({ name, value }), isChecked, label, count)
   })
-  const apply = html`<noscript><button>${panel.i18n.t('catalog.go')}</button></noscript>`
+  const apply = html`<noscript>${submitButton(panel.i18n.t('catalog.go'))}</noscript>`
   return facetMenu(
     Buffer.from(key).toString('hex'),
     panel.translate(name, 'option'),

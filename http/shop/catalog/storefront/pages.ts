@@ -7,17 +7,18 @@ import { getCurrency } from '#http/core/currencies.ts'
 import { listLimitDefault, listLimitMax, queryTextLengthMax } from '#http/core/limits.ts'
 import { collectionPath } from '#http/core/paths.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
-import type { HeaderList } from '#http/core/routes/responses.ts'
 import { sharedPage, type SharedVisit } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import {
   alert,
   buttonLink,
-  notice,
   hidden,
+  itemList,
+  notice,
   paragraph,
   select,
-  itemList,
+  smallText,
+  submitButton,
   textLink,
 } from '#http/core/ui/components.ts'
 import { toQueryString, type QueryValues } from '#http/core/ui/format.ts'
@@ -91,7 +92,7 @@ function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isMan
   return html`<form class="sort inline" action="${path}" ${submitsOnChange(path)}>
     ${hidden(rest)}
     <label class="inline muted"><span>${label}</span> ${select('sort', label, offered, chosen)}</label>
-    <noscript><button>${i18n.t('catalog.go')}</button></noscript>
+    <noscript>${submitButton(i18n.t('catalog.go'))}</noscript>
   </form>`
 }
 
@@ -125,10 +126,10 @@ function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, quer
 
 /** Renders links to the largest categories. */
 function categoryLinks(i18n: I18n, categories: readonly FacetCount[]): Html {
-  const most = [...categories].sort(descending(({ count }) => count)).slice(0, suggestedCategoriesMax)
+  const most = categories.toSorted(descending(({ count }) => count)).slice(0, suggestedCategoriesMax)
   const link = ({ name, count }: FacetCount): Html =>
     html`<a href="/products${toQueryString({ category: name })}"
-      >${i18n.translate(name, 'category')} <small>${count}</small></a
+      >${i18n.translate(name, 'category')} ${smallText(count)}</a
     >`
   return itemList(most.map(link), 'suggested chips plain-list breakable')
 }
@@ -147,21 +148,13 @@ function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filte
   const clearFilters = paragraph(buttonLink(`${path}${toQueryString({ q })}`, everywhere))
   const categories = search.categories()
   return html`<div class="empty-state">
-    <p>${isTooNarrow ? i18n.t('catalog.noneFiltered') : message}</p>
-    ${isTooNarrow ? clearFilters : ''}
+    ${paragraph(isTooNarrow ? i18n.t('catalog.noneFiltered') : message)} ${isTooNarrow ? clearFilters : ''}
     ${categories.length === 0 ? '' : [paragraph(i18n.t('catalog.tips')), categoryLinks(i18n, categories)]}
   </div>`
 }
 
 /** While the search index is being built, a page of results reloads itself after this time. */
 const partialRefreshSeconds = 3
-
-function getListHeaders({ isWhole, isPartial }: { isWhole: boolean; isPartial: boolean }): HeaderList {
-  return {
-    ...(!isWhole && { 'X-Robots-Tag': 'noindex, nofollow' }),
-    ...(isPartial && { Refresh: String(partialRefreshSeconds) }),
-  }
-}
 
 /**
  * Returns the validated query of a list, and its filters for use in links. A mistyped price is left out, and so
@@ -274,9 +267,12 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   const isWhole =
     Object.keys(filter).every((name) => name === 'category' && collection === null) && path === listPath
   const isIndexable = isWhole && query.cursor === undefined
-  const headers = getListHeaders({ isWhole, isPartial })
-  const canonical = isIndexable ? { canonical: path + toQueryString(filter) } : {}
-  const menuPath = collection !== null || (q === '' && named === undefined) ? { menuPath: listPath } : {}
+  const headers = {
+    ...(!isWhole && { 'X-Robots-Tag': 'noindex, nofollow' }),
+    ...(isPartial && { Refresh: String(partialRefreshSeconds) }),
+  }
+  const canonical = isIndexable && { canonical: path + toQueryString(filter) }
+  const menuPath = (collection !== null || (q === '' && named === undefined)) && { menuPath: listPath }
   // Only the first page of results reports a search to the merchant's analytics, so that a search counts once.
   const event = { name: 'search', params: { search_term: q, results: found.total } }
   const tracked = q !== '' && query.cursor === undefined && !isPartial && { snippetData: { event } }

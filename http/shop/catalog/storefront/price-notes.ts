@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
-import { textLink } from '#http/core/ui/components.ts'
+import { paragraph, smallText, textLink } from '#http/core/ui/components.ts'
 import { toLastInstant } from '#http/core/ui/i18n/days.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -71,7 +71,7 @@ export function formatUnitPrice(i18n: I18n, { amount, currency }: Money, measure
 /** Renders a unit price on a line of its own, or nothing without a measurement. */
 export function unitPriceNote(i18n: I18n, price: Money, measurement: Measurement | null): Html | '' {
   if (measurement === null) return ''
-  return html`<small class="price-note">${formatUnitPrice(i18n, price, measurement)}</small>`
+  return smallText(formatUnitPrice(i18n, price, measurement), 'price-note')
 }
 
 /** Links a text to the shipping policy. Returns null if the shop has none. */
@@ -92,7 +92,7 @@ export function saleNotes({ i18n, node }: SharedContext, variant: Variant): Html
     prior && i18n.t('product.priorPrice', { price: i18n.money(prior.amount, prior.currency) }),
     saleEndsAt && i18n.t('product.saleEnds', { time: i18n.time(toLastInstant(saleEndsAt)) }),
   ].filter(Boolean)
-  return notes.length === 0 ? '' : html`<p class="price-terms">${notes.join(' ')}</p>`
+  return notes.length === 0 ? '' : paragraph(notes.join(' '), 'price-terms')
 }
 
 /**
@@ -137,17 +137,16 @@ export function listNotes(shop: SharedContext, product: Product, stored: Product
         country: countryName(i18n, node.quotes.settings().value.country!),
       })
     : i18n.t(`catalog.${terms.shipping}`)
-  const text = [
-    i18n.t(`catalog.${taxable ? terms.tax : 'noTax'}`),
-    ...(requiresShipping ? [shipping] : []),
-  ].join(', ')
-  return html`${unitPrice} <small class="price-note">${text}</small>`
+  const text = [i18n.t(`catalog.${taxable ? terms.tax : 'noTax'}`), requiresShipping && shipping]
+    .filter(Boolean)
+    .join(', ')
+  return html`${unitPrice} ${smallText(text, 'price-note')}`
 }
 
 /** Renders the link to the shipping policy that follows a list whose notes mention shipping. */
 export function listShippingLink(shop: SharedContext): Html | '' {
   const link = getTerms(shop)?.isInLists === true ? linkShipping(shop, shop.i18n.t('catalog.shipping')) : null
-  return link === null ? '' : html`<p class="price-note">${link}</p>`
+  return link === null ? '' : paragraph(link, 'price-note')
 }
 
 /**
@@ -156,5 +155,5 @@ export function listShippingLink(shop: SharedContext): Html | '' {
  */
 export function noTaxNote(shop: SharedContext): Html | '' {
   if (getTerms(shop)?.tax !== 'noTax') return ''
-  return html`<small class="price-note">${shop.i18n.t('product.noTax')}</small>`
+  return smallText(shop.i18n.t('product.noTax'), 'price-note')
 }

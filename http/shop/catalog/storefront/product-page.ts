@@ -3,7 +3,7 @@
 import { html, raw } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
 import type { SharedVisit } from '#http/core/routes/shared.ts'
-import { alert, badge, hidden, itemList, textLink } from '#http/core/ui/components.ts'
+import { alert, badge, hidden, itemList, paragraph, smallText, textLink } from '#http/core/ui/components.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -11,7 +11,7 @@ import type { FormValues, Content } from '#http/core/ui/forms/fields.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { fullImageUrl } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { listRelatedProducts, requireActiveProduct } from '#http/shop/catalog/actions.ts'
+import { listRelatedProducts, requireActiveProduct, toListed } from '#http/shop/catalog/actions.ts'
 import { translateAttribute, withVendorAttributes } from '#http/shop/catalog/attributes.ts'
 import { productPath, variantPath } from '#http/shop/catalog/paths.ts'
 import { variantPrice } from '#http/shop/catalog/prices.ts'
@@ -23,11 +23,12 @@ import {
   productViews,
   productInputs,
 } from '#http/shop/catalog/slots.ts'
-import { translateProductTexts } from '#http/shop/catalog/titles.ts'
+import { translateProductTexts, translateTitle } from '#http/shop/catalog/titles.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { parseHandle } from '#util/ids.ts'
+import { filterKeys } from '#util/objects.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { card } from './card.ts'
 import { isColorOption, swatch } from './colors.ts'
@@ -66,7 +67,7 @@ function buttons(i18n: I18n, { name, field, values }: OptionChoice): Html {
     return html`<label>
       <input type="radio" name="${field}" value="${value}" ${state} required />
       ${isColorOption(name) && swatch(value)}
-      <span>${label}${obstacle !== null && html` <small class="visually-hidden">${obstacle}</small>`}</span>
+      <span>${label}${obstacle !== null && html` ${smallText(obstacle, 'visually-hidden')}`}</span>
     </label>`
   }
   return html`<fieldset class="option chips breakable">
@@ -101,7 +102,7 @@ function nameVariant(i18n: I18n, product: Product, variant: Variant): string {
   if (title !== '' && title !== singleVariantTitle)
     return translateVariantTitle(i18n, variant, toProductContext(product))
   const values = Object.entries(options).map(([name, value]) => i18n.translate(value, toValueContext(name)))
-  return values.join(' / ') || (sku ?? i18n.translate(product.title, toProductContext(product)))
+  return values.join(' / ') || (sku ?? translateTitle(i18n, product))
 }
 
 function variantChoice(
@@ -231,9 +232,7 @@ function attributeTable(i18n: I18n, { attributes }: Product): Html | '' {
 }
 
 function relatedProducts(shop: SharedContext, to: Product): Html | '' {
-  const cards = listRelatedProducts(shop, to).map((product) =>
-    card(shop, { product, variant: undefined, image: product.images[0]?.src ?? null }),
-  )
+  const cards = listRelatedProducts(shop, to).map((product) => card(shop, toListed(product)))
   if (cards.length === 0) return ''
   return html`<section class="related-products">
     <h2>${shop.i18n.t('product.related')}</h2>
@@ -264,15 +263,14 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
     <article class="product" id="product">
       ${gallery(i18n, product, photos)}
       <div class="product-info">
-        ${vendor !== '' && html`<p class="vendor breakable">${filterLink('vendor', vendor)}</p>`}
+        ${vendor !== '' && paragraph(filterLink('vendor', vendor), 'vendor breakable')}
         <h1>${title}</h1>
         ${chosen.isExact ? '' : alert(describeSubstitute(i18n, product, variant, query))}
         ${buyForm(shop, product, { ...chosen, ...promises }, inputs, query['quantity'])}
         ${productActions.render(shop, { product, variant })} ${deliveryNotes(promises)}
         <div class="description">${safeDescription(description)}</div>
         ${attributeTable(i18n, product)} ${productBlocks.render(shop, { product, variant })}
-        ${variant.sku !== null && html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
-        ${topics}
+        ${variant.sku !== null && paragraph(i18n.t('product.sku', { sku: variant.sku }), 'sku')} ${topics}
       </div>
     </article>
     ${isChoice ? '' : relatedProducts(shop, stored)} ${zoomDialog(i18n)}`
@@ -312,6 +310,6 @@ export function resolveVariant(
   const product = requireActiveProduct(shop, parseHandle(name))
   const { variant, isExact } = selectVariant(product, fields)
   if (isExact && !shop.node.stock.isSoldOut(variant.id)) return { fields: { ...others, variant: variant.id } }
-  const typed = Object.entries(others).filter(([field]) => /^(option\d+|quantity)$/.test(field))
-  return { page: `${productPath(product.handle)}${toQueryString(Object.fromEntries(typed))}` }
+  const typed = filterKeys(others, (field) => /^(option\d+|quantity)$/.test(field))
+  return { page: `${productPath(product.handle)}${toQueryString(typed)}` }
 }

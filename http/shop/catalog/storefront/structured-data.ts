@@ -18,7 +18,7 @@ import { findBackorderDate, findPreorderDate } from '#http/shop/catalog/backorde
 import { productPath, variantPath } from '#http/shop/catalog/paths.ts'
 import { createPropertyLister, mapProperties } from '#http/shop/catalog/properties.ts'
 import { productData } from '#http/shop/catalog/slots.ts'
-import { translateProductTexts } from '#http/shop/catalog/titles.ts'
+import { translateProductTexts, translateTitle } from '#http/shop/catalog/titles.ts'
 import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
@@ -186,7 +186,7 @@ function describeGroup(shop: SharedContext, product: Product, chosen: Variant): 
     return {
       ...describeVariant(shop, product, variant),
       name: fullTitle({
-        title: translate(product.title, toProductContext(product)),
+        title: translateTitle(shop.i18n, product),
         variantTitle: translateVariantTitle(shop.i18n, variant, toProductContext(product)),
       }),
       image: toAbsolute(shop, fullImageUrl(findPhoto(variant)?.src)),
@@ -261,7 +261,7 @@ export function toCollectionData(
   const title = translate(collection.title, 'collection')
   const path = collectionPath(collection)
   const items = shown.map(({ product, variant }) => ({
-    name: translate(product.title, toProductContext(product)),
+    name: translateTitle(shop.i18n, product),
     url: toAbsolute(shop, productPath(product.handle, variant)),
   }))
   const page = {

@@ -36,8 +36,7 @@ export async function collectionHead(
     { href: path, text: t('Details'), isCurrent: current === 'Details' },
     { href: `${path}/products`, text: t('Products'), isCurrent: current === 'Products' },
   ]
-  const draftBadge = published ? '' : badge(t('Unpublished'), 'draft')
-  const heading = html`${title} ${draftBadge}`
+  const heading = html`${title} ${!published && badge(t('Unpublished'), 'draft')}`
   const deleteButton = confirmButton(
     `${path}/delete`,
     [t('Delete'), t('Yes, delete collection')],

@@ -7,13 +7,12 @@ import { introText } from '#http/core/ui/components.ts'
 import { slugify } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import {
-  type Content,
-  type FormValues,
-  fieldGroup,
-  section,
   type Choice,
   datalist,
+  fieldGroup,
+  type FormValues,
   pair,
+  section,
 } from '#http/core/ui/forms/fields.ts'
 import { Input, type InputFields, Invalid } from '#http/core/ui/forms/input.ts'
 import { InputTypes } from '#http/core/ui/forms/inputs.ts'
@@ -95,14 +94,6 @@ function conditionInput(label: string, known: readonly FacetCount[]): Input<stri
       return fieldGroup(form, name, label, content)
     },
   })
-}
-
-function imageSection(image: Content): Html {
-  return section(
-    t('Image'),
-    image,
-    t('Without an image, lists of collections show that of the first product.'),
-  )
 }
 
 function filterInput(input: InputTypes, { node }: AppContext) {
@@ -203,7 +194,8 @@ export const collectionFormPages = editPages({
       ? { title: stored.value.title, head: await collectionHead(shop, stored.value, 'Details') }
       : { listLabel: t('Collections') }),
     fields: html`${section(t('Collection'), [fields.title, fields.handle, fields.description])}
-    ${section(t('Products'), [fields.type, fields.filter, fields.sort])} ${imageSection(fields.image)}
+    ${section(t('Products'), [fields.type, fields.filter, fields.sort])}
+    ${section(t('Image'), fields.image, t('Without an image, lists of collections show that of the first product.'))}
     ${section(t('Visibility'), [fields.published, fields.inMenu])}`,
   }),
 })

@@ -6,7 +6,7 @@ import { pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import { pageHead, addLink, listTable, moveButtons } from '#http/core/ui/admin-lists.ts'
-import { badge, introText } from '#http/core/ui/components.ts'
+import { badge, introText, smallText } from '#http/core/ui/components.ts'
 import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { paginate, listPageLength } from '#http/core/ui/forms/record-pages.ts'
@@ -32,13 +32,13 @@ export function describeMembers(shop: AppContext, { filter, products }: Collecti
     return t('{count, plural, one {# chosen product} other {# chosen products}}', { count: products.length })
   const { categories, tags, vendors, minPrice, maxPrice } = filter
   const parts = [
-    categories.length === 0 ? [] : t('category is {values}', { values: listAlternatives(categories) }),
-    tags.length === 0 ? [] : t('tag is {values}', { values: listAlternatives(tags) }),
-    vendors.length === 0 ? [] : t('vendor is {values}', { values: listAlternatives(vendors) }),
-    minPrice === null ? [] : t('from {price}', { price: formatMoney(shop, minPrice) }),
-    maxPrice === null ? [] : t('up to {price}', { price: formatMoney(shop, maxPrice) }),
+    categories.length > 0 && t('category is {values}', { values: listAlternatives(categories) }),
+    tags.length > 0 && t('tag is {values}', { values: listAlternatives(tags) }),
+    vendors.length > 0 && t('vendor is {values}', { values: listAlternatives(vendors) }),
+    minPrice !== null && t('from {price}', { price: formatMoney(shop, minPrice) }),
+    maxPrice !== null && t('up to {price}', { price: formatMoney(shop, maxPrice) }),
   ]
-  return capitalize(parts.flat().join(' · ')) || t('All products')
+  return capitalize(parts.filter(Boolean).join(' · ')) || t('All products')
 }
 
 function row(shop: AppContext, collection: Collection, index: number): (Html | string)[] {
@@ -52,7 +52,7 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
   return [
     rowThumbnail(image?.src),
     html`<a id="collection-${index + 1}" href="${editHref(collection)}">${title}</a
-      ><small>${describeMembers(shop, collection)}</small>`,
+      >${smallText(describeMembers(shop, collection))}`,
     published ? places.join(', ') : badge(t('Unpublished'), 'draft'),
     html`<form class="order" method="post" action="${editHref(collection)}/move">
       ${moveButtons(title, index + 1, all.length, 'secondary outline')}

@@ -17,7 +17,15 @@ import {
   listTable,
   searchForm,
 } from '#http/core/ui/admin-lists.ts'
-import { badge, hidden, nextPageLink, table, textLink } from '#http/core/ui/components.ts'
+import {
+  badge,
+  hidden,
+  nextPageLink,
+  smallText,
+  submitButton,
+  table,
+  textLink,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { type FormValues, section } from '#http/core/ui/forms/fields.ts'
 import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
@@ -62,7 +70,7 @@ function productCells(product: Product | null, handle: string): Html[] {
   if (product === null) return [thumb, html`${handle} ${badge(t('product|deleted'))}`]
   const { title, status, category } = product
   const statusBadge = status === 'active' ? '' : badge(formatProductStatus(status), status)
-  return [thumb, html`${productLink(handle, title)} ${statusBadge}<small>${category}</small>`]
+  return [thumb, html`${productLink(handle, title)} ${statusBadge}${smallText(category)}`]
 }
 
 function matchingProducts(shop: AppContext, collection: Collection, { cursor }: Place): Html {
@@ -117,7 +125,7 @@ function chosenProducts(shop: AppContext, collection: Collection, place: Place, 
   const form = html`<form class="chosen" method="post" action="${pageHref(collection, place)}">
     ${table('list members', [t('Position'), '', t('Product'), t('Remove')], rows)}
     <div class="actions">
-      <button>${t('Save changes')}</button> ${link(page - 1, t('Previous page'))}
+      ${submitButton(t('Save changes'))} ${link(page - 1, t('Previous page'))}
       ${link(page + 1, t('Next page'))}
     </div>
   </form>`
@@ -149,7 +157,7 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
     found.next && textLink(`${pageHref(collection, { ...place, cursor: found.next })}#add`, t('More results'))
   const results = html`<form method="post" action="${pageHref(collection, place)}">
     ${table('list members', [], rows)}
-    <div class="actions"><button>${t('Add selected')}</button> ${more}</div>
+    <div class="actions">${submitButton(t('Add selected'))} ${more}</div>
   </form>`
   const input = searchInput(q, { placeholder: t('Search products'), lengthMax: queryTextLengthMax })
   const search = searchForm(`${pageHref(collection)}#add`, t('Find products'), [hidden({ page }), input])

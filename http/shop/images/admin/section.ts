@@ -4,6 +4,7 @@
  */
 
 import { html } from 'hono/html'
+import { smallText } from '#http/core/ui/components.ts'
 import { disclosure, rowError, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { moveToPositions, readText } from '#http/core/ui/forms/form-input.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -96,7 +97,7 @@ export function imageSection(images: readonly Image[], error = ''): Html {
     </ol>
     <div class="drop">
       <label
-        >${t('Add images')} <small class="hint">${t('or drop them anywhere on this page')}</small>
+        >${t('Add images')} ${smallText(t('or drop them anywhere on this page'), 'hint')}
         <input type="file" name="files" accept="${imageTypes.join()}" multiple
       /></label>
       <button

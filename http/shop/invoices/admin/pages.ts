@@ -11,16 +11,17 @@ import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import {
   buttonLink,
   finePrint,
+  narrowView,
   paragraph,
   secondaryButton,
+  smallText,
   table,
-  narrowView,
 } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { reissueInvoice, requireInvoice } from '#http/shop/invoices/actions.ts'
+import { loadPathInvoice, reissueInvoice } from '#http/shop/invoices/actions.ts'
 import { downloadPdf } from '#http/shop/invoices/attachments.ts'
 import { invoiceHtml, formatInvoiceTotal, printView } from '#http/shop/invoices/document.ts'
 import { findEInvoiceProblem } from '#http/shop/invoices/e-invoice.ts'
@@ -51,7 +52,7 @@ const issueConcurrency = 20
  */
 export function invoiceLink(admin: I18n, { number, kind, issuedAt }: InvoiceHead): Html {
   const detail = `${t(kindLabels[kind])} · ${admin.date(issuedAt, { dateStyle: 'medium' })}`
-  return html`<a class="number" href="/admin/invoices/${number}">${number}</a><small>${detail}</small>`
+  return html`<a class="number" href="/admin/invoices/${number}">${number}</a>${smallText(detail)}`
 }
 
 /**
@@ -70,7 +71,7 @@ function withheldNotesForm(order: OrderRecord): Html | '' {
     { count: withheldDocuments.length },
   )
   return html`<form method="post" action="${orderHref(id)}/release" class="needs-write">
-    <p>${text}</p>
+    ${paragraph(text)}
     <button class="secondary" name="issueDocuments" value="true">${t('Issue anyway')}</button>
   </form>`
 }
@@ -135,7 +136,7 @@ function retentionNotice(shop: AppContext, invoice: Invoice): Html | '' {
     'This customer was erased. Their name and address stay on {number} through December 31, {year}.',
     { number: invoice.number, year: until.slice(0, 4) },
   )
-  return html`<p class="notice invoice-notice no-print">${text}</p>`
+  return paragraph(text, 'notice invoice-notice no-print')
 }
 
 function eInvoiceNotice({ node }: AppContext, invoice: Invoice): Html | '' {
@@ -145,7 +146,7 @@ function eInvoiceNotice({ node }: AppContext, invoice: Invoice): Html | '' {
     number: invoice.number,
     problem: t(problem),
   })
-  return html`<p class="notice invoice-notice no-print">${text}</p>`
+  return paragraph(text, 'notice invoice-notice no-print')
 }
 
 function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: Html): View {
@@ -209,19 +210,18 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
  * issue or replace an invoice.
  */
 export const adminInvoicePages = [
-  adminPage('finances:read').get('/admin/invoices/:number', async ({ shop, context }) => {
-    const invoice = await requireInvoice(shop, context.req.param('number'))
-    return documentsView(shop, [invoice], backToOrder(invoice.order, invoice.orderNumber))
+  adminPage('finances:read').get('/admin/invoices/:number', async (visit) => {
+    const invoice = await loadPathInvoice(visit)
+    return documentsView(visit.shop, [invoice], backToOrder(invoice.order, invoice.orderNumber))
   }),
   adminPage('finances:read').get('/admin/invoices/:number/pdf', async (visit) => {
-    const invoice = await requireInvoice(visit.shop, visit.context.req.param('number'))
+    const invoice = await loadPathInvoice(visit)
     return await downloadPdf(visit, invoice, 'staff', () => {
       const reason = t('The PDF’s font lacks letters of this document. Print this page, or save it as a PDF.')
       return documentsView(
         visit.shop,
         [invoice],
-        html`<p>${reason}</p>
-          ${backToOrder(invoice.order, invoice.orderNumber)}`,
+        html`${paragraph(reason)} ${backToOrder(invoice.order, invoice.orderNumber)}`,
       )
     })
   }),

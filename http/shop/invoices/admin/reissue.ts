@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { quietNotice, secondaryButton } from '#http/core/ui/components.ts'
+import { finePrint, quietNotice, secondaryButton } from '#http/core/ui/components.ts'
 import { disclosure } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -37,10 +37,7 @@ export async function reissueForm(shop: AppContext, order: OrderRecord, number: 
     { number },
   )
   const form = html`<form method="post" action="/admin/invoices/${number}/reissue">
-    <p>
-      <small> ${explanation} </small>
-    </p>
-    ${secondaryButton(t('Withdraw and issue anew'))}
+    ${finePrint(explanation)} ${secondaryButton(t('Withdraw and issue anew'))}
   </form>`
   const content = (await isOutdated(shop, order, number))
     ? html`${quietNotice(t('{number} has the name and address from before your correction.', { number }))}

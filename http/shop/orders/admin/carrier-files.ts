@@ -16,6 +16,7 @@ import {
   hidden,
   itemList,
   paragraph,
+  smallText,
   submitButton,
   table,
   textLink,
@@ -91,7 +92,7 @@ function houseNumberNotice(shop: AppContext, orders: readonly OrderRecord[]): Ht
   if (unsure.length === 0) return ''
   const items = unsure.map((order) => html`${orderLink(order)}: ${order.contact?.address}`)
   return html`<div class="notice warning">
-    <p>${t('These addresses have no clear house number, so the file leaves it empty:')}</p>
+    ${paragraph(t('These addresses have no clear house number, so the file leaves it empty:'))}
     ${itemList(items, 'plain-list')}
   </div>`
 }
@@ -136,7 +137,7 @@ function resultsTable(shop: AppContext, results: readonly TrackingResult[], isDo
     return [
       line,
       order === null ? reference : withDetail(orderLink(order), formatCustomer(order)),
-      html`<span class="breakable">${tracking}</span><small>${carrier}</small>`,
+      html`<span class="breakable">${tracking}</span>${smallText(carrier)}`,
       html`<span class="${isChange(result) || outcome === 'unchanged' ? '' : 'error'}">${text}</span>
         ${order !== null && showsStatus && statusBadge(shop, order)}`,
     ]

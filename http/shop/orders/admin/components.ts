@@ -5,7 +5,16 @@ import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { breadcrumb, describeError, relativeTime } from '#http/core/ui/admin-components.ts'
 import { selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
-import { badge, type Cells, hidden, notice, table, withDetail } from '#http/core/ui/components.ts'
+import {
+  badge,
+  type Cells,
+  hidden,
+  notice,
+  smallText,
+  strongText,
+  table,
+  withDetail,
+} from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import {
   type Content,
@@ -176,9 +185,10 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
 /** Renders the warning for packers about a variant that has yet to be released. */
 export function releaseWarning({ branding }: AppContext, releaseDate: string | undefined): Html | '' {
   if (releaseDate === undefined) return ''
-  return html`<small class="error"
-    >${t('Not released before {day}', { day: formatRelease(branding.admin, releaseDate) })}</small
-  >`
+  return smallText(
+    t('Not released before {day}', { day: formatRelease(branding.admin, releaseDate) }),
+    'error',
+  )
 }
 
 /** Returns a page with a heading, and a link back to the list of orders. */
@@ -391,7 +401,7 @@ export function updatedNotice(text: string): Html {
 
 /** Renders a title in bold, with each of the `lines` below it. */
 export function titledLines(title: string, lines: readonly (string | undefined)[]): Html {
-  return html`<strong>${title}</strong>${lines.map((line) => html`<br />${line}`)}`
+  return html`${strongText(title)}${lines.map((line) => html`<br />${line}`)}`
 }
 
 /** Renders the checkbox with which staff repeat a void that the stock or a code's limit has refused. */

@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { textLink } from '#http/core/ui/components.ts'
+import { smallText, textLink } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
@@ -53,7 +53,7 @@ export function orderMetadataCard({ shop, staff }: AdminVisit, order: OrderRecor
     .map(([key, value]) => describeField(shop, 'checkout', key, value))
     .map(
       ({ label, value }) =>
-        html`<p class="breakable metadata"><small class="subline">${label}</small>${value || '–'}</p>`,
+        html`<p class="breakable metadata">${smallText(label, 'subline')}${value || '–'}</p>`,
     )
   const link = textLink(`${orderHref(order.id)}/fields`, t('Edit {noun}', { noun: t(noun) }))
   return rows.length === 0 ? '' : section(t('Metadata'), html`${rows}${editable.length > 0 && link}`)

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { capitalize, relativeTime } from '#http/core/ui/admin-components.ts'
+import { smallText } from '#http/core/ui/components.ts'
 import { formatSignedMoney } from '#http/core/ui/format.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -158,9 +159,9 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
     const money = amount !== undefined && formatSignedMoney(shop.i18n, amount, order.currency)
     return html`<li>
       <span>
-        ${describeEvent(order, event)} <small>${relativeTime(shop, at)}</small>
+        ${describeEvent(order, event)} ${smallText(relativeTime(shop, at))}
         ${showsReference && html`<small>· ${reference}</small>`}
-        ${[goods || [], cards].flat().map((text) => html`<br /><small>${text}</small>`)}
+        ${[goods || [], cards].flat().map((text) => html`<br />${smallText(text)}`)}
       </span>
       ${money && html`<span class="number">${money}</span>`}
     </li>`

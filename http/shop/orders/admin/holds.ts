@@ -8,7 +8,14 @@ import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { paragraph, quietNotice, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
+import {
+  paragraph,
+  quietNotice,
+  secondaryButton,
+  smallText,
+  submitButton,
+  warningNotice,
+} from '#http/core/ui/components.ts'
 import { flagBox, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
@@ -46,9 +53,7 @@ export const releaseCheckboxes = (): Html =>
       ><input type="checkbox" name="notify" value="true" />
       ${t('Send the emails and webhooks that were held back')}</label
     >
-    <small
-      >${t('Leave both off for what happened before the restore. The customer has those already.')}</small
-    >
+    ${smallText(t('Leave both off for what happened before the restore. The customer has those already.'))}
   </fieldset>`
 
 function reviewCard(order: OrderRecord, isWriter: boolean): Html {
@@ -64,7 +69,7 @@ function reviewCard(order: OrderRecord, isWriter: boolean): Html {
           link,
         )
   const form = html`<form method="post" action="${orderHref(order.id)}/release">
-    ${releaseCheckboxes()} <button>${t('Release order')}</button>
+    ${releaseCheckboxes()} ${submitButton(t('Release order'))}
   </form>`
   return section(t('In review'), [paragraph(text), isWriter ? form : ''])
 }
@@ -142,8 +147,8 @@ const holdTexts = {
 /** Renders the buyer that the order names, beside the proof of its tax exemption, such as the answer of VIES. */
 function buyerComparison({ branding }: AppContext, { contact = {}, quote }: OrderRecord): Html {
   return html`<div class="columns even">
-    <p>${titledLines(t('Entered by the buyer'), buyerLines(branding.admin, contact))}</p>
-    <p>${titledLines(t('Result of the VAT ID check'), quote?.exemption?.proof?.split(', ') ?? ['–'])}</p>
+    ${paragraph(titledLines(t('Entered by the buyer'), buyerLines(branding.admin, contact)))}
+    ${paragraph(titledLines(t('Result of the VAT ID check'), quote?.exemption?.proof?.split(', ') ?? ['–']))}
   </div>`
 }
 
@@ -164,10 +169,7 @@ function confirmationCard({ branding }: AppContext, order: OrderRecord, isWriter
     },
   )
   const form = buttonForm(`${orderHref(order.id)}/confirm`, t('Confirm order'), 'secondary')
-  return html`<div class="notice">
-    <p>${text}</p>
-    ${isWriter && form}
-  </div>`
+  return html`<div class="notice">${paragraph(text)} ${isWriter && form}</div>`
 }
 
 /**

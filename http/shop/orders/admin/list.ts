@@ -377,9 +377,7 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const labels = { user: t('Customer filter'), discount: filter['discount'] }
   const activeFilters = Object.entries(labels).flatMap(([name, label]) =>
     name in filter
-      ? html`<p class="active-filters breakable">
-          ${textLink(listHref(filter, { [name]: '' }), `${label} ×`)}
-        </p>`
+      ? paragraph(textLink(listHref(filter, { [name]: '' }), `${label} ×`), 'active-filters breakable')
       : [],
   )
   const { shippingRates } = shop.node.quotes.settings().value

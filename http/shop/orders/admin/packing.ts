@@ -62,7 +62,7 @@ function itemsTable(shop: AppContext, order: OrderRecord, state: FormState): Htm
         >${line.title}</span
       >${smallText([sku, barcode, line.isGift && t('Gift')].filter(Boolean).join(' · '))}
       ${lineMetadataHtml(shop, order, index)} ${releaseWarning(shop, release)}
-      ${remark && html`<small class="error">${remark}</small>`}`
+      ${remark && smallText(remark, 'error')}`
     return [[item, unitsInput({ ...state, typed: { [name]: '0', ...state.typed } }, name, line.title, units)]]
   })
   return table('list amounts lines returns', [], rows)

@@ -311,7 +311,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
       ${breadcrumb('/admin/orders', t('Orders'))} ${neighborLinks(order)}
     </div>
     <header class="page-head">
-      <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, order.createdAt)}</small></h1>
+      <h1>${title} ${statusBadge(shop, order)} ${smallText(relativeTime(shop, order.createdAt))}</h1>
       ${headActions(visit, shown, actions, state)}
     </header>
     ${staleNotice(found)} ${alert(message)} ${notices} ${packingNotice(shop, order)} ${refusalNotice(order)}

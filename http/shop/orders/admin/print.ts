@@ -73,8 +73,8 @@ function slipHtml(shop: AppContext, slip: Slip): Html {
   return html`<article class="sheet" lang="${i18n.languages.document}">
     <p class="from spread">${branding.brand.name} ${orderBarcode(formatOrderNumber(order))}</p>
     <header class="spread">
-      <h1>${i18n.t('sheet.slip')} <small>${formatOrderNumber(order)}</small></h1>
-      <p>${i18n.day(createdAt)}</p>
+      <h1>${i18n.t('sheet.slip')} ${smallText(formatOrderNumber(order))}</h1>
+      ${paragraph(i18n.day(createdAt))}
     </header>
     <address>${addressHtml(shop, order)}</address>
     ${packingTable(shop, slip)} ${note !== undefined && paragraph(i18n.t('sheet.note', { note }))}
@@ -184,9 +184,9 @@ function pickListView(shop: AppContext, { items, orders, leftOut, isComplete }: 
     <header class="spread">
       <h1>
         ${t('Pick list')}
-        <small>${t('{count, plural, one {# order} other {# orders}}', { count: orders })}</small>
+        ${smallText(t('{count, plural, one {# order} other {# orders}}', { count: orders }))}
       </h1>
-      <p>${branding.admin.time(toIsoTime(now()))}</p>
+      ${paragraph(branding.admin.time(toIsoTime(now())))}
     </header>
     ${isComplete ? '' : quietNotice(incompleteText)} ${others !== '' && quietNotice(leftOutText)}
     ${items.length === 0 ? t('Nothing to ship.') : tables}

@@ -16,6 +16,7 @@ import {
   buttonLink,
   factList,
   hidden,
+  smallText,
   strongText,
   table,
   textLink,
@@ -195,7 +196,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
     quote.pricesIncludeTax ? t('Amount off') : t('Amount off, before tax'),
   ]
   return html`<section class="box">
-      <h2>${t('Items')} <small>${textLink(`${refundHref(order)}?all=true`, t('Select all'))}</small></h2>
+      <h2>${t('Items')} ${smallText(textLink(`${refundHref(order)}?all=true`, t('Select all')))}</h2>
       ${table('list amounts returns', heads, rows)}
       ${(hasShipment(order) ? restockChoice : restockCheckbox)(state.typed)}
       ${isPartiallyShipped(order) && typedBox(state.typed, 'isReturn', returnLabel)}

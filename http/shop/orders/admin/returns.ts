@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { hidden, table, withDetail } from '#http/core/ui/components.ts'
+import { hidden, submitButton, table, withDetail } from '#http/core/ui/components.ts'
 import { field, section, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -53,7 +53,7 @@ export function returnCards({ shop, staff }: AdminVisit, order: OrderRecord): Ht
     const items = table('list lines returns', [], rows)
     // The second button overrides the form's hidden `status`, because the last value of a field counts.
     const buttons = html`<p class="toolbar">
-      <button>${t('Mark as arrived')}</button>
+      ${submitButton(t('Mark as arrived'))}
       <button class="secondary outline" name="status" value="return-waived">${t('Stop waiting')}</button>
     </p>`
     const fields = [hidden({ entry: String(entry) }), items, restockCheckbox({}), buttons]

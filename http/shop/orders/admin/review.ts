@@ -11,7 +11,15 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/adm
 import { check, checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { rowCheckbox, selectedIds, emptyState } from '#http/core/ui/admin-lists.ts'
-import { nextPageLink, paragraph, table, textLink, toolbar } from '#http/core/ui/components.ts'
+import {
+  nextPageLink,
+  paragraph,
+  smallText,
+  submitButton,
+  table,
+  textLink,
+  toolbar,
+} from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -67,7 +75,7 @@ function releaseButtons(review: Review): Html {
   if (review.orders === 0) return toolbar(finish(t('Finish the review')))
   return html`${releaseCheckboxes()}
     <div class="toolbar">
-      <button>${t('Release selected')}</button> <span class="count" role="status"></span>
+      ${submitButton(t('Release selected'))} <span class="count" role="status"></span>
       ${finish(t('Release all ({orders}) and finish', { orders: formatOrders(review) }))}
     </div>`
 }
@@ -120,7 +128,7 @@ function paymentsHtml(
     )
     return html`${provider}
     ${href === null ? payment : html`<a href="${href}" rel="noreferrer">${payment}</a>`}
-    ${isConfirmed ? '' : html`<br /><small>${doubt}</small>`}`
+    ${isConfirmed ? '' : html`<br />${smallText(doubt)}`}`
   }
   const rows = payments.map(({ payment, amount, currency = node.currency.own().code }, index) => [
     describe(payments[index]!),
@@ -137,8 +145,7 @@ function paymentsHtml(
     'The provider has each order’s number, and your copy of the order by email has its items and address. Refund the payment there or send the goods, unless you have already, and then mark it as settled.',
   )
   return html`<h2 id="payments">${t('Payments without an order')}</h2>
-    <p>${intro}</p>
-    ${table('list', [t('Payment'), t('Amount'), t('Action')], rows)}`
+    ${paragraph(intro)} ${table('list', [t('Payment'), t('Amount'), t('Action')], rows)}`
 }
 
 async function reviewView(visit: AdminVisit): Promise<View> {

@@ -11,7 +11,7 @@ import { largeForm } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { type PageResult, type Page, readForm, seeOther } from '#http/core/routes/page.ts'
 import { selectedIds } from '#http/core/ui/admin-lists.ts'
-import { hidden, paragraph, textLink, titledView } from '#http/core/ui/components.ts'
+import { hidden, paragraph, submitButton, textLink, titledView } from '#http/core/ui/components.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
@@ -71,7 +71,7 @@ export function selectionPage(
 /** Renders the toolbar of a form that confirms an action. */
 export function selectionActions({ back }: OrderSelection, button: string, fields: Content = ''): Html {
   return html`<div class="actions">
-    ${hidden({ key: randomUUID(), back })} ${fields} <button>${button}</button>
+    ${hidden({ key: randomUUID(), back })} ${fields} ${submitButton(button)}
     <span class="count" role="status"></span> ${textLink(back, t('Back to orders'))}
   </div>`
 }

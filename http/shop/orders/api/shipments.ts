@@ -9,7 +9,7 @@ import { administrator, type AdminRequest, textResponse } from '#http/core/route
 import { pathId, readUpload, requireType } from '#http/core/routes/input.ts'
 import { dryRunQuery, flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
-import { variantFields } from '#http/shop/catalog/response-schemas.ts'
+import { unitFields } from '#http/shop/catalog/response-schemas.ts'
 import {
   hasLeftField,
   orderChangeSpec,
@@ -74,9 +74,7 @@ const selectionQuery = z.object({
 const pickListResponse = responseObject('PickList', {
   items: z.array(
     z.object({
-      ...variantFields,
-      title: z.string(),
-      quantity: z.int(),
+      ...unitFields,
       backordered: z.int().describe('Units that were not in stock when ordered'),
       pickup: z.string().optional().describe('The shipping method of pickups. Their units are listed apart'),
       releaseDate: z.iso.date().optional().describe('Its release date, if that is still to come'),

@@ -48,6 +48,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { sumFailedRefunds } from '#node/shop/payments/failed-refunds.ts'
 import type { Metadata } from '#util/metadata.ts'
+import { filterKeys } from '#util/objects.ts'
 import { noPrimary } from '#util/timing.ts'
 import {
   getCurrentState,
@@ -204,11 +205,12 @@ function refused(shop: AppContext, order: OrderRecord): Content {
 /** Returns only the entries of a line's metadata that are valid values of declared fields, and have no link. */
 function keepDeclared(shop: AppContext, metadata: Metadata): Metadata {
   const fields = listFields(shop, 'line')
-  const kept = Object.entries(metadata).filter(
-    ([key, value]) =>
-      fields.find((field) => field.key === key)?.check(shop.i18n, value) === null && !hasLink(value),
+  return filterKeys(
+    metadata,
+    (key) =>
+      fields.find((field) => field.key === key)?.check(shop.i18n, metadata[key]!) === null &&
+      !hasLink(metadata[key]!),
   )
-  return Object.fromEntries(kept)
 }
 
 /**

@@ -8,6 +8,7 @@ import {
   notice,
   paragraph,
   quietNotice,
+  smallText,
   strongText,
   textLink,
 } from '#http/core/ui/components.ts'
@@ -99,8 +100,8 @@ function instructionsHtml(i18n: I18n, order: OrderRecord, way: HowToPay): Html {
       ${i18n.t('pay.qrText')}
     </p>`
   const instructions = way.instructions && paragraph(way.instructions, 'instructions')
-  return html`<p>${i18n.t(isTransfer ? 'pay.transferText' : 'pay.onDeliveryText')}</p>
-    ${facts} ${qrHtml} ${instructions}`
+  return html`${paragraph(i18n.t(isTransfer ? 'pay.transferText' : 'pay.onDeliveryText'))} ${facts} ${qrHtml}
+  ${instructions}`
 }
 
 /**
@@ -138,7 +139,7 @@ export function paymentNotice(
   if (isAwaited && onlinePath !== null) {
     const link = textLink(onlinePath, i18n.t('pay.now'))
     return html`<p class="notice no-print" role="status">
-      ${i18n.t('pay.awaited')} <small>${i18n.write('pay.failed', { link })}</small>
+      ${i18n.t('pay.awaited')} ${smallText(i18n.write('pay.failed', { link }))}
     </p>`
   }
   const main =

@@ -15,6 +15,7 @@ import {
   notice,
   paragraph,
   secondaryButton,
+  smallText,
   strongText,
   table,
   textLink,
@@ -130,7 +131,7 @@ function cancelForm(i18n: I18n, order: OrderRecord): Html {
   return html`<details class="confirm">
     <summary role="button" class="secondary outline">${i18n.t('order.cancel')}</summary>
     <form method="post" action="/orders/${id}/cancel">
-      <p>${isRequest ? request : `${i18n.t('order.cancelAsk')} ${outcome}`}</p>
+      ${paragraph(isRequest ? request : `${i18n.t('order.cancelAsk')} ${outcome}`)}
       ${secondaryButton(i18n.t(isRequest ? 'order.cancelRequest' : 'order.cancelDo'))}
     </form>
   </details>`
@@ -244,7 +245,7 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
   const actions =
     link === null
       ? actionsHtml(i18n, order, isNew)
-      : html`<p class="no-print">${textLink('/', i18n.t('cart.look'))}</p>`
+      : paragraph(textLink('/', i18n.t('cart.look')), 'no-print')
   // Keep the message outside of the section, which is replaced whenever the page polls.
   const body = html`${alert(message ?? null)}
     <section

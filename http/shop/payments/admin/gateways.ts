@@ -3,7 +3,8 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { paragraph, table, textLink } from '#http/core/ui/components.ts'
+import { paragraph, smallText, table, textLink } from '#http/core/ui/components.ts'
+import { disclosure } from '#http/core/ui/forms/fields.ts'
 import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
@@ -72,7 +73,7 @@ const listNames = (nodes: readonly { node: string }[]): string =>
 function problemHtml(title: string, remedy: string, detail = ''): Html {
   return html`<li>
     ${textLink('/admin/payments#gateways', title)}. ${remedy}
-    ${detail !== '' && html`<br /><small>${detail}</small>`}
+    ${detail !== '' && html`<br />${smallText(detail)}`}
   </li>`
 }
 
@@ -138,53 +139,53 @@ function listOrders({ i18n, node }: AppContext, { backlog }: GatewayStatus): Htm
       return html`<li>${tHtml(text, values)}</li>`
     })
   return [
-    ...list(
+    list(
       waitingPayments,
       msg(
         'The payment of {amount} for <a>order {number}</a> is waiting for you. Accept or review it in {provider}.',
       ),
     ),
-    ...list(
+    list(
       unclearPayments,
       msg(
         '{provider} has held or moved {amount} of <a>order {number}</a>, and has not said why. Look it up there.',
       ),
     ),
-    ...list(
+    list(
       openDisputes.filter(({ turn = 'merchant' }) => turn === 'merchant'),
       msg('The payment of {amount} for <a>order {number}</a> is disputed. Respond in {provider}.'),
     ),
-    ...list(
+    list(
       openDisputes.filter(({ turn = 'merchant' }) => turn !== 'merchant'),
       msg(
         'The payment of {amount} for <a>order {number}</a> is disputed. {provider} needs nothing from you now.',
       ),
     ),
-    ...list(
+    list(
       failedRefunds,
       msg(
         'The refund of {amount} for <a>order {number}</a> failed. Try again, or send the money another way.',
       ),
     ),
-    ...list(
+    list(
       backlog.testPayments.filter(({ gateway }) => !testing.has(gateway)),
       msg(
         'Your books count a test payment of {amount} for <a>order {number}</a>. To reverse it, record a refund as sent another way, and send no money.',
       ),
     ),
-    ...list(
+    list(
       pendingRefunds.filter(({ turn }) => turn === 'merchant'),
       msg(
         'The refund of {amount} for <a>order {number}</a> is waiting for you. Check your balance at {provider}.',
       ),
     ),
-    ...list(
+    list(
       pendingRefunds.filter(({ turn }) => turn !== 'merchant'),
       msg(
         'The refund of {amount} for <a>order {number}</a> is pending at {provider}. You don’t need to send it again.',
       ),
     ),
-  ]
+  ].flat()
 }
 
 /** Returns a list item for each problem with a gateway, with what to do. A shop without any has none. */
@@ -211,11 +212,10 @@ function gatewayHtml(shop: AppContext, connections: readonly NodeConnection[]): 
     'At {provider}, add the webhook <code>{url}</code> with these events, and give its secret or ID to every node.',
     { provider, url: `${shop.shopUrl}/api/gateways/${gateway}/webhook` },
   )
-  const webhook = html`<details>
-    <summary>${t('Set up the webhook')}</summary>
-    <p>${webhookText}</p>
-    <p>${events?.map((name) => html`<small>${name}</small><br />`)}</p>
-  </details>`
+  const webhook = disclosure(t('Set up the webhook'), [
+    paragraph(webhookText),
+    paragraph(events?.map((name) => html`${smallText(name)}<br />`)),
+  ])
   return html`<h3>${provider}</h3>
     ${nodesTable(shop, connections)} ${events && webhook}`
 }

@@ -29,11 +29,11 @@ async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
     .join(', ')
   const status =
     provider === ''
-      ? paragraph(t('Not connected.'))
-      : paragraph(tHtml('Shoppers pay online through <strong>{provider}</strong>.', { provider }))
+      ? t('Not connected.')
+      : tHtml('Shoppers pay online through <strong>{provider}</strong>.', { provider })
   // The gateways' details mention orders and their amounts, so they need the permission `finances:read`.
   const details = hasPermission(staff, 'finances:read') ? await gatewaySections(shop) : ''
-  return section(t('Online payments'), html`${status} ${details}`)
+  return section(t('Online payments'), [paragraph(status), details])
 }
 
 /** Renders the methods that the checkout offers in each further currency, if the shop has any. */
@@ -84,11 +84,13 @@ function deadlineHtml({ node }: AppContext): Html {
   return section(t('Payment deadlines'), text)
 }
 
-function noMethodWarning(): Html {
-  const text = t(
-    'No payment method is on. Shoppers can order, and are told that you will get in touch about the payment. Record each payment or ship the order before its deadline, or remove the deadline.',
+function noMethodWarning({ node }: AppContext): Html | '' {
+  if (node.payments.listMethods().length > 0) return ''
+  return warningNotice(
+    t(
+      'No payment method is on. Shoppers can order, and are told that you will get in touch about the payment. Record each payment or ship the order before its deadline, or remove the deadline.',
+    ),
   )
-  return warningNotice(text)
 }
 
 function accountWarning({ node }: AppContext): Html | '' {
@@ -168,8 +170,7 @@ export const paymentPages = editPages({
     shop.node.payments.configure(preparePaymentSettings(methods), revision),
   layout: async ({ bankTransfer, onDelivery }, visit) => ({
     title: t('Payments'),
-    intro: html`${visit.shop.node.payments.listMethods().length === 0 && noMethodWarning()}
-      ${accountWarning(visit.shop)}
+    intro: html`${noMethodWarning(visit.shop)} ${accountWarning(visit.shop)}
       <div class="settings-form">${await providerSection(visit)}</div>`,
     fields: [
       section(

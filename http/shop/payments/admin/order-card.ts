@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { finePrint, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
+import { finePrint, secondaryButton, smallText, warningNotice } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
@@ -172,7 +172,7 @@ export function gatewayCard({ shop }: AdminVisit, { order, paymentRecord: record
     !node.gateways.get(findSession(record, payment)!.gateway)
   const item = (label: string, amount: number, detail: Html | string): Html =>
     html`<li>
-      <span>${label} ${detail !== '' && html`<br /><small>${detail}</small>`}</span>
+      <span>${label} ${detail !== '' && html`<br />${smallText(detail)}`}</span>
       <span class="number">${i18n.money(amount, order.currency)}</span>
     </li>`
   const sessions = record.sessions.flatMap((session) => {

@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
+import { paragraph } from '#http/core/ui/components.ts'
 import {
   type FormState,
   type FormValues,
@@ -66,7 +67,7 @@ function countryPicker(state: FormState, home: string | null): Html {
         ${group('eu', t('European Union'), eu)} ${group('rest', t('Other countries'), rest)}
       </div>
     </details>
-    <p class="chosen-countries">${names.join(', ')}</p>`
+    ${paragraph(names.join(', '), 'chosen-countries')}`
   return fieldGroup(state, 'countries', t('Ships to'), inputs)
 }
 

@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { hidden, textLink } from '#http/core/ui/components.ts'
+import { hidden, paragraph, textLink } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { field, section, type FormState, type Choice, datalist, asPair } from '#http/core/ui/forms/fields.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
@@ -178,7 +178,7 @@ function invoicingHtml({ node }: AppContext): Html {
     country === 'FR'
       ? t('Your SIREN is read from your VAT ID. Without one, enter your SIREN or SIRET as the tax number.')
       : ''
-  return html`<p>${textLink(`${path}/invoice-numbers`, t('Invoice numbers'))}</p>
+  return html`${paragraph(textLink(`${path}/invoice-numbers`, t('Invoice numbers')))}
     <p class="${isAffected ? 'notice warning' : 'muted'}">${eInvoicing} ${siren}</p>`
 }
 

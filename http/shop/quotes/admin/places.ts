@@ -27,16 +27,18 @@ export function countryName(country: string): string {
   return names.getOrInsertComputed(getAdminLanguage(), create).of(country) ?? country
 }
 
+function sortByName(choices: Choice[]): Choice[] {
+  return choices.sort(([, one], [, other]) => one.localeCompare(other, getAdminLanguage()))
+}
+
 /** Returns the code and name of each country, sorted by name. */
 export function listCountryChoices(countries: Iterable<string> = countryCodes): Choice[] {
-  const choices = [...countries].map((code): Choice => [code, countryName(code)])
-  return choices.sort((one, other) => one[1].localeCompare(other[1], getAdminLanguage()))
+  return sortByName([...countries].map((code) => [code, countryName(code)]))
 }
 
 /** Returns the code and name of each region of a country, sorted by name. */
 export function listRegionChoices(country: string): Choice[] {
-  const choices = listRegions(country).map(({ code, name }): Choice => [code, name])
-  return choices.sort((one, other) => one[1].localeCompare(other[1], getAdminLanguage()))
+  return sortByName(listRegions(country).map(({ code, name }) => [code, name]))
 }
 
 /** Returns the name of a region. */
@@ -62,10 +64,10 @@ export function describeCountries(countries: readonly string[], home: string | n
   const single = listCountryChoices(isEu ? chosen.difference(euCountries) : chosen).map(([, name]) => name)
   const named = single.length > namedMax + 1 ? single.slice(0, namedMax) : single
   const parts = [
-    ...(isEu ? [missing.length === 0 ? t('European Union') : t('Rest of the EU')] : []),
+    isEu && (missing.length === 0 ? t('European Union') : t('Rest of the EU')),
     ...named,
-    ...(named === single ? [] : [t('{count} more', { count: single.length - namedMax })]),
-    ...(hasOthers ? [t('all other countries')] : []),
+    named !== single && t('{count} more', { count: single.length - namedMax }),
+    hasOthers && t('all other countries'),
   ]
-  return capitalize(parts.join(', '))
+  return capitalize(parts.filter(Boolean).join(', '))
 }

@@ -5,13 +5,15 @@ import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { seeOther, readForm } from '#http/core/routes/page.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
+import { addLink } from '#http/core/ui/admin-lists.ts'
 import {
-  buttonLink,
+  type Cells,
   hidden,
   introText,
   smallText,
   table,
   textLink,
+  warningNotice,
   withDetail,
 } from '#http/core/ui/components.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
@@ -34,7 +36,7 @@ import { countriesInput, countryPickerScript, readCountries } from './country-pi
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { formatPlace, placeListInput } from './place-list.ts'
 import { describeCountries } from './places.ts'
-import { findShippingWarnings, formatWeight, warningsHtml } from './warnings.ts'
+import { findShippingWarnings, formatWeight } from './warnings.ts'
 
 const path = '/admin/shipping'
 const deliveryDaysMax = 365
@@ -54,14 +56,14 @@ function describeConditions(shop: AppContext, rate: ShippingRate): string {
   const { weightGramsOver: over, weightGramsMax: max, subtotalMin: min, subtotalBelow: below } = rate
   const { only = [], except = [] } = rate
   const parts = [
-    only.length === 0 ? [] : t('only {places}', { places: describePlaces(rate, only) }),
-    except.length === 0 ? [] : t('not {places}', { places: describePlaces(rate, except) }),
-    over === null ? [] : t('over {weight}', { weight: formatWeight(shop, over) }),
-    max === null ? [] : t('up to {weight}', { weight: formatWeight(shop, max) }),
-    min === null ? [] : t('from {amount}', { amount: formatMoney(shop, min) }),
-    below === null ? [] : t('below {amount}', { amount: formatMoney(shop, below) }),
+    only.length > 0 && t('only {places}', { places: describePlaces(rate, only) }),
+    except.length > 0 && t('not {places}', { places: describePlaces(rate, except) }),
+    over !== null && t('over {weight}', { weight: formatWeight(shop, over) }),
+    max !== null && t('up to {weight}', { weight: formatWeight(shop, max) }),
+    min !== null && t('from {amount}', { amount: formatMoney(shop, min) }),
+    below !== null && t('below {amount}', { amount: formatMoney(shop, below) }),
   ]
-  return capitalize(parts.flat().join(', ')) || t('Any order')
+  return capitalize(parts.filter(Boolean).join(', ')) || t('Any order')
 }
 
 function describeDelivery({ deliveryDays }: ShippingRate): string {
@@ -73,7 +75,7 @@ function describeDelivery({ deliveryDays }: ShippingRate): string {
     : t('{min}–{max} days', { min, max })
 }
 
-function rateRow(shop: AppContext, rate: ShippingRate): Html[] {
+function rateRow(shop: AppContext, rate: ShippingRate): Cells {
   const { name, price, freeFrom } = rate
   const freeNote =
     freeFrom === null ? '' : smallText(t('Free from {amount}', { amount: formatMoney(shop, freeFrom) }))
@@ -82,7 +84,7 @@ function rateRow(shop: AppContext, rate: ShippingRate): Html[] {
       textLink(`${path}/${fingerprint(rate)}`, name),
       [rate.pickup && t('Pickup'), describeDelivery(rate)].filter(Boolean).join(' · '),
     ),
-    html`${describeConditions(shop, rate)}`,
+    describeConditions(shop, rate),
     html`${price === 0 ? t('price|Free') : formatMoney(shop, price)} ${freeNote}`,
   ]
 }
@@ -152,11 +154,8 @@ function listView({ shop }: AdminVisit, message: Content): View {
         )
       : t('Only countries with a rate are offered. Shoppers choose among the methods that cover their order.')
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
-    ${warningsHtml(findShippingWarnings(shop, settings))} ${zones.size > 0 && taxGapsNotice(shop)}
-    <header class="page-head">
-      ${introText(intro)}
-      <div class="toolbar needs-write">${buttonLink(`${path}/new`, t('shipping|Add rate'))}</div>
-    </header>
+    ${findShippingWarnings(shop, settings).map(warningNotice)} ${zones.size > 0 && taxGapsNotice(shop)}
+    <header class="page-head">${introText(intro)} ${addLink(`${path}/new`, t('shipping|Add rate'))}</header>
     ${[...zones.values()].map((rates) => zoneHtml(shop, rates, settings.country))}
     ${orderHtml(settings.shippingRates)}`
   return settingsView(t('Shipping rates'), body)

@@ -194,16 +194,14 @@ export function taxRateInput(
       city = '',
       firstDay = '',
       ...rate
-    }) => {
-      return {
-        ...rate,
-        ...named,
-        city,
-        firstDay,
-        further: Object.fromEntries(others.entries()),
-        ...exemption,
-        deductsHomeTax,
-      }
-    },
+    }) => ({
+      ...rate,
+      ...named,
+      city,
+      firstDay,
+      further: Object.fromEntries(others.entries()),
+      ...exemption,
+      deductsHomeTax,
+    }),
   )
 }

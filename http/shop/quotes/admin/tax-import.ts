@@ -8,12 +8,15 @@ import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import {
   alert,
+  type Cells,
   hidden,
   introText,
   paragraph,
   smallText,
+  submitButton,
   table,
   textLink,
+  warningNotice,
   withDetail,
 } from '#http/core/ui/components.ts'
 import { untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
@@ -38,9 +41,9 @@ import type { TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { getRevision } from '#util/revisions.ts'
 import { countryReminder } from './editing.ts'
 import { describeCountries } from './places.ts'
-import { describePlace, rateHtml, shippingLabels } from './tax-labels.ts'
+import { describePlace, rateHtml, shippingLabels, startHtml } from './tax-labels.ts'
 import { describeRepeated, listPath, toDoneHref } from './tax-table.ts'
-import { findTaxWarnings, warningsHtml } from './warnings.ts'
+import { findTaxWarnings } from './warnings.ts'
 
 const path = `${listPath}/import`
 
@@ -54,22 +57,21 @@ function uploadView(shop: AppContext, message: Content = ''): View {
     { max: editableRatesMax },
   )
   const form = html`<form class="box" method="post" action="${path}" enctype="multipart/form-data">
-    ${introText(instructions)} ${tableFileInput()}
-    <button>${t('Preview import')}</button>
+    ${introText(instructions)} ${tableFileInput()} ${submitButton(t('Preview import'))}
   </form>`
   return toView(t('Import tax rates'), message, countryReminder(shop.node.quotes.settings().value), form)
 }
 
-function changeRow(shop: AppContext, { before, after }: RateChange): (Html | string)[] {
+function changeRow(shop: AppContext, { before, after }: RateChange): Cells {
   const rate = (after ?? before)!
-  const start = rate.startsAt && t('from {day} on', { day: shop.branding.admin.day(rate.startsAt) })
+
   const describe = (one: TaxRate): Html => {
     const shipping = `${t('Shipping')}: ${t(shippingLabels[one.shipping])}`
     const isUsual = one.taxClass !== null || one.shipping === 'goods'
     return html`${rateHtml(shop, one)}${isUsual ? '' : smallText(shipping)}`
   }
   return [
-    html`${withDetail(describeCountries([rate.country], null), describePlace(rate))}${start && smallText(start)}`,
+    html`${withDetail(describeCountries([rate.country], null), describePlace(rate))}${startHtml(shop, rate)}`,
     rate.taxClass ?? t('Standard'),
     before === undefined ? '–' : describe(before),
     after === undefined ? t('rate|Deleted') : describe(after),
@@ -106,14 +108,14 @@ async function respond(shop: AppContext, file: TaxFile, preview: TablePreview): 
     t('{count, number} unchanged', { count: changes.unchanged }),
   ]
   const other = textLink(path, t('Choose another file'))
-  const button = html`${hidden({ revision: String(revision) })} <button>${t('Import tax rates')}</button>`
+  const button = html`${hidden({ revision: String(revision) })} ${submitButton(t('Import tax rates'))}`
   const stale = t('Nothing was imported, because your rates have changed. Check this new preview.')
   const view = toView(
     t('Preview of tax rates'),
     alert(preview.isConfirmed ? stale : null),
-    html`<p class="counts">${counts.join(' · ')}</p>`,
+    paragraph(counts.join(' · '), 'counts'),
     preview.notices(ignored),
-    warningsHtml(findTaxWarnings(shop, plan.apply(plan.before.settings))),
+    findTaxWarnings(shop, plan.apply(plan.before.settings)).map(warningNotice),
     read.repeated === 0 ? '' : paragraph(describeRepeated(read.repeated)),
     hasChanges
       ? preview.confirmForm(html`${button} ${other}`)

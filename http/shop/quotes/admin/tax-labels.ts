@@ -2,7 +2,7 @@
 
 import type { AppContext } from '#http/core/context.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
-import { withDetail } from '#http/core/ui/components.ts'
+import { smallText, withDetail } from '#http/core/ui/components.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { TaxRate } from '#node/shop/quotes/tax-rate.ts'
@@ -33,4 +33,9 @@ export function describePlace({ country, region, postalPrefix, city }: TaxRate):
     city ?? [],
   ]
   return capitalize(parts.flat().join(', '))
+}
+
+/** Renders the day on which a scheduled rate begins, and nothing for any other rate. */
+export function startHtml({ branding }: AppContext, { startsAt }: TaxRate): Html | '' {
+  return startsAt ? smallText(t('from {day} on', { day: branding.admin.day(startsAt) })) : ''
 }

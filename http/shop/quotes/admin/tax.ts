@@ -11,15 +11,17 @@ import { seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { searchInput, listTable, pageHead, addLink } from '#http/core/ui/admin-lists.ts'
 import {
-  introText,
+  type Cells,
   nextPageLink,
+  paragraph,
   secondaryButton,
   select,
-  smallText,
+  submitButton,
   textLink,
+  warningNotice,
 } from '#http/core/ui/components.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
-import { untitledSection, type Choice, type Content } from '#http/core/ui/forms/fields.ts'
+import { type Choice, type Content, section, untitledSection } from '#http/core/ui/forms/fields.ts'
 import { confirmButton, doneNotice, settingsView, settingsHead } from '#http/core/ui/forms/form-page.ts'
 import { getAdminLanguage, linkTo, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -39,9 +41,9 @@ import { euVatPages, euVatPath } from './eu-vat.ts'
 import { describeCountries, listCountryChoices } from './places.ts'
 import { taxRateInput } from './tax-form.ts'
 import { taxImportPages } from './tax-import.ts'
-import { describePlace, rateHtml, shippingLabels } from './tax-labels.ts'
+import { describePlace, rateHtml, shippingLabels, startHtml } from './tax-labels.ts'
 import { importedNotice, taxTablePages } from './tax-table.ts'
-import { findTaxWarnings, warningsHtml } from './warnings.ts'
+import { findTaxWarnings } from './warnings.ts'
 
 const path = '/admin/tax'
 const pageSize = 100
@@ -65,7 +67,7 @@ function listScheduled({ taxRates }: CheckoutSettings, country: string): TaxRate
     .sort(ascending(({ firstDay }) => Date.parse(firstDay!)))
 }
 
-function countryRow(shop: AppContext, settings: CheckoutSettings, country: string): Html[] {
+function countryRow(shop: AppContext, settings: CheckoutSettings, country: string): Cells {
   const rates = listCountryRates(settings, country)
   const whole = rates.filter((rate) => !isLocal(rate))
   const standard = whole.find(({ taxClass }) => taxClass === null)
@@ -73,20 +75,17 @@ function countryRow(shop: AppContext, settings: CheckoutSettings, country: strin
     ...whole.flatMap(({ taxClass, rate }) =>
       taxClass === null ? [] : `${taxClass} ${shop.i18n.percent(rate)}`,
     ),
-    ...(rates.length === whole.length
-      ? []
-      : [
-          t('{count, plural, one {# regional rate} other {# regional rates}}', {
-            count: rates.length - whole.length,
-          }),
-        ]),
-    ...(settings.postalRates?.countries.includes(country) === true ? [t('imported postal codes')] : []),
-    ...(listScheduled(settings, country).length > 0 ? [t('scheduled rates')] : []),
+    rates.length > whole.length &&
+      t('{count, plural, one {# regional rate} other {# regional rates}}', {
+        count: rates.length - whole.length,
+      }),
+    settings.postalRates?.countries.includes(country) && t('imported postal codes'),
+    listScheduled(settings, country).length > 0 && t('scheduled rates'),
   ]
   return [
     textLink(countryPath(country), nameCountry(country)),
-    html`${others.join(', ')}`,
-    standard === undefined ? html`${t('rate|None')}` : rateHtml(shop, standard),
+    others.filter(Boolean).join(', '),
+    standard === undefined ? t('rate|None') : rateHtml(shop, standard),
   ]
 }
 
@@ -140,7 +139,7 @@ function postalRatesHtml({ postalRates }: CheckoutSettings): Html | '' {
     { count: postalRates.count, countries: describeCountries(postalRates.countries, null) },
   )
   return html`<section class="box page-head">
-    <p>${summary}</p>
+    ${paragraph(summary)}
     <div class="needs-write">
       ${confirmButton(`${path}/import/delete`, [t('Delete'), t('Yes, delete them')], warning)}
     </div>
@@ -161,14 +160,13 @@ function overview(shop: AppContext, message: Content): View {
     : tHtml('Your prices <a>exclude tax</a>.', { a })
   const heads = [t('Country'), t('Other rates'), t('Standard rate')]
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
-    ${gapsHtml(shop, settings)} ${warningsHtml(findTaxWarnings(shop, settings))}
+    ${gapsHtml(shop, settings)} ${findTaxWarnings(shop, settings).map(warningNotice)}
     <p class="intro">
       ${t('Orders are taxed at the rate of their shipping address.')} ${prices} ${euVatHtml(settings)}
     </p>
     <form class="filters add-rate needs-write" method="get" action="${path}/new">
       ${select('country', t('Country of the new rate'), choices, settings.country ?? '')}
-      <button>${t('tax|Add rate')}</button>
-      ${textLink(`${path}/table`, t('Edit all rates as a table'))}
+      ${submitButton(t('tax|Add rate'))} ${textLink(`${path}/table`, t('Edit all rates as a table'))}
       ${textLink(`${path}/import`, t('Import a file'))}
     </form>
     ${untitledSection(listTable('list amounts', heads, rows, t('You have no tax rates, so no tax is charged.')))}
@@ -176,27 +174,26 @@ function overview(shop: AppContext, message: Content): View {
   return settingsView(t('Tax rates'), body)
 }
 
-function rateRow(shop: AppContext, rate: TaxRate, place: Html): (Html | string)[] {
-  const start = rate.startsAt && t('from {day} on', { day: shop.branding.admin.day(rate.startsAt) })
+function rateRow(shop: AppContext, rate: TaxRate, place: Html | string): Cells {
   return [
-    html`${place}${start && smallText(start)}`,
+    html`${place}${startHtml(shop, rate)}`,
     rate.taxClass ?? t('Standard'),
     rate.taxClass === null ? t(shippingLabels[rate.shipping]) : '',
     rateHtml(shop, rate),
   ]
 }
 
-function ratesTable(rows: readonly (Html | string)[][], empty: string): Html {
+function ratesTable(rows: readonly Cells[], empty: string): Html {
   return listTable('list amounts', [t('Place'), t('Tax class'), t('Shipping'), t('tax|Rate')], rows, empty)
 }
 
 function importedHtml(shop: AppContext, rates: readonly TaxRate[]): Html {
-  const rows = rates.map((rate) => rateRow(shop, rate, html`${describePlace(rate)}`))
-  return html`<section class="box">
-    <h2>${t('Imported rates')}</h2>
-    ${introText(t('Search for a postal code or its start. At most {max} are shown.', { max: pageSize }))}
-    ${ratesTable(rows, '')}
-  </section>`
+  const rows = rates.map((rate) => rateRow(shop, rate, describePlace(rate)))
+  return section(
+    t('Imported rates'),
+    ratesTable(rows, ''),
+    t('Search for a postal code or its start. At most {max} are shown.', { max: pageSize }),
+  )
 }
 
 function countryView(visit: AdminVisit, message: Content): View {

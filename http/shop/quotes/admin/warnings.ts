@@ -1,10 +1,8 @@
 /** Finds shipping and tax settings that are valid, but probably not what the merchant intends. */
 
 import type { AppContext } from '#http/core/context.ts'
-import { warningNotice } from '#http/core/ui/components.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { describeLocationGap } from '#http/shop/quotes/tax-gaps.ts'
 import { type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { otherCountries } from '#node/shop/quotes/places.ts'
@@ -115,9 +113,4 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
       }),
     )
   return warnings
-}
-
-/** Renders warnings, or nothing if there are none. */
-export function warningsHtml(warnings: readonly string[]): Html[] {
-  return warnings.map(warningNotice)
 }

@@ -12,12 +12,13 @@ import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead, searchInput, filterTabs, searchForm, emptyState } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import {
-  buttonLink,
-  notice,
   alert,
+  buttonLink,
   hidden,
   nextPageLink,
+  notice,
   smallText,
+  submitButton,
   textLink,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -61,8 +62,7 @@ function formatHref(visit: AdminVisit, saved?: number): string {
 function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Html {
   const canWrite = hasPermission(visit.staff, 'stock:write')
   const actions = html`<div class="actions">
-    <button>${t('Save')}</button>
-    <small class="muted">${t('Quantities exclude units that are already ordered.')}</small>
+    ${submitButton(t('Save'))} ${smallText(t('Quantities exclude units that are already ordered.'), 'muted')}
   </div>`
   return html`<form method="post" action="${formatHref(visit)}" class="stock-form" autocomplete="off">
     ${hidden({ key })} ${stockTable(rows, { canWrite })} ${canWrite && actions}
@@ -88,12 +88,12 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
   })
   const states = listStates()
   const emptyText = next === null ? states.find(([name]) => name === state)?.[2] : t('None found so far.')
-  const toolbar = html`<div class="toolbar">
+  const actions = html`<div class="toolbar">
     ${buttonLink('/admin/import', t('verb|Import'), 'needs-write secondary outline')}
     <span>${tLink('Export <a>CSV</a>', '/admin/export?format=csv')}</span>
   </div>`
   const body = html`${product && breadcrumb(productHref(product.handle), product.title)}
-    ${pageHead(html`${t('Stock')} ${product && smallText(product.title)}`, hasRoute(visit.shop, '/admin/import') ? toolbar : '')}
+    ${pageHead(html`${t('Stock')} ${product && smallText(product.title)}`, hasRoute(visit.shop, '/admin/import') ? actions : '')}
     ${message} ${filterTabs(t('Stock'), path, filter, 'state', states)}
     ${searchForm(path, t('Find variants'), [hidden({ state }), search])}
     ${rows.length === 0 ? emptyState(emptyText) : formHtml(visit, rows, key)}

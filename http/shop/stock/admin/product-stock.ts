@@ -67,7 +67,7 @@ async function productStock(visit: AdminVisit, product: Product, typed: readonly
     <h2>${t('Stock')}</h2>
     ${levels}
     <p>
-      <small class="muted">${t('Quantities exclude units that are already ordered.')}</small>
+      ${smallText(t('Quantities exclude units that are already ordered.'), 'muted')}
       ${textLink(stockHref(handle), t('Manage stock'))} ${rest <= 0 ? '' : smallText(restText)}
     </p>
   </section>`

@@ -5,22 +5,22 @@
 
 import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { badge, hidden } from '#http/core/ui/components.ts'
+import { badge, hidden, smallText } from '#http/core/ui/components.ts'
 import { type FormValues, fieldError } from '#http/core/ui/forms/fields.ts'
 import { readDecimal } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { parseStockQuantity } from '#http/shop/catalog/admin/editor/patch.ts'
 import { formatProductStatus } from '#http/shop/catalog/admin/status.ts'
 import { productLink } from '#http/shop/catalog/paths.ts'
 import {
   canSell,
   lowQuantityMax,
-  stockLevelSchema,
-  stockQuantityMax,
-  toStockItem,
   type StockChange,
   type StockItem,
   type StockLevel,
+  stockLevelSchema,
+  toStockItem,
 } from '#node/shop/stock/stock.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { variantIdSchema } from '#util/id-schemas.ts'
@@ -93,9 +93,8 @@ function toChange(row: StockRow, locale: string): StockChange | string | null {
     return seen === null
       ? t('Enter a quantity. A variant that is not tracked always sells.')
       : { variant, isTracked }
-  const text = readDecimal(row.quantity, locale)
-  const quantity = /^-?\d+(?:\.0*)?$/.test(text) ? Number(text) : NaN
-  if (!(Math.abs(quantity) <= stockQuantityMax)) return t('Enter a whole number, such as 12.')
+  const quantity = parseStockQuantity(readDecimal(row.quantity, locale))
+  if (typeof quantity === 'string') return quantity
   return {
     variant,
     // If staff left the quantity unchanged, don't send it, and only require that the variant is still
@@ -194,8 +193,7 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
   return html`<tr>
     <th scope="row">
       ${options.name?.(row) ?? productLink(handle, title)}
-      ${showsStatus && badge(formatProductStatus(status))} ${stockBadge(level)}
-      <small>${sku}</small>
+      ${showsStatus && badge(formatProductStatus(status))} ${stockBadge(level)} ${smallText(sku)}
       ${fieldError(`error-${at}`, row.error)}
     </th>
     <td>

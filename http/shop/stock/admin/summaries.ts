@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
-import { table, textLink, withDetail } from '#http/core/ui/components.ts'
+import { smallText, table, textLink, withDetail } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -31,7 +31,7 @@ function totalHtml(levels: readonly (StockLevel | null)[]): Html {
   const count = sumBy(tracked, ({ quantity }) => Math.max(quantity, 0))
   const soldOut = t('{count, plural, one {# variant} other {# variants}} sold out', { count: soldOutCount })
   return html`${t('{count, number} in stock', { count })} ${levels.length === 1 && stockBadge(tracked[0]!)}
-  ${soldOutCount !== 0 && html`<small class="error">${soldOut}</small>`}`
+  ${soldOutCount !== 0 && smallText(soldOut, 'error')}`
 }
 
 /**
@@ -65,7 +65,7 @@ export async function soldOutSection({ node }: AppContext): Promise<Html | ''> {
     : t('View all')
   const link = textLink('/admin/stock?state=sold-out', count)
   return html`<section class="box">
-    <h2>${t('Sold out')} <small>${link}</small></h2>
+    <h2>${t('Sold out')} ${smallText(link)}</h2>
     ${table('list', [], rows)}
   </section>`
 }

@@ -11,6 +11,7 @@ import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { variantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import type { VariantId } from '#util/ids.ts'
+import type { Money } from '#util/money.ts'
 import { formatMeasurement } from './measurement.ts'
 import { formatMetadata } from './metadata.ts'
 
@@ -117,17 +118,18 @@ function toVariantDraft(
   { locale, digits }: AmountFormat,
   timeZone: string,
 ): VariantDraft {
-  const { id, title, options, price, compareAtPrice, scheduledSale: sale } = variant
+  const { id, title, options, scheduledSale: sale } = variant
+  const format = (money?: Money | null): string => (money ? formatAmount(money.amount, locale, digits) : '')
   return {
     id,
     values: names.map((name) => (Object.hasOwn(options, name) ? (options[name] ?? null) : null)),
     name: title === variantTitle(options) ? '' : title,
     sku: variant.sku ?? '',
-    price: formatAmount(price.amount, locale, digits),
-    compareAtPrice: compareAtPrice === null ? '' : formatAmount(compareAtPrice.amount, locale, digits),
-    cost: variant.cost ? formatAmount(variant.cost.amount, locale, digits) : '',
+    price: format(variant.price),
+    compareAtPrice: format(variant.compareAtPrice),
+    cost: format(variant.cost),
     saleLastDay: variant.saleEndsAt === null ? '' : toLastDay(variant.saleEndsAt, timeZone),
-    scheduledPrice: sale ? formatAmount(sale.price.amount, locale, digits) : '',
+    scheduledPrice: format(sale?.price),
     scheduledFirstDay: sale ? toDay(sale.startsAt, timeZone) : '',
     scheduledLastDay: sale?.endsAt ? toLastDay(sale.endsAt, timeZone) : '',
     image: variant.image ?? '',

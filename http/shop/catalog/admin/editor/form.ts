@@ -1,19 +1,17 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { capitalize } from '#http/core/ui/admin-components.ts'
-import { hidden } from '#http/core/ui/components.ts'
+import { hidden, submitButton } from '#http/core/ui/components.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { getSlugSpellings, slugify } from '#http/core/ui/format.ts'
 import { untitledSection, type Field, richTextHint } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { attributeInputs } from '#http/shop/catalog/admin/attribute-inputs.ts'
-import { formatProductStatus } from '#http/shop/catalog/admin/status.ts'
+import { listStatusChoices } from '#http/shop/catalog/admin/status.ts'
 import { productHref } from '#http/shop/catalog/paths.ts'
 import { imageSection } from '#http/shop/images/admin/section.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
-import { productStatusSchema } from '#node/shop/catalog/product.ts'
 import type { Handle } from '#util/ids.ts'
 import type { ProductTexts } from './draft.ts'
 import { draftField, metadataField, type Section, type FormContent } from './inputs.ts'
@@ -59,9 +57,6 @@ function seoSection(form: Section, handle: Handle | null): Html {
 }
 
 function organizationSection(form: Section): Html {
-  const statuses = productStatusSchema.options.map(
-    (name) => [name, capitalize(formatProductStatus(name))] as const,
-  )
   const kinds = [
     ['false', t('Goods or a service')],
     ['true', t('Gift card')],
@@ -70,13 +65,13 @@ function organizationSection(form: Section): Html {
     form.draft.texts.isGiftCard === 'true' ||
     form.shop.node.settings.read(giftCardSetting).value.isMultiPurpose
   const categories = form.shop.node.search.categories().map(({ name }) => name)
-  return html`<section class="box">
-    ${text(form, 'status', t('Status'), { choices: statuses })}
-    ${offersGiftCards && text(form, 'isGiftCard', t('Kind'), { choices: kinds })}
-    ${text(form, 'category', t('Category'), { lengthMax: 255, suggestions: categories })}
-    ${text(form, 'vendor', t('Vendor'), { lengthMax: 255 })}
-    ${text(form, 'tags', t('Tags, separated by commas'))}
-  </section>`
+  return untitledSection([
+    text(form, 'status', t('Status'), { choices: listStatusChoices() }),
+    offersGiftCards ? text(form, 'isGiftCard', t('Kind'), { choices: kinds }) : '',
+    text(form, 'category', t('Category'), { lengthMax: 255, suggestions: categories }),
+    text(form, 'vendor', t('Vendor'), { lengthMax: 255 }),
+    text(form, 'tags', t('Tags, separated by commas')),
+  ])
 }
 
 /**
@@ -119,17 +114,14 @@ export function productForm(
   >
     ${hidden({ key: randomUUID(), baseVersion, from: source.copyOf ?? '', state })}
     <div class="actions">
-      <button>${t('Save')}</button>
+      ${submitButton(t('Save'))}
       <button class="secondary outline" formaction="${preview}" formtarget="_blank" formnovalidate>
         ${t('Preview')}
       </button>
     </div>
     <div class="columns">
       <div>
-        <section class="box">
-          ${text(form, 'title', t('Title'), { isOptional: false, lengthMax: 500 })}
-          ${text(form, 'description', t('Description'), { rows: 8, isRich: true, hint: t(richTextHint) })}
-        </section>
+        ${untitledSection([text(form, 'title', t('Title'), { isOptional: false, lengthMax: 500 }), text(form, 'description', t('Description'), { rows: 8, isRich: true, hint: t(richTextHint) })])}
         ${imageSection(draft.images, errors['images'])} ${variantsSection(form)} ${sections}
         ${optionsSection(form)} ${attributeInputs(shop, draft.attributes, errors['attributes'])}
       </div>

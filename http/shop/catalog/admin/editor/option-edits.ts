@@ -238,8 +238,9 @@ export function addMissingVariants(draft: Draft): Draft {
 }
 
 function moveUp<Item>(items: readonly Item[], index: number): readonly Item[] {
-  if (!(index > 0 && index < items.length)) return items
-  return items.toSpliced(index - 1, 2, items[index] as Item, items[index - 1] as Item)
+  return index > 0 && index < items.length
+    ? items.toSpliced(index - 1, 2, items[index]!, items[index - 1]!)
+    : items
 }
 
 /** Moves an option one position up. If `index` is given, it moves that value of the option instead. */

@@ -15,14 +15,15 @@ import { breadcrumb, describeError, relativeTime } from '#http/core/ui/admin-com
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import {
+  alert,
   badge,
   buttonLink,
-  notice,
-  alert,
   hidden,
-  paragraph,
-  table,
   itemList,
+  notice,
+  paragraph,
+  smallText,
+  table,
   textLink,
 } from '#http/core/ui/components.ts'
 import { toQueryString, slugify } from '#http/core/ui/format.ts'
@@ -122,7 +123,7 @@ async function editView(visit: AdminVisit, product: Product, state: FormState, i
       <div class="toolbar">
         <span
           >${status === 'active' && link}
-          <small>${tHtml('updated {time}', { time: relativeTime(shop, updatedAt) })}</small></span
+          ${smallText(tHtml('updated {time}', { time: relativeTime(shop, updatedAt) }))}</span
         >
         ${buttonLink(duplicateHref, t('Duplicate'), 'needs-write secondary outline')}
         ${await deleteForm(shop, product)}
@@ -145,7 +146,7 @@ function newView(shop: AppContext, state: FormState): View {
  */
 async function deletedView(visit: AdminVisit, handle: Handle): Promise<View> {
   const body = html`${backToList()}
-    <h1>${handle} <small>${t('does not exist or was deleted')}</small></h1>
+    <h1>${handle} ${smallText(t('does not exist or was deleted'))}</h1>
     ${await productHistory(visit, handle, null)}`
   return { title: handle, body, status: 404 }
 }
@@ -199,8 +200,8 @@ function checkNewHandle({ node }: AppContext, current: Handle, handle: Handle | 
 }
 
 async function saveProduct(visit: AdminVisit): Promise<Response | View> {
-  const { shop, context } = visit
-  let handle = pathHandle(context)
+  const { shop } = visit
+  let handle = pathHandle(visit.context)
   const editing = await readEditing(visit, handle)
   const sections = readSections(visit, editing.form)
   const otherErrorCount = sumBy(sections, ({ errorCount }) => errorCount)
@@ -214,7 +215,7 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   const wanted = handleSchema.safeParse(editing.draft.texts.handle.trim() || handle).data
   const handleErrors = checkNewHandle(shop, handle, wanted)
   if ('errors' in read || otherErrorCount > 0 || hasErrors(handleErrors)) {
-    const errors = { ...handleErrors, ...('errors' in read ? read.errors : {}) }
+    const errors = { ...handleErrors, ...('errors' in read && read.errors) }
     return await show(toInvalidState(editing, errors, otherErrorCount))
   }
   const handles = toHandles(handle, wanted)
@@ -253,9 +254,11 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
     handleSchema.safeParse(texts.handle || slugify(texts.title, shop.branding.brand.locale)).data ?? null
   const read = validateEditing(shop, editing)
   if ('errors' in read || handle === null) {
-    const errors =
-      handle === null ? { handle: t('Use letters, numbers and hyphens, such as linen-shirt.') } : {}
-    return newView(shop, toInvalidState(editing, 'errors' in read ? { ...errors, ...read.errors } : errors))
+    const errors = {
+      ...(handle === null && { handle: t('Use letters, numbers and hyphens, such as linen-shirt.') }),
+      ...('errors' in read && read.errors),
+    }
+    return newView(shop, toInvalidState(editing, errors))
   }
   try {
     const product = applyPatch(handle, read.fields, editing.source.base)
@@ -335,9 +338,8 @@ async function previewProduct(visit: AdminVisit): Promise<Response | View> {
   const read = validateEditing(shop, editing)
   if ('errors' in read) {
     const body = html`<h1>${t('Preview unavailable')}</h1>
-      <p>${t('The form has errors:')}</p>
-      ${itemList(unique(Object.values(read.errors)))}
-      <p>${t('Close this tab and correct the form.')}</p>`
+      ${paragraph(t('The form has errors:'))} ${itemList(unique(Object.values(read.errors)))}
+      ${paragraph(t('Close this tab and correct the form.'))}`
     return { title: t('Preview'), body, status: 400 }
   }
   const fields = applyPatch(handle, read.fields, editing.source.base)
@@ -358,16 +360,18 @@ async function showProduct(visit: AdminVisit): Promise<View> {
   return await editView(visit, product, state, context.req.query('saved') === 'true')
 }
 
+const writer = adminPage('catalog:write')
+
 /** The admin pages that create, duplicate, edit, preview, delete and restore a product. */
 export const productPages = [
-  adminPage('catalog:write').get(newPath, async ({ shop, context }) => {
+  writer.get(newPath, async ({ shop, context }) => {
     const source = toNewSource(shop, context.req.query('from'))
     return newView(shop, { source, draft: await toCopyDraft(shop, source) })
   }),
-  adminPage('catalog:write').post(newPath, imageFormLimits, createProduct),
+  writer.post(newPath, imageFormLimits, createProduct),
   adminPage('catalog:read').get('/admin/products/:handle', showProduct),
-  adminPage('catalog:write').post('/admin/products/:handle', imageFormLimits, saveProduct),
-  adminPage('catalog:write').post('/admin/products/:handle/preview', imageFormLimits, previewProduct),
-  adminPage('catalog:write').post('/admin/products/:handle/delete', deleteProduct),
-  adminPage('catalog:write').post('/admin/products/:handle/back', restoreVersion),
+  writer.post('/admin/products/:handle', imageFormLimits, saveProduct),
+  writer.post('/admin/products/:handle/preview', imageFormLimits, previewProduct),
+  writer.post('/admin/products/:handle/delete', deleteProduct),
+  writer.post('/admin/products/:handle/back', restoreVersion),
 ]

@@ -232,13 +232,19 @@ function convertVariant(conversion: Conversion, row: Row): VariantPatch {
   return { ...patch, options, title }
 }
 
+/** Parses decimal text as a quantity in stock, which may be negative. Returns an error message if it is invalid. */
+export function parseStockQuantity(text: string): number | string {
+  const isValid = /^-?\d+(?:\.0*)?$/.test(text) && Math.abs(Number(text)) <= stockQuantityMax
+  return isValid ? Number(text) : t('Enter a whole number, such as 12.')
+}
+
 /** Returns the stock that staff entered for a new variant, or null if they entered none. */
 function convertStock({ currency, errors }: Conversion, [index, { stock }]: Row): ImportedStock | null {
   const text = readDecimal(stock.trim(), currency.locale)
   if (text === '') return null
-  const quantity = /^-?\d+(?:\.0*)?$/.test(text) ? Number(text) : NaN
-  if (Math.abs(quantity) <= stockQuantityMax) return { quantity }
-  errors[`stock.${index}`] = t('Enter a whole number, such as 12.')
+  const quantity = parseStockQuantity(text)
+  if (typeof quantity === 'number') return { quantity }
+  errors[`stock.${index}`] = quantity
   return null
 }
 
@@ -294,11 +300,10 @@ export function toPatch(
   stored: Draft | null,
   base: ProductFields | null,
 ): PatchResult {
+  const errors: Conversion['errors'] = {}
   const storedById = indexBy(stored?.variants ?? [], 'id')
   const baseById = indexBy(base?.variants ?? [], 'id')
-  const currency = getAmountFormat(shop)
-  const conversion: Conversion = { shop, draft, stored, storedById, baseById, currency, errors: {} }
-  const { errors } = conversion
+  const conversion = { shop, draft, stored, storedById, baseById, currency: getAmountFormat(shop), errors }
   const { attributes } = draft
   const attributeError = describeAttributeError(attributes)
   if (attributeError !== undefined) errors['attributes'] = attributeError

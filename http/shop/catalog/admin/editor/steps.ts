@@ -48,9 +48,9 @@ function editMatching(draft: Draft, form: FormValues): Draft | null {
   const taxClass = parseTaxClassChoice(form['all.taxClass'])
   if (price === '' && !hasImage && taxClass === null) return null
   const edit = {
-    ...(price === '' ? {} : { price }),
-    ...(hasImage ? { image: readImageChoice(form, 'all.image', '', draft) } : {}),
-    ...(taxClass === null ? {} : { taxClass }),
+    ...(price && { price }),
+    ...(hasImage && { image: readImageChoice(form, 'all.image', '', draft) }),
+    ...(taxClass !== null && { taxClass }),
   }
   const matching = new Set(findMatchingRows(draft).map(([index]) => index))
   const variants = draft.variants.map((one, index) => (matching.has(index) ? { ...one, ...edit } : one))
@@ -67,17 +67,13 @@ function applyVariantButton(draft: Draft, step: string): Draft {
   return showVariant({ ...draft, variants: [...variants, added] }, variants.length)
 }
 
-function describeCounts({
-  added,
-  removed,
-  changed,
-}: Record<'added' | 'removed' | 'changed', number>): string {
+function describeCounts(added: number, removed: number, changed: number): string {
   const sentences = [
-    added === 0 ? [] : t('{added, plural, one {# variant} other {# variants}} added.', { added }),
-    removed === 0 ? [] : t('{removed, plural, one {# variant} other {# variants}} removed.', { removed }),
-    changed === 0 ? [] : t('{changed, plural, one {# variant} other {# variants}} changed.', { changed }),
+    added !== 0 && t('{added, plural, one {# variant} other {# variants}} added.', { added }),
+    removed !== 0 && t('{removed, plural, one {# variant} other {# variants}} removed.', { removed }),
+    changed !== 0 && t('{changed, plural, one {# variant} other {# variants}} changed.', { changed }),
   ]
-  return sentences.flat().join(' ')
+  return sentences.filter(Boolean).join(' ')
 }
 
 /**
@@ -102,11 +98,11 @@ export function applySteps(submitted: Draft, form: FormValues, currency: AmountF
   const filter = truncate((form['filter'] ?? submitted.filter).trim(), filterLengthMax)
   const isFiltered = filter !== submitted.filter
   const draft = applyVariantButton(isFiltered ? { ...edited.draft, filter, page: 1 } : edited.draft, step)
-  const counts = {
-    added: draft.variants.length - (submitted.variants.length - edited.removedCount),
-    removed: edited.removedCount,
-    changed: changed === null ? 0 : findMatchingRows(submitted).length,
-  }
-  const summary = describeCounts(counts)
+  const added = draft.variants.length - (submitted.variants.length - edited.removedCount)
+  const summary = describeCounts(
+    added,
+    edited.removedCount,
+    changed === null ? 0 : findMatchingRows(submitted).length,
+  )
   return { draft, errors: {}, summary, needsReview: step !== '' || summary !== '' || isFiltered }
 }

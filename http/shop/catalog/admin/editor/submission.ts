@@ -14,6 +14,7 @@ import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { boundedText, omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 import { indexBy } from '#util/lists.ts'
+import { mapValues } from '#util/objects.ts'
 import {
   blankVariant,
   optionsMax,
@@ -133,10 +134,10 @@ function readVariant(form: FormValues, index: number, rendered: VariantDraft, dr
 export function readSubmission(form: FormValues, stored: Draft, uploaded: readonly Image[]): Draft {
   const rendered = decodeState(form['state'], stored)
   const { images, removed } = readImages(form, stored.images)
-  const texts = Object.entries(stored.texts).map(([name, before]) => [name, readText(form[name], before)])
+
   const draft = {
     ...rendered,
-    texts: Object.fromEntries(texts) as ProductTexts,
+    texts: mapValues(stored.texts, (before, name) => readText(form[name], before)) as ProductTexts,
     images: [...images, ...uploaded],
     attributes: 'attribute.0.name' in form ? readAttributes(form) : stored.attributes,
     options: readOptions(form, rendered.options),

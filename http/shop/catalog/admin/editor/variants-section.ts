@@ -1,7 +1,14 @@
 import { html } from 'hono/html'
 import { emptyState } from '#http/core/ui/admin-lists.ts'
-import { notice, hidden, textLink } from '#http/core/ui/components.ts'
-import { type Errors, type Field, checkable, disclosure, fieldError } from '#http/core/ui/forms/fields.ts'
+import { hidden, notice, smallText, strongText, textLink } from '#http/core/ui/components.ts'
+import {
+  checkable,
+  type Choice,
+  disclosure,
+  type Errors,
+  type Field,
+  fieldError,
+} from '#http/core/ui/forms/fields.ts'
 import { readAmount, type AmountFormat, formatMoney, getAmountFormat } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
@@ -36,12 +43,12 @@ type List = Section & {
   readonly currency: AmountFormat
   /** The tax classes that the shop's tax rates name. */
   readonly taxClasses: readonly string[]
-  readonly imageChoices: readonly (readonly [string, string])[]
+  readonly imageChoices: readonly Choice[]
   readonly bySku: ReadonlyMap<string, readonly VariantDraft[]>
 }
 
-function toImageChoices({ images }: Draft): [string, string][] {
-  const choices = images.map(({ src, alt }, index): [string, string] => {
+function toImageChoices({ images }: Draft): Choice[] {
+  const choices = images.map(({ src, alt }, index): Choice => {
     const name = alt || (src.startsWith('/pictures/') ? '' : (src.split('?')[0]?.split('/').at(-1) ?? ''))
     const short = truncate(name, imageNameLengthMax)
     return [String(index), `${t('Image {number}', { number: index + 1 })}${short === '' ? '' : `: ${short}`}`]
@@ -195,6 +202,7 @@ function needsDetails({ errors, draft }: List, [index, variant]: Row): boolean {
     'reference',
     'taxClass',
     ...deliveryNames,
+    'metadata',
   ].map((name) => `${name}.${index}`)
   const valueInputs = draft.options.map((_, column) => `value.${index}.${column}`)
   const isBlank = id === null && values.every((value) => value === null)
@@ -203,7 +211,7 @@ function needsDetails({ errors, draft }: List, [index, variant]: Row): boolean {
     remove !== '' ||
     saleLastDay !== '' ||
     hasScheduledSale(variant) ||
-    [...inputs, ...valueInputs, `metadata.${index}`].some((name) => name in errors)
+    [...inputs, ...valueInputs].some((name) => name in errors)
   )
 }
 
@@ -248,9 +256,7 @@ function rowHtml(list: List, row: Row): Html {
     </div>`
   const name = nameVariant(variant)
   return html`<fieldset class="variant-row" data-row aria-label="${name}">
-    <div class="variant-name inline">
-      ${productImage(variant.image, '', 'thumbnail')}<strong>${name}</strong>
-    </div>
+    <div class="variant-name inline">${productImage(variant.image, '', 'thumbnail')}${strongText(name)}</div>
     ${main} ${stockField(list, row)}
     <details ${needsDetails(list, row) && 'open'}>
       <summary aria-label="${t('More about {name}', { name })}">${t('More')}</summary>
@@ -305,7 +311,7 @@ function pagerHtml({ action, page, pagesCount, matchesCount, rows, canWrite }: S
   const range = { first: first + 1, last: first + rows.length, total: matchesCount }
   return html`<div class="buttons toolbar">
     ${turn(page - 1, t('Previous'))} ${turn(page + 1, t('Next'))}
-    <small>${t('{first}–{last} of {total, number}. Save applies your changes on all pages.', range)}</small>
+    ${smallText(t('{first}–{last} of {total, number}. Save applies your changes on all pages.', range))}
   </div>`
 }
 
@@ -332,7 +338,7 @@ export function variantsSection(section: Section): Html {
   </div>`
   const heading = isSimple
     ? t('Price and details')
-    : html`${t('Variants')} <small>${count.toLocaleString(getAdminLanguage())}</small>`
+    : html`${t('Variants')} ${smallText(count.toLocaleString(getAdminLanguage()))}`
   return html`<section class="box" id="variants">
     <h2>${heading}</h2>
     ${summary !== '' && notice(`${summary} ${t('Not saved yet: review the variants, then save.')}`)}

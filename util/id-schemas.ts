@@ -91,6 +91,16 @@ export function omitUndefined<T extends object>(parsed: T): Defined<T> {
 export const nonNegativeInt = z.int().min(0)
 /** An integer from 1 on. */
 export const positiveInt = z.int().min(1)
+/** An integer that may be absent. */
+export const optionalInt = z.int().optional()
+/** An integer or null. */
+export const nullableInt = z.int().nullable()
+/** A `text` that may be absent. */
+export const optionalText = text().optional()
+/** A `text` or null. */
+export const nullableText = text().nullable()
+/** A boolean that may be absent. */
+export const optionalBoolean = z.boolean().optional()
 /** A flag that is stored only if it is set. */
 export const optionalTrue = z.literal(true).optional()
 /** The body of a command, request or response that has no fields. */

@@ -3,17 +3,12 @@ import { wordingLengthMax } from '#features/subscribers/node/subscriber.ts'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import { tableChoiceSchema } from '#http/core/csv/choices.ts'
 import { createColumnsSchema } from '#http/core/csv/columns.ts'
-import {
-  optionalString,
-  nullableString,
-  stringList,
-  optionalInt,
-  boundedString,
-} from '#http/core/routes/field-schemas.ts'
+import { optionalString, nullableString, stringList, boundedString } from '#http/core/routes/field-schemas.ts'
 import type { Problem } from '#http/core/routes/problems.ts'
 import { dryRunQuery, flagSchema } from '#http/core/routes/request-schemas.ts'
 import { timeField, responseObject } from '#http/core/routes/response-schemas.ts'
 import { fieldChangeSchema } from '#http/shop/catalog/response-schemas.ts'
+import { optionalInt } from '#util/id-schemas.ts'
 import { formatMessage, type Message } from '#util/message.ts'
 
 const fileKindField = z.enum(['products', 'woocommerce', 'customers', 'redirects', 'subscribers'])

@@ -4,7 +4,6 @@ import { z } from '@hono/zod-openapi'
 import type { Edit } from '#features/languages/node/entries.ts'
 import { languagesModule } from '#features/languages/node/module.ts'
 import type { AppContext } from '#http/core/context.ts'
-import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import type {
   CatalogChangeResult,
   CatalogHistoryEntry,
@@ -26,6 +25,7 @@ import {
   toStockEdit,
 } from '#node/shop/stock/stock.ts'
 import { type FieldChange, fieldChange, fieldChangesMax, limitChanges } from '#util/audit.ts'
+import { optionalBoolean } from '#util/id-schemas.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
 import { truncate } from '#util/unicode.ts'

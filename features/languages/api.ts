@@ -6,7 +6,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { listLanguages } from '#http/core/languages.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator, tagged } from '#http/core/routes/endpoint.ts'
-import { optionalString, optionalBoolean } from '#http/core/routes/field-schemas.ts'
+import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import {
   createItemsSchema,
@@ -20,7 +20,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { forbidden } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { boundedText } from '#util/id-schemas.ts'
+import { boundedText, optionalBoolean } from '#util/id-schemas.ts'
 import { atField } from '#util/message.ts'
 import { textContexts } from '#util/text-contexts.ts'
 import {

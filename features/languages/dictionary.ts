@@ -8,7 +8,7 @@ import type { NodeApi } from '#node/api.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
-import { nonEmptyText, optionalTrue, text } from '#util/id-schemas.ts'
+import { nonEmptyText, optionalTrue, text, optionalText } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
 import type { editsKind } from './node/entries.ts'
 import { toKindName } from './node/entry-ids.ts'
@@ -49,8 +49,8 @@ const editSchema = z.object({
   id: text(),
   earlier: z.array(text()),
   corrected: z.array(text()),
-  product: text().optional(),
-  by: text().optional(),
+  product: optionalText,
+  by: optionalText,
   clusterTimeMs: z.number(),
 })
 

@@ -16,6 +16,7 @@ import {
   requestLocaleSchema,
   text,
   userIdSchema,
+  nullableText,
 } from '#util/id-schemas.ts'
 import { addressSchema } from '#util/postal-address.ts'
 
@@ -58,7 +59,7 @@ const customerSchema = z.object({
   id: subjectSchema,
   /** Empty if the customer has none. */
   email: text(),
-  name: text().nullable(),
+  name: nullableText,
   account: z
     .object({ id: userIdSchema, createdAt: text(), isEmailVerified: z.boolean(), hasPassword: z.boolean() })
     .nullable(),

@@ -5,7 +5,7 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
 import { describeBatch, diffValues, type Describe } from '#util/audit.ts'
-import { boundedText, orderIdSchema, text } from '#util/id-schemas.ts'
+import { boundedText, orderIdSchema, optionalText } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { deliver, getForgetAt, getSpendable, issue, spend } from './cards.ts'
 import {
@@ -200,7 +200,7 @@ export function isRevealable({ isClosed, last4, secret }: StoredCard): boolean {
 const codeBody = codeDigestSchema.extend({
   id: orderIdSchema,
   seed: boundedText(64),
-  previous: text().optional(),
+  previous: optionalText,
 })
 /** The body of `gift-card.add-code`. */
 export type CodeBody = z.infer<typeof codeBody>

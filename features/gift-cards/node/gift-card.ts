@@ -11,6 +11,8 @@ import {
   positiveInt,
   requestLocaleSchema,
   text,
+  optionalInt,
+  optionalText,
 } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { sum } from '#util/lists.ts'
@@ -44,14 +46,14 @@ export const giftCardSchema = z.object({
   status: z.enum(['active', 'frozen', 'closed']),
   origin: originSchema,
   /** Absent until the card has a code. */
-  last4: text().optional(),
+  last4: optionalText,
   /** The order that bought the card, or whose refund became the card. */
   order: orderIdSchema.optional(),
   locale: requestLocaleSchema,
   /** Who gets the code by e-mail, and the buyer's words and name. An erasure deletes it. */
-  recipient: z.object({ email: text(), message: text().optional(), from: text().optional() }).optional(),
+  recipient: z.object({ email: text(), message: optionalText, from: optionalText }).optional(),
   /** Set while the card waits for the day of its delivery. */
-  sendAt: text().optional(),
+  sendAt: optionalText,
   /** Set once staff have replaced the code. */
   isReplaced: optionalTrue,
 })
@@ -61,19 +63,19 @@ export type GiftCard = z.infer<typeof giftCardSchema>
 export const storedCardSchema = giftCardSchema.omit({ status: true }).extend({
   isClosed: optionalTrue,
   /** The recipient's address, from `normalizeEmail`. */
-  emailKey: text().optional(),
+  emailKey: optionalText,
   /** The day of the delivery, until `sendAt` is that day's start in the shop's time zone. */
-  sendDay: text().optional(),
+  sendDay: optionalText,
   /** The index of the order's line that bought the card. */
-  line: z.int().optional(),
+  line: optionalInt,
   /** What refunds and chargebacks of the purchase have taken off the card. */
-  revoked: z.int().optional(),
+  revoked: optionalInt,
   /** How many restores and recoveries the shop had when the card was issued. */
   restores: z.int(),
   /** With the cluster secret, the `seed` gives the code that has the `hash`. */
   secret: z.object({ seed: text(), hash: text() }).optional(),
   /** When `secret` is deleted. */
-  forgetAt: text().optional(),
+  forgetAt: optionalText,
 })
 /** A card as the voters store it. */
 export type StoredCard = z.infer<typeof storedCardSchema>

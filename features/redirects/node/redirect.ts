@@ -12,6 +12,7 @@ import {
   nonNegativeInt,
   positiveInt,
   text,
+  nullableText,
 } from '#util/id-schemas.ts'
 import { withValues, type Message } from '#util/message.ts'
 
@@ -44,7 +45,7 @@ export type RedirectFields = z.infer<typeof redirectFieldsSchema>
 export const redirectRowSchema = z.object({
   id: text(),
   path: text(),
-  target: text().nullable(),
+  target: nullableText,
   revision: nonNegativeInt,
 })
 /** A stored redirect, or its tombstone. */

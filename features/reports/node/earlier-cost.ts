@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { nonNegativeInt, positiveInt, text, variantIdSchema } from '#util/id-schemas.ts'
+import { nonNegativeInt, positiveInt, text, variantIdSchema, nullableInt } from '#util/id-schemas.ts'
 
 /** The most earlier costs on a page of their list, and in one correction. */
 export const earlierCostsPerPageMax = 1_000
@@ -19,7 +19,7 @@ export const earlierCostSchema = z.object({
   /** In minor units. */
   cost: z.int(),
   /** The variant's next earlier cost. Null if the variant's current cost followed. */
-  nextCost: z.int().nullable(),
+  nextCost: nullableInt,
 })
 /** A cost that applies to a variant's earlier orders. */
 export type EarlierCost = z.infer<typeof earlierCostSchema>

@@ -1,7 +1,16 @@
 /** The request and the result of a sales report. */
 
 import { z } from 'zod'
-import { boundedText, nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  nonNegativeInt,
+  positiveInt,
+  text,
+  optionalInt,
+  optionalBoolean,
+  optionalText,
+  nullableText,
+} from '#util/id-schemas.ts'
 
 /** What the rows of a report are. */
 export const groupingSchema = z.enum(['product', 'variant', 'vendor', 'category', 'discount'])
@@ -63,23 +72,18 @@ export function createReportShape(money: z.ZodType<number>) {
     grossSales: money.describe('`netSales` with tax'),
   })
   const row = figures.partial().extend({
-    id: text()
-      .nullable()
-      .describe(
-        'A handle, a variant’s id, a name or a code. Null for the vendor or category of deleted variants',
-      ),
+    id: nullableText.describe(
+      'A handle, a variant’s id, a name or a code. Null for the vendor or category of deleted variants',
+    ),
     title: text(),
-    sku: text().nullable().optional(),
-    handle: text().optional().describe('The product, unless the variant was deleted'),
+    sku: nullableText.optional(),
+    handle: optionalText.describe('The product, unless the variant was deleted'),
     daysOfStock: z.number().nullable().optional().describe('Null without sales or tracked stock'),
     discount: money.optional().describe('What the discount took off when its orders were placed'),
-    ordersWithoutAmount: z
-      .int()
-      .optional()
-      .describe(
-        'The orders that `discount` leaves out, because they don’t store what their free shipping took off',
-      ),
-    isDeleted: z.boolean().optional().describe('Whether the discount no longer exists'),
+    ordersWithoutAmount: optionalInt.describe(
+      'The orders that `discount` leaves out, because they don’t store what their free shipping took off',
+    ),
+    isDeleted: optionalBoolean.describe('Whether the discount no longer exists'),
   })
   return {
     totals,

@@ -22,8 +22,10 @@ import {
   orderIdSchema,
   positiveInt,
   requestLocaleSchema,
-  text,
   variantIdSchema,
+  optionalInt,
+  optionalBoolean,
+  optionalText,
 } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema, priceAmountSchema } from '#util/money.ts'
@@ -87,7 +89,7 @@ export const draftSchema = z.object({
   /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),
   /** Edits an order although it is being packed. */
-  ignorePacking: z.boolean().optional(),
+  ignorePacking: optionalBoolean,
   /** Set for an exchange: the original order, and which of its `lines` the customer returns. */
   exchange: baseSchema.extend(transitionBody.pick({ lines: true, restock: true }).shape).optional(),
   /** A precondition: the total that staff saw in the preview, either in `current` or in `quote`. */
@@ -127,9 +129,7 @@ export const previewSchema = z.object({
    */
   balance: z.int(),
   /** Why the draft would be refused. `path` names its field. */
-  rejection: z
-    .object({ problem: messageSchema, path: text().optional(), max: z.int().optional() })
-    .nullable(),
+  rejection: z.object({ problem: messageSchema, path: optionalText, max: optionalInt }).nullable(),
 })
 /** The prices of a draft, and why it would be refused. */
 export type Preview = z.infer<typeof previewSchema>

@@ -1,6 +1,14 @@
 import { z } from 'zod'
 import { dayMs } from '#util/durations.ts'
-import { boundedText, positiveInt, requestLocaleSchema, orderIdSchema, text } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  positiveInt,
+  requestLocaleSchema,
+  orderIdSchema,
+  text,
+  optionalInt,
+  nullableText,
+} from '#util/id-schemas.ts'
 
 /**
  * How long the link that confirms a subscription is valid. If a rate limit delays the confirmation e-mail,
@@ -46,8 +54,8 @@ export const subscriberSchema = consentSchema.extend({
   email: boundedText(254),
   status: z.enum(subscriberStatuses),
   /** When the person confirmed. Null before then, and for an imported address whose file had no such time. */
-  confirmedAt: text().nullable(),
-  unsubscribedAt: text().nullable(),
+  confirmedAt: nullableText,
+  unsubscribedAt: nullableText,
   /** The language of the confirmed request, unless that is the shop's own. */
   locale: requestLocaleSchema,
   /** The secret in the unsubscribe link. It never changes, so the links in old e-mails keep working. */
@@ -71,7 +79,7 @@ export type Subscriber = z.infer<typeof subscriberSchema>
 /** The query for a page of subscribers, newest first. */
 export const subscriberQuerySchema = z.object({
   status: z.enum(subscriberStatuses),
-  cursor: z.int().optional(),
+  cursor: optionalInt,
   limit: positiveInt.max(subscribersPerPageMax),
 })
 /** A page of subscribers. `next` is the cursor of the following one. */

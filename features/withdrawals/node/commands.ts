@@ -6,7 +6,14 @@ import { isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import { findShippedAt, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { named } from '#util/audit.ts'
 import { dayMs, hourMs } from '#util/durations.ts'
-import { boundedText, nonNegativeInt, orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  nonNegativeInt,
+  orderIdSchema,
+  text,
+  userIdSchema,
+  optionalBoolean,
+} from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { countUnrequested, findPeriodEndMs, listUnsettled } from './returns.ts'
 import { linkedMax, statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
@@ -137,7 +144,7 @@ export const updateWithdrawal = command('withdrawal.update', {
   level: 1,
   body: z.object({
     id: withdrawalIdSchema,
-    isResolved: z.boolean().optional(),
+    isResolved: optionalBoolean,
     order: orderIdSchema.nullable().optional(),
     periodDays: periodDaysSchema,
   }),

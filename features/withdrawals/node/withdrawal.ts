@@ -8,6 +8,7 @@ import {
   orderIdSchema,
   text,
   variantIdSchema,
+  nullableText,
 } from '#util/id-schemas.ts'
 
 /** The longest fields of a statement, in characters. */
@@ -68,7 +69,7 @@ export type RequestedItem = z.infer<typeof requestedItemSchema>
 
 /** An item of a stored return. */
 export const returnItemSchema = requestedItemSchema.extend({
-  sku: text().nullable(),
+  sku: nullableText,
   title: text(),
   /** The units that are settled, each with the index of the entry in the order's history that did so. */
   credits: z.array(z.object({ entry: z.int(), quantity: z.int() })),
@@ -97,7 +98,7 @@ export const withdrawalSchema = z.object({
    */
   receipt: z.enum(['full', 'short', 'none']),
   /** When staff marked it as resolved, or null while it is open. */
-  resolvedAt: text().nullable(),
+  resolvedAt: nullableText,
   /** Set if the withdrawal is a return: it names units of its order. It needs feature level 4. */
   return: z.object({ items: z.array(returnItemSchema), isDeclined: optionalTrue }).optional(),
 })

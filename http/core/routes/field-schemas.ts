@@ -2,6 +2,8 @@
 
 import { z } from '@hono/zod-openapi'
 
+export { nullableInt, optionalBoolean, optionalInt } from '#util/id-schemas.ts'
+
 /** A string that may be absent. */
 export const optionalString = z.string().optional()
 /** A string or null. */
@@ -10,12 +12,6 @@ export const nullableString = z.string().nullable()
 export const stringList = z.array(z.string())
 /** An object whose values are strings. */
 export const stringMap = z.record(z.string(), z.string())
-/** A boolean that may be absent. */
-export const optionalBoolean = z.boolean().optional()
-/** An integer that may be absent. */
-export const optionalInt = z.int().optional()
-/** An integer or null. */
-export const nullableInt = z.int().nullable()
 
 /** Returns the schema of a string with at most `lengthMax` characters. */
 export function boundedString(lengthMax: number): z.ZodString {

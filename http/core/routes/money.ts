@@ -6,9 +6,8 @@
 import { z } from '@hono/zod-openapi'
 import type { Currency } from '#util/currencies.ts'
 import { assert } from '#util/errors.ts'
-import { nonNegativeInt } from '#util/id-schemas.ts'
+import { nonNegativeInt, optionalInt } from '#util/id-schemas.ts'
 import { normalizePercent, currencySchema, priceAmountMax } from '#util/money.ts'
-import { optionalInt } from './field-schemas.ts'
 
 /**
  * The schema of an amount that the shop has stored or summed up. It has no range limit, so that an unusually

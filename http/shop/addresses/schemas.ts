@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
-import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { pathField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
+import { optionalBoolean } from '#util/id-schemas.ts'
 import { addressSchema } from '#util/postal-address.ts'
 
 /** The request fields of a postal address. */

@@ -1,13 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { nullableString, nullableInt } from '#http/core/routes/field-schemas.ts'
+import { nullableString } from '#http/core/routes/field-schemas.ts'
 import { emailField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject, createListSchema } from '#http/core/routes/response-schemas.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { serializeDelivery } from '#http/shop/events/schemas.ts'
 import { defaultMailLimits, mailLimitMax, mailSetting } from '#node/shop/mail/mail.ts'
 import { mailProblems } from '#node/shop/mail/status.ts'
-import { positiveInt } from '#util/id-schemas.ts'
+import { positiveInt, nullableInt } from '#util/id-schemas.ts'
 import {
   audienceField,
   type Preview,

@@ -2,11 +2,10 @@ import { z } from 'zod'
 import { signToken, verifyToken, type TokenSigner } from '#http/core/auth/tokens.ts'
 import { defineService } from '#http/core/context.ts'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
-import { optionalInt } from '#http/core/routes/field-schemas.ts'
 import { untranslated } from '#http/core/ui/i18n/translator.ts'
 import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
 import { dayMs } from '#util/durations.ts'
-import { optionalTrue, orderIdSchema } from '#util/id-schemas.ts'
+import { optionalTrue, orderIdSchema, optionalInt } from '#util/id-schemas.ts'
 
 /** How long a payment link is valid. */
 export const paymentLinkLifetimeMs = sessionLifetimeMs

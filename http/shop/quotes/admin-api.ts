@@ -5,13 +5,7 @@ import { formatReading, readingFields } from '#http/core/csv/small-table.ts'
 import type { EventFormat } from '#http/core/events.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import {
-  optionalString,
-  stringList,
-  optionalBoolean,
-  optionalInt,
-  nullableInt,
-} from '#http/core/routes/field-schemas.ts'
+import { optionalString, stringList } from '#http/core/routes/field-schemas.ts'
 import {
   optionalMoneyBody,
   optionalMoneyResponse,
@@ -31,6 +25,7 @@ import { paymentTermDaysDefault } from '#node/shop/quotes/seller.ts'
 import { placesMax, shippingRatesMax } from '#node/shop/quotes/shipping.ts'
 import { taxPartsMax, taxRateSchema, taxRatesMax } from '#node/shop/quotes/tax-rate.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { optionalBoolean, optionalInt, nullableInt } from '#util/id-schemas.ts'
 import { allowSellerNote } from './admin/editing.ts'
 import { listChanges } from './tax-table/changes.ts'
 import { taxFields } from './tax-table/columns.ts'

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { nullableString, stringList, nullableInt } from '#http/core/routes/field-schemas.ts'
+import { nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { requireSameAsPath } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
@@ -12,6 +12,7 @@ import {
   serializeDelivery,
 } from '#http/shop/events/schemas.ts'
 import type { WebhookView } from '#node/shop/webhooks/webhook.ts'
+import { nullableInt } from '#util/id-schemas.ts'
 import { requireWebhook, webhookName, webhookBody } from './actions.ts'
 
 const timestamp = z.iso.datetime()

@@ -7,6 +7,7 @@
 
 import { z } from 'zod'
 import { dayMs } from '#util/durations.ts'
+import { optionalInt } from '#util/id-schemas.ts'
 
 /**
  * The calendar's state. `isDoubted` is true while the members' wall clocks have made an implausible jump,
@@ -25,7 +26,7 @@ export const calendarSchema = z.object({
    * The part of `offsetMs` that is unconfirmed: an implausible jump forward that the calendar has followed
    * anyway, because that much time may really have passed.
    */
-  doubtedMs: z.int().optional(),
+  doubtedMs: optionalInt,
 })
 /** The calendar's state. */
 export type Calendar = z.infer<typeof calendarSchema>

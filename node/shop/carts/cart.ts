@@ -12,6 +12,8 @@ import {
   text,
   userIdSchema,
   variantIdSchema,
+  optionalInt,
+  nullableText,
 } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
@@ -40,10 +42,10 @@ export const cartViewSchema = z.object({
        * How many units of the same variant are in earlier lines of the cart. Those lines get the variant's
        * stock first. Absent if there are none.
        */
-      unitsBefore: z.int().optional(),
+      unitsBefore: optionalInt,
       /** Empty if the variant no longer exists. `unitPrice` is then zero. */
       handle: z.union([handleSchema, z.literal('')]),
-      image: text().nullable(),
+      image: nullableText,
       unitPrice: z.number(),
       lineTotal: z.number(),
       forSale: z.boolean(),

@@ -12,6 +12,7 @@ import {
   nonEmptyText,
   nonNegativeInt,
   userIdSchema,
+  optionalBoolean,
 } from '#util/id-schemas.ts'
 import { cartChangeSchema, cartViewSchema } from './cart.ts'
 
@@ -233,7 +234,7 @@ export const guestMergeRpc = rpc('guest-merge', {
      * Whether `--cart-acks` replicas of the account's cart now contain `copy`. Absent if the request had no
      * `copy`.
      */
-    isReplicated: z.boolean().optional(),
+    isReplicated: optionalBoolean,
   }),
 })
 

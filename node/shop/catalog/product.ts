@@ -10,6 +10,8 @@ import {
   optionalTrue,
   positiveInt,
   text,
+  optionalBoolean,
+  nullableText,
 } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
 import { focalPointSchema } from '#util/image.ts'
@@ -77,7 +79,7 @@ export const productFieldsSchema = z.object({
   metadata: metadataSchema.optional(),
   attributes: z.array(attributeSchema),
   /** Set if the product sells gift cards. A change that does not name it keeps it, and false removes it. */
-  isGiftCard: z.boolean().optional(),
+  isGiftCard: optionalBoolean,
 })
 /** The editable fields of a product. */
 export type ProductFields = z.infer<typeof productFieldsSchema>
@@ -212,7 +214,7 @@ export const catalogHistoryEntrySchema = z.object({
   at: text(),
   /** `by` is the administrator's name, and `node` is the node that received the request. */
   by: text(),
-  node: text().nullable(),
+  node: nullableText,
   handle: handleSchema,
   change: z.enum(['created', 'updated', 'deleted']),
   fields: z.array(fieldChangeSchema).max(fieldChangesMax),

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { boundedText } from '#util/id-schemas.ts'
+import { boundedText, optionalBoolean } from '#util/id-schemas.ts'
 import { fromKeys } from '#util/objects.ts'
 
 /** The kinds of legal text that the storefront links to, in the order of their links. */
@@ -12,10 +12,9 @@ export type LegalPageKind = (typeof legalPageKinds)[number]
 
 export const legalSchema = z.object({
   pages: z.object(fromKeys(legalPageKinds, () => boundedText(200).optional())),
-  showsGuaranteeAtCheckout: z
-    .boolean()
-    .optional()
-    .describe('Whether the checkout shows the page `guarantee` in full. By default, it only links to it'),
+  showsGuaranteeAtCheckout: optionalBoolean.describe(
+    'Whether the checkout shows the page `guarantee` in full. By default, it only links to it',
+  ),
   withdrawalFunction: z
     .enum(['auto', 'on', 'off'])
     .describe(

@@ -13,6 +13,8 @@ import {
   positiveInt,
   text,
   variantIdSchema,
+  optionalInt,
+  optionalText,
 } from '#util/id-schemas.ts'
 import { percentSchema, priceAmountSchema } from '#util/money.ts'
 import { normalizeUnicode } from '#util/unicode.ts'
@@ -249,8 +251,8 @@ export const discountRefusalSchema = z.object({
     'no-eligible-items',
     'automatic',
   ]),
-  subtotalMin: z.int().optional(),
-  startsAt: text().optional(),
+  subtotalMin: optionalInt,
+  startsAt: optionalText,
 })
 /** Why a code does not apply. */
 export type DiscountRefusal = z.infer<typeof discountRefusalSchema>

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { optionalTrue, orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
+import { optionalTrue, orderIdSchema, text, userIdSchema, nullableText } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
 
 /**
@@ -22,7 +22,7 @@ export const emailChangesSchema = z
 /** An order that contains personal data of the person being erased. */
 export const foundOrderSchema = z.object({
   id: orderIdSchema,
-  number: text().nullable(),
+  number: nullableText,
   isClosed: z.boolean(),
   /** Set if the customer still owes money for the order. */
   isUnpaid: optionalTrue,

@@ -6,11 +6,12 @@ import { getRetainedUntil } from '#node/shop/invoices/retention.ts'
 import { isErasable } from '#node/shop/orders/changes/pending-erasure.ts'
 import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { nullableInt } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { foundOrderSchema, openOrdersListedMax, type ErasureReport } from './erasure.ts'
 
 /** A page of a person's orders. A page may be empty and still have a `next`. */
-export const foundPageSchema = z.object({ orders: z.array(foundOrderSchema), next: z.int().nullable() })
+export const foundPageSchema = z.object({ orders: z.array(foundOrderSchema), next: nullableInt })
 type Page = z.infer<typeof foundPageSchema>
 
 /** Gets each page of ids that was found, for example to erase them. */

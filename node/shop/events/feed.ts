@@ -4,7 +4,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { query, type Events } from '#node/core/module.ts'
 import type { CancelTimer } from '#util/clock.ts'
 import { SoukError, assert } from '#util/errors.ts'
-import { boundedText, nonNegativeInt, positiveInt } from '#util/id-schemas.ts'
+import { boundedText, nonNegativeInt, positiveInt, nullableInt } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { feedEventSchema, matchesTypeFilter, type FeedEvent, type FeedPage, type FeedQuery } from './event.ts'
 import type { EventRow, FeedRows } from './events-table.ts'
@@ -42,7 +42,7 @@ const problemSchema = z.object({
    * For `other-timeline` (the cursor's event was lost in a restore): the number of the last event that
    * survived the restore, or null if unknown.
    */
-  fork: z.int().nullable().optional(),
+  fork: nullableInt.optional(),
 })
 
 function createEventSchema(declarations: readonly Events[]): z.ZodType<FeedEvent> {

@@ -5,7 +5,17 @@ import { omittedText } from '#node/shop/quotes/offer.ts'
 import { sellerSchema } from '#node/shop/quotes/seller.ts'
 import { taxLineSchema } from '#node/shop/quotes/totals.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
-import { boundedText, optionalTrue, orderIdSchema, positiveInt, text } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  optionalTrue,
+  orderIdSchema,
+  positiveInt,
+  text,
+  optionalInt,
+  optionalBoolean,
+  optionalText,
+  nullableText,
+} from '#util/id-schemas.ts'
 import { currencySchema } from '#util/money.ts'
 import { addressSchema, billingAddressSchema } from '#util/postal-address.ts'
 
@@ -29,7 +39,7 @@ export const invoiceSchema = z.object({
   hasExactPrices: optionalTrue,
   kind: invoiceKindSchema,
   /** For a credit note: the number of the invoice that it corrects. */
-  corrects: text().nullable(),
+  corrects: nullableText,
   /**
    * Set on a reversal: the credit note that cancels what is left of an invoice, so that a new invoice can
    * replace it.
@@ -41,22 +51,22 @@ export const invoiceSchema = z.object({
    */
   isRepeat: optionalTrue,
   /** For a replacement invoice: the number of the withdrawn invoice. */
-  replaces: text().optional(),
+  replaces: optionalText,
   /** When the order's invoice was issued. */
   invoicedAt: text(),
   order: orderIdSchema,
   orderNumber: text(),
   orderedAt: text(),
-  shippedAt: text().nullable(),
+  shippedAt: nullableText,
   /** Set if the order has nothing to ship. */
   requiresShipping: z.literal(false).optional(),
   /** When the order was fully paid. Like `shippedAt` and `amountDue`, it is as of `issuedAt`. */
-  paidAt: text().nullable(),
+  paidAt: nullableText,
   amountDue: z.int(),
   /** For an invoice: the amount paid so far. Set only if it is neither 0 nor exactly the total. */
-  amountPaid: z.int().optional(),
+  amountPaid: optionalInt,
   /** For an invoice: the part of the payments that gift cards have made. It needs feature level 4. */
-  paidByGiftCard: z.int().optional(),
+  paidByGiftCard: optionalInt,
   /** For an invoice with an amount due: payment is due `days` calendar days after the instant `from`. */
   due: z.object({ from: text(), days: z.int() }).optional(),
   /**
@@ -73,24 +83,24 @@ export const invoiceSchema = z.object({
   locale: text(),
   texts: z.record(text(), text()),
   /** The order's `locale`. The document's e-mail is in that language, even if the document is not. */
-  orderLocale: text().optional(),
+  orderLocale: optionalText,
   /**
    * For a translated document: pairs of a tax's name and its translation. `taxes` keeps the original names,
    * because reports add up the taxes of all documents by name.
    */
   taxNames: z.array(z.tuple([text(), text()])).optional(),
   /** The key, in the table `invoice_logos`, of the logo that the shop had at `issuedAt`. */
-  logoHash: text().optional(),
+  logoHash: optionalText,
   seller: sellerSchema,
   /** The shop's country. The address of a buyer in it is printed without a country. */
-  sellerCountry: text().nullable(),
+  sellerCountry: nullableText,
   /**
    * The country to which the goods went. For a pickup, or an order without an address, it is the shop's
    * country.
    */
-  destinationCountry: text().nullable(),
+  destinationCountry: nullableText,
   /** The country whose tax was charged. It is the shop's own if the shop charges its home rate in the EU. */
-  taxCountry: text().nullable(),
+  taxCountry: nullableText,
   /** Why the order has no tax. */
   exemption: orderExemptionSchema.optional(),
   /**
@@ -116,20 +126,20 @@ export const invoiceSchema = z.object({
   lines: z.array(
     z.object({
       title: text(),
-      sku: text().nullable(),
+      sku: nullableText,
       quantity: z.int(),
       unitPrice: z.int(),
       amount: z.int(),
       rate: text(),
     }),
   ),
-  discountCode: text().nullable(),
+  discountCode: nullableText,
   /** `shares` divides `amount` among the tax rates. */
   shipping: z
     .object({ name: text(), amount: z.int(), shares: z.array(z.object({ rate: text(), amount: z.int() })) })
     .nullable(),
   /** The restocking fee that a credit note deducts. */
-  fee: z.int().optional(),
+  fee: optionalInt,
   /**
    * The amount that belongs to no line and is not shipping.
    *
@@ -177,7 +187,7 @@ export const invoiceQuerySchema = z.object({
   /** Bounds on `issuedAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
   from: boundedText(40).optional(),
   to: boundedText(40).optional(),
-  oldest: z.boolean().optional(),
+  oldest: optionalBoolean,
   limit: positiveInt.max(200),
   /** The number of the last document of the previous page. */
   cursor: boundedText(invoiceNumberLengthMax).optional(),

@@ -4,7 +4,7 @@ import { rpc } from '#node/core/network/messages.ts'
 import { readerStateSchema, recentDeliveriesMax } from '#node/shop/events/delivery/delivery.ts'
 import { defineSenderRpcs } from '#node/shop/events/delivery/senders.ts'
 import type { FeedEvent } from '#node/shop/events/event.ts'
-import { boundedText, emptySchema, nonNegativeInt, positiveInt } from '#util/id-schemas.ts'
+import { boundedText, emptySchema, nonNegativeInt, positiveInt, nullableInt } from '#util/id-schemas.ts'
 import { audiences } from './mail.ts'
 import { mailDeliverySchema, mailResultSchema } from './status.ts'
 
@@ -49,6 +49,6 @@ export function defineMailEventsQuery(event: z.ZodType<FeedEvent>) {
   return query('mail-events', {
     level: 1,
     request: z.object({ before: nonNegativeInt, limit: positiveInt.max(eventsPerQuery) }),
-    response: z.object({ events: z.array(event).max(eventsPerQuery), next: z.int().nullable() }),
+    response: z.object({ events: z.array(event).max(eventsPerQuery), next: nullableInt }),
   })
 }

@@ -15,6 +15,11 @@ import {
   tagSchema,
   text,
   userIdSchema,
+  optionalInt,
+  nullableInt,
+  optionalBoolean,
+  optionalText,
+  nullableText,
 } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
@@ -120,13 +125,13 @@ export const itemsSchema = z.object({
       /** Set to false for a line that needs no shipping, such as a download. */
       requiresShipping: z.literal(false).optional(),
       /** The units that were not in stock when the order took them. Absent if there were none. */
-      backordered: z.int().optional(),
+      backordered: optionalInt,
       /** Set for the one free unit that a promotion has added. */
       isGift: optionalTrue,
       /** For a gift: its price when it was ordered, in the shop's own currency. It needs feature level 4. */
-      catalogPrice: z.int().optional(),
+      catalogPrice: optionalInt,
       /** For a pre-order: the release date that was promised. It needs feature level 4. */
-      releaseDate: text().optional(),
+      releaseDate: optionalText,
     }),
   ),
   /**
@@ -159,7 +164,7 @@ export const cardPaymentsMax = 5
 export const cardShareSchema = z.object({
   id: orderIdSchema,
   /** The last characters of the card's code. New store credit has no code yet. */
-  last4: text().optional(),
+  last4: optionalText,
   amount: z.int(),
   /** Set if the refund issues this card, instead of paying money back. */
   isStoreCredit: optionalTrue,
@@ -201,10 +206,10 @@ const historyEntrySchema = z.object({
   at: text(),
   by: z.enum(['system', 'user', 'admin']),
   /** The name of the administrator or API key. */
-  name: text().optional(),
-  reference: text().optional(),
+  name: optionalText,
+  reference: optionalText,
   /** The money that was paid, refunded, voided or written off. */
-  amount: z.int().optional(),
+  amount: optionalInt,
   /** For `paid` and `refunded`: the gift cards' shares of `amount`. It needs feature level 4. */
   giftCards: z.array(cardShareSchema).optional(),
   /**
@@ -216,7 +221,7 @@ const historyEntrySchema = z.object({
    * Whether the units that the entry credits or receives went back into stock. If absent, only unshipped
    * units did.
    */
-  restock: z.boolean().optional(),
+  restock: optionalBoolean,
   /**
    * Set if the credited units come back from a shipment. Otherwise those that have yet to ship are credited
    * first.
@@ -227,7 +232,7 @@ const historyEntrySchema = z.object({
   /** For `return-received` and `return-waived`: the units that are no longer awaited. */
   returned: unitsSchema.optional(),
   /** With `returned`: the index of the entry that has those units as `awaited`. */
-  returnOf: z.int().optional(),
+  returnOf: optionalInt,
   /** The units in a shipment. No other entry has them. */
   lines: unitsSchema.optional(),
   /**
@@ -236,12 +241,12 @@ const historyEntrySchema = z.object({
    */
   overshipped: unitsSchema.optional(),
   /** The number of the shipment that the entry cancels, or whose tracking it has `changed`. */
-  shipment: z.int().optional(),
+  shipment: optionalInt,
   /**
    * For `voided`, and a refund's void: the index of the entry whose credit, write-off or `returned` units no
    * longer count.
    */
-  voids: z.int().optional(),
+  voids: optionalInt,
   /**
    * Set on the cancellation of an exchange if the customer keeps the items that they were going to return.
    */
@@ -263,7 +268,7 @@ const historyEntrySchema = z.object({
    * With `wasPending`: the index of that `refund-requested` entry, if staff have requested the refund.
    * Entries from below feature level 3 lack it.
    */
-  request: z.int().optional(),
+  request: optionalInt,
   /**
    * Set on a `refunded` entry that is a chargeback, and on the `refund-failed` that reverses it. A chargeback
    * credits nothing, so the customer owes the money again.
@@ -289,7 +294,7 @@ export type HistoryEntry = z.infer<typeof historyEntrySchema>
 export const orderRecordSchema = z.object({
   id: orderIdSchema,
   /** The sequential order number; null if the order was never placed. */
-  number: text().nullable(),
+  number: nullableText,
   user: userIdSchema,
   status: orderStatusSchema,
   bodyHash: text(),
@@ -310,17 +315,17 @@ export const orderRecordSchema = z.object({
   /** Absent if the order is free, or the shop offered no method. */
   paymentMethod: paymentMethodSchema.optional(),
   /** The order expires if no payment has arrived by then. */
-  payBy: text().optional(),
+  payBy: optionalText,
   /**
    * For an order that is paid on delivery: it expires at this time, unless staff have confirmed or shipped
    * it.
    */
-  confirmBy: text().optional(),
+  confirmBy: optionalText,
   /**
    * When packing began: the unshipped units first appeared on a pick list, a packing slip or a carrier's
    * file.
    */
-  packedAt: text().optional(),
+  packedAt: optionalText,
   /**
    * Set while the provider processes a delayed payment, such as a direct debit. The order does not expire
    * meanwhile.
@@ -332,9 +337,9 @@ export const orderRecordSchema = z.object({
    * The log index of the last correction of the e-mail address. Links to the order that were issued before it
    * no longer work.
    */
-  emailChangeIndex: z.int().optional(),
+  emailChangeIndex: optionalInt,
   /** The log index at which staff last changed the recipient or the shipping address. */
-  addressChangeIndex: z.int().optional(),
+  addressChangeIndex: optionalInt,
   /** Absent if there are none. */
   holds: z.array(holdSchema).optional(),
   /**
@@ -345,7 +350,7 @@ export const orderRecordSchema = z.object({
   /**
    * While the order is in review after a restore: the number of history entries whose events were published.
    */
-  publishedRevision: z.int().optional(),
+  publishedRevision: optionalInt,
   /**
    * The documents that were not issued after a restore, because they may already have been issued in the data
    * that the restore lost. 0 is the invoice, and N the Nth credit note.
@@ -355,21 +360,21 @@ export const orderRecordSchema = z.object({
    * How many of the order's first documents no longer count, because the order was reopened or its invoice
    * was withdrawn. Their amounts sum to 0, and the next document is the current invoice.
    */
-  voidedDocuments: z.int().optional(),
+  voidedDocuments: optionalInt,
   /**
    * The order's revision when it was invoiced. The invoice already deducts the credits up to that revision,
    * so only later credits get credit notes.
    */
-  invoicedRevision: z.int().optional(),
+  invoicedRevision: optionalInt,
   catalogVersion: z.int(),
   createdAt: text(),
-  placedAt: text().optional(),
+  placedAt: optionalText,
   reason: refusalReasonSchema.optional(),
   /**
    * For `price-changed` and `not-for-sale`: the old and new unit price per variant (`new` is null if not for
    * sale).
    */
-  changes: z.array(z.object({ ...variantReferenceShape, old: z.int(), new: z.int().nullable() })).optional(),
+  changes: z.array(z.object({ ...variantReferenceShape, old: z.int(), new: nullableInt })).optional(),
   /**
    * For `already-sold`: an order that bought some of the cart entries. `soldTags` has the order for each
    * entry.
@@ -385,7 +390,7 @@ export const orderRecordSchema = z.object({
   /**
    * For `total-changed`: the total that the state machine computed. `total` is the one that the shopper saw.
    */
-  newTotal: z.int().optional(),
+  newTotal: optionalInt,
   /**
    * Set if the order was refused after the shopper's request had ended, for example with status 202. The
    * shopper must then be notified.
@@ -451,7 +456,7 @@ export const orderUpdateSchema = z.object({
   user: userIdSchema,
   order: orderIdSchema,
   status: orderStatusSchema.exclude(['pending']),
-  reason: text().nullable(),
+  reason: nullableText,
   tags: z.array(tagSchema),
 })
 /** An order's latest status. Every node fetches these from the voters, to update its carts. */

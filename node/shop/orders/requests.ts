@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
-import { boundedText, optionalTrue, positiveInt, userIdSchema } from '#util/id-schemas.ts'
+import { boundedText, optionalTrue, positiveInt, userIdSchema, optionalBoolean } from '#util/id-schemas.ts'
 import type { RoutedOrderRequest } from './messages.ts'
 import { orderPaymentSchema, orderStatusSchema, type OrderRecord } from './order.ts'
 
@@ -72,7 +72,7 @@ export const orderPageQuerySchema = z.object({
   /** Only the orders that are listed for review after a restore or recovery. */
   review: optionalTrue,
   /** Ignored. Only a node of feature level 3 sends it. */
-  hasProvider: z.boolean().optional(),
+  hasProvider: optionalBoolean,
   /** Exact match on the order number. */
   number: boundedText(40).optional(),
   /** The code of a discount code or of a promotion that the order has. */

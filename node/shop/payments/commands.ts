@@ -6,7 +6,7 @@ import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
 import { referenceLengthMax } from '#node/shop/orders/order.ts'
 import { named } from '#util/audit.ts'
-import { boundedText, nonEmptyText, orderIdSchema } from '#util/id-schemas.ts'
+import { boundedText, nonEmptyText, orderIdSchema, optionalInt } from '#util/id-schemas.ts'
 import { applyRefunds } from './apply-refunds.ts'
 import { applySession } from './apply-session.ts'
 import { chooseMethod } from './choose-method.ts'
@@ -123,7 +123,7 @@ export const recordDisputes = command('payment.disputes', {
     payment: providerIdSchema.optional(),
     disputes: z.array(disputeSchema).max(disputesMax),
     refunds: z.array(refundReportSchema).max(refundsMax).optional(),
-    revision: z.int().optional(),
+    revision: optionalInt,
   }),
   apply: applyDisputes,
 })

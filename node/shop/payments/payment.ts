@@ -16,6 +16,9 @@ import {
   orderIdSchema,
   positiveInt,
   text,
+  optionalInt,
+  optionalBoolean,
+  nullableText,
 } from '#util/id-schemas.ts'
 import { sum, sumOf } from '#util/lists.ts'
 import { currencySchema } from '#util/money.ts'
@@ -60,7 +63,7 @@ export const sessionReportSchema = z.object({
    * The version of the address that was sent to the gateway: the order's `addressChangeIndex` at that time,
    * or 0. Absent if no address was sent.
    */
-  addressIndex: z.int().optional(),
+  addressIndex: optionalInt,
   /**
    * Set if the provider rejected the address, so the session was created without it. A new session would not
    * have the address either.
@@ -85,7 +88,7 @@ const sessionSchema = sessionReportSchema.extend({
    */
   isAbandoned: optionalTrue,
   /** When the command `payment.capture` last permitted taking this session's money, in cluster time. */
-  captureMs: z.int().optional(),
+  captureMs: optionalInt,
 })
 /** A recorded session. */
 export type Session = z.infer<typeof sessionSchema>
@@ -144,9 +147,9 @@ export const disputeSchema = z.object({
   /** Further ids under which the provider lists this dispute's money, for example among its refunds. */
   reversals: z.array(providerIdSchema).max(reversalsMax).optional(),
   chargedBack: nonNegativeInt.optional(),
-  updatedMs: z.int().optional(),
+  updatedMs: optionalInt,
   turn: turnSchema.optional(),
-  isRefundable: z.boolean().optional(),
+  isRefundable: optionalBoolean,
 })
 /** A shopper's dispute of a payment with their bank. */
 export type Dispute = z.infer<typeof disputeSchema>
@@ -162,7 +165,7 @@ export const paymentRecordSchema = z.object({
   refunds: z.array(refundSchema),
   disputes: z.array(disputeSchema),
   /** How many reports from a provider have changed the record. Absent for 0. */
-  revision: z.int().optional(),
+  revision: optionalInt,
   /** In cluster time. */
   changedMs: z.int(),
 })
@@ -321,7 +324,7 @@ export const connectionSchema = z.object({
   /** False after the provider has refused the secrets or the currency. */
   isOffered: z.boolean(),
   acceptsWebhooks: z.boolean(),
-  lastWebhookAt: text().nullable(),
+  lastWebhookAt: nullableText,
   problems: z.array(z.object({ failure: failureSchema, message: text(), at: text() })).max(20),
 })
 /** One node's connection to one provider. */

@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod'
+import { optionalBoolean } from '#util/id-schemas.ts'
 import { listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { orderExemptionSchema } from './exemption.ts'
 import { shippingOptionSchema, type ShippingOption } from './shipping.ts'
@@ -25,7 +26,7 @@ export const offerSchema = z.object({
    */
   shipping: z.array(shippingOptionSchema).max(offeredOptionsMax).optional(),
   /** If true, the merchant's own delivery methods are offered only where they are free. Pickups stay. */
-  replacesRates: z.boolean().optional(),
+  replacesRates: optionalBoolean,
   exemption: orderExemptionSchema.optional(),
 })
 /** The combined results of all extensions' quote hooks for one cart and address. */

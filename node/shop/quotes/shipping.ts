@@ -7,7 +7,7 @@ import {
   isFurther,
   type SellingCurrency,
 } from '#node/shop/currency/conversion.ts'
-import { boundedText, nonEmptyText, nonNegativeInt } from '#util/id-schemas.ts'
+import { boundedText, nonEmptyText, nonNegativeInt, optionalBoolean } from '#util/id-schemas.ts'
 import { unique } from '#util/lists.ts'
 import { priceAmountSchema } from '#util/money.ts'
 import { countryOrOthersSchema, otherCountries, placeSchema, rankPlaces, type Destination } from './places.ts'
@@ -39,7 +39,7 @@ export const shippingOptionSchema = z.object({
    * Set if the parcel goes to a carrier's pickup point, whose address is in `name`. Unlike a `pickup` at the
    * shop, this is a delivery: it needs a label, and is taxed at the shopper's address.
    */
-  isPickupPoint: z.boolean().optional(),
+  isPickupPoint: optionalBoolean,
 })
 /** A shipping method with its price for one cart and destination. */
 export type ShippingOption = z.infer<typeof shippingOptionSchema>

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { taxClassSchema } from '#node/shop/catalog/variant.ts'
-import { nonEmptyText } from '#util/id-schemas.ts'
+import { nonEmptyText, optionalBoolean } from '#util/id-schemas.ts'
 import { ascending, unique } from '#util/lists.ts'
 import { percentSchema } from '#util/money.ts'
 import { exemptionSchema } from './exemption.ts'
@@ -17,7 +17,7 @@ const taxPartSchema = z.object({
   name: nonEmptyText(taxNameLengthMax),
   rate: percentSchema,
   /** Set if this tax is not charged on shipping, although the others are. */
-  skipsShipping: z.boolean().optional(),
+  skipsShipping: optionalBoolean,
 })
 /** A named tax, such as GST. */
 export type TaxPart = z.infer<typeof taxPartSchema>
@@ -47,7 +47,7 @@ export const taxRateSchema = z.object({
    * For a standard rate of 0: whether the shop's own tax is deducted from prices that include it. With 19%
    * VAT, a €119 item then costs €100.
    */
-  deductsHomeTax: z.boolean().optional(),
+  deductsHomeTax: optionalBoolean,
   /** Set while the rate is scheduled. On this day in the shop's time zone, it replaces the current one. */
   firstDay: z.iso
     .date('must be a date, such as 2027-01-31')

@@ -2,7 +2,14 @@ import { z } from 'zod'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { auditedSchema } from '#util/audit.ts'
-import { boundedText, nonEmptyText, nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  nonEmptyText,
+  nonNegativeInt,
+  positiveInt,
+  text,
+  optionalText,
+} from '#util/id-schemas.ts'
 import { withValues, nested } from '#util/message.ts'
 import { largeSettingSizeBytesMax } from '#util/stored-size.ts'
 import { changesMax } from './messages.ts'
@@ -26,7 +33,7 @@ const jsonSchema = boundedText(largeSettingSizeBytesMax)
 const conditionSchema = z.object({
   kind: boundedText(40),
   /** The record that must have `revision`. Without an id, the condition applies to the whole kind. */
-  id: text().optional(),
+  id: optionalText,
   /**
    * Narrows the condition to the records of the kind that refer to `product`. Their number must be `count`,
    * and their newest revision must be `revision`. See `describeNaming`.

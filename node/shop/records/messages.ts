@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { tableChanges } from '#node/core/cluster/changes.ts'
-import { nonNegativeInt, text } from '#util/id-schemas.ts'
+import { nonNegativeInt, text, nullableText } from '#util/id-schemas.ts'
 
 /**
  * The most records that one log entry changes: enough to delete 1,000 content pages and create 1,000 new
@@ -12,7 +12,7 @@ const rowSchema = z.object({
   kind: text(),
   slot: nonNegativeInt,
   /** Null in a tombstone (the row of a deleted record), which has no content. */
-  id: text().nullable(),
+  id: nullableText,
   revision: nonNegativeInt,
   position: text(),
   json: text(),

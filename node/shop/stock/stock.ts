@@ -2,7 +2,15 @@ import { z } from 'zod'
 import { fullTitle, productChangeSchema, productStatusSchema } from '#node/shop/catalog/product.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { variantReferenceShape, variantsMax } from '#node/shop/catalog/variant.ts'
-import { handleSchema, nonNegativeInt, skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
+import {
+  handleSchema,
+  nonNegativeInt,
+  skuSchema,
+  text,
+  variantIdSchema,
+  nullableInt,
+  optionalBoolean,
+} from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 
 /** The largest quantity that staff can set, add or subtract. */
@@ -33,15 +41,15 @@ export const stockChangeSchema = z.object({
    * False stops tracking the variant's stock. Any other change starts tracking, by default with a quantity of
    * 0 and without overselling.
    */
-  isTracked: z.boolean().optional(),
+  isTracked: optionalBoolean,
   quantity: stockQuantitySchema.optional(),
   /** A change to the quantity. Unlike setting `quantity`, it does not overwrite concurrent orders. */
   delta: stockQuantitySchema.optional(),
-  allowsOversell: z.boolean().optional(),
+  allowsOversell: optionalBoolean,
   /** Precondition (compare-and-set): the current quantity, or null for a variant that is not tracked. */
-  expectedQuantity: z.int().nullable().optional(),
+  expectedQuantity: nullableInt.optional(),
   /** Precondition: the variant is tracked already. */
-  mustBeTracked: z.boolean().optional(),
+  mustBeTracked: optionalBoolean,
 })
 /** A change to the stock of one variant. */
 export type StockChange = z.infer<typeof stockChangeSchema>
@@ -96,7 +104,7 @@ export const importedStockSchema = z.union([
   z.object({
     /** Only a quantity starts tracking. */
     quantity: stockQuantitySchema.optional(),
-    allowsOversell: z.boolean().optional(),
+    allowsOversell: optionalBoolean,
     /** Set if staff entered the quantity in an export of this round. It needs feature level 4. */
     round: stockEditSchema.shape.round.optional(),
   }),
@@ -171,7 +179,7 @@ export function isSameLevel(one: StockLevel | null, other: StockLevel | null): b
 export const shortageSchema = z.object({
   ...variantReferenceShape,
   requested: z.int(),
-  available: z.int().nullable(),
+  available: nullableInt,
 })
 /** A variant of which an order wants more than is left. */
 export type Shortage = z.infer<typeof shortageSchema>

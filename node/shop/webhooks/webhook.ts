@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { readerNamePattern, runSchema, type ReaderState } from '#node/shop/events/delivery/delivery.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { boundedText, text } from '#util/id-schemas.ts'
+import { boundedText, text, nullableInt } from '#util/id-schemas.ts'
 
 /**
  * Maximum webhooks per shop. Each costs the primary time, and enlarges the delivery progress saved in the
@@ -28,7 +28,7 @@ const webhookSchema = z.object({
     .array(
       z.object({
         secret: boundedText(100),
-        endsAtMs: z.int().nullable(),
+        endsAtMs: nullableInt,
         /** The idempotency key of the request that created the secret. */
         idempotencyKey: boundedText(200).optional(),
       }),

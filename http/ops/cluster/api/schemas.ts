@@ -1,13 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import {
-  optionalString,
-  nullableString,
-  stringList,
-  optionalInt,
-  nullableInt,
-} from '#http/core/routes/field-schemas.ts'
+import { optionalString, nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { nodeResponse, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
+import { optionalInt, nullableInt } from '#util/id-schemas.ts'
 import { logLevels } from '#util/log-level.ts'
 
 const healthProblemSchema = z.object({

@@ -3,7 +3,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppRequest } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { optionalBoolean } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { priceBody, moneyResponse, createMoneyCodec, encode } from '#http/core/routes/money.ts'
 import { flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -36,7 +35,7 @@ import { planGatewayRefund } from '#node/shop/payments/rounding.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError, isSoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { nonNegativeInt, omitUndefined, positiveInt } from '#util/id-schemas.ts'
+import { nonNegativeInt, omitUndefined, positiveInt, optionalBoolean } from '#util/id-schemas.ts'
 
 // An amount of at least one minor unit. Unlike a product's price it has no upper limit, because an order's
 // total can exceed the highest allowed price.

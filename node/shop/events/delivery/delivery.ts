@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { boundedText, nonNegativeInt, positiveInt, text } from '#util/id-schemas.ts'
+import { boundedText, nonNegativeInt, positiveInt, text, nullableInt } from '#util/id-schemas.ts'
 
 /**
  * The valid names of a reader. A reader is one consumer of the event feed: a webhook, or a kind of e-mail.
@@ -82,7 +82,7 @@ export type Progress = ReaderCheckpoint['progress']
 /** The receiver's response to a delivery attempt. */
 export const responseSchema = z.object({
   /** The HTTP or SMTP status, or null if there was no response. */
-  status: z.int().nullable(),
+  status: nullableInt,
   /** The start of the response, or the error if there was no response. */
   answer: boundedText(1_000),
 })
@@ -93,7 +93,7 @@ export type ReceiverResponse = z.infer<typeof responseSchema>
 export const deliverySchema = responseSchema.extend({
   at: boundedText(40),
   /** The event number, or null for a test. */
-  event: z.int().nullable(),
+  event: nullableInt,
   type: boundedText(60),
   /** The order id, account id or product handle. */
   subject: text(),

@@ -1,5 +1,14 @@
 import { z } from 'zod'
-import { boundedText, nonNegativeInt, orderIdSchema, text } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  nonNegativeInt,
+  orderIdSchema,
+  text,
+  optionalInt,
+  nullableInt,
+  optionalText,
+  nullableText,
+} from '#util/id-schemas.ts'
 
 const sumSchema = z.object({ orders: z.int(), amount: z.int() })
 const owedSchema = z.object({
@@ -16,7 +25,7 @@ const owedSchema = z.object({
  */
 export const balancesSchema = owedSchema.extend({
   /** The unconverted sums, if a balance is open in a further currency. `currency` is null for the shop's own. */
-  currencies: z.array(owedSchema.extend({ currency: text().nullable() })).optional(),
+  currencies: z.array(owedSchema.extend({ currency: nullableText })).optional(),
   /**
    * The period's paid or shipped orders that have no invoice: their number, their sum, and the first ten.
    * Free orders are left out, because they need no invoice.
@@ -59,11 +68,11 @@ export const balancePageSchema = z.object({
       kind: kindSchema,
       balance: z.int(),
       /** Set for an order in a further currency, with its balance in the shop's own. */
-      currency: text().optional(),
-      bookBalance: z.int().optional(),
+      currency: optionalText,
+      bookBalance: optionalInt,
     }),
   ),
-  next: z.int().nullable(),
+  next: nullableInt,
 })
 /**
  * A page of orders with an open balance, oldest first. Above 0 the customer owes, and below 0 the shop does.

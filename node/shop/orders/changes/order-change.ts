@@ -18,6 +18,7 @@ import {
   orderIdSchema,
   positiveInt,
   userIdSchema,
+  optionalBoolean,
 } from '#util/id-schemas.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
@@ -88,57 +89,57 @@ export const transitionBody = z.object({
    * For `refunded` and `credited`: `shipping` credits all remaining shipping costs, and `shippingAmount`
    * credits a part of them.
    */
-  shipping: z.boolean().optional(),
+  shipping: optionalBoolean,
   shippingAmount: positiveInt.optional(),
   /**
    * Declares that earlier credits of a plain amount were really for these `lines` and this shipping. Only the
    * rest of their value is then credited. For example, after a $5 refund that named no items, crediting a $30
    * shirt with this flag credits $25.
    */
-  alreadyCredited: z.boolean().optional(),
+  alreadyCredited: optionalBoolean,
   /**
    * For a shipped order: a restocking fee, which is deducted from the credit for `lines` and `shipping`. It
    * includes tax only if prices do.
    */
   fee: positiveInt.optional(),
   /** Whether credited, canceled or received units go back into stock. By default, only unshipped units do. */
-  restock: z.boolean().optional(),
+  restock: optionalBoolean,
   /**
    * For `refunded` and `credited`: the shipped units among `lines` have yet to come back. The order then
    * awaits their return. It can't be combined with `restock: true`.
    */
-  awaitsReturn: z.boolean().optional(),
+  awaitsReturn: optionalBoolean,
   /**
    * Whether `lines` come back from a shipment. Otherwise the units that have yet to ship are credited first.
    */
-  isReturn: z.boolean().optional(),
+  isReturn: optionalBoolean,
   /** For `shipped`: records the shipment although the order has a hold. */
-  ignoreHolds: z.boolean().optional(),
+  ignoreHolds: optionalBoolean,
   /**
    * For `shipped`: the parcel has already left, so it is recorded whatever the order's state. A canceled
    * order is reopened. Units that should not have shipped are recorded as overshipped.
    */
-  hasLeft: z.boolean().optional(),
+  hasLeft: optionalBoolean,
   /**
    * For `reopened` and for voiding a credit: proceed even if there is too little stock, or the discount code
    * is used up.
    */
-  ignoreLimits: z.boolean().optional(),
+  ignoreLimits: optionalBoolean,
   /**
    * For `shipment-cancelled`: cancel only the units that should not have shipped, because only those came
    * back. The rest of the shipment stays recorded.
    */
-  onlyOvershipped: z.boolean().optional(),
+  onlyOvershipped: optionalBoolean,
   /**
    * For `cancelled`, on an exchange: also void the credit for the returned items, because the customer keeps
    * them.
    */
-  voidsReturn: z.boolean().optional(),
+  voidsReturn: optionalBoolean,
   /**
    * For `refund-voided`: void only the transfer of money, and keep the refund's credit. The shop then still
    * owes the money.
    */
-  keepsCredit: z.boolean().optional(),
+  keepsCredit: optionalBoolean,
   /**
    * For `refunded`: issue a gift card instead of paying money back. What gift cards have paid still returns to
    * those cards. It needs feature level 4.
@@ -222,7 +223,7 @@ export const correctionBody = transitionBody.pick({ order: true, by: true, revis
    * Accepts the new address even if the order's shipping method is not offered there, or has another price
    * there.
    */
-  ignoreShippingRates: z.boolean().optional(),
+  ignoreShippingRates: optionalBoolean,
 })
 /** The body of `order.correct`. */
 export type CorrectionBody = z.infer<typeof correctionBody>

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { orderPageQuerySchema } from '#node/shop/orders/requests.ts'
-import { boundedText, text } from '#util/id-schemas.ts'
+import { boundedText, text, optionalInt, optionalBoolean } from '#util/id-schemas.ts'
 
 /** A query for the sales since the hour `from`, such as `2026-12-24T08`. */
 export const summaryQuerySchema = orderPageQuerySchema.pick({ hasProvider: true }).extend({
@@ -28,7 +28,7 @@ export const orderSummarySchema = z.object({
    */
   toShip: z.int(),
   /** The pickups in the list `to-ship`, which `toShip` doesn't count. A node of feature level 3 omits it. */
-  toPrepare: z.int().optional(),
+  toPrepare: optionalInt,
   onHold: z.int(),
   unresolved: z.int(),
   awaitingPayment: z.int(),
@@ -40,8 +40,8 @@ export const orderSummarySchema = z.object({
   best: z
     .array(z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), total: z.int() }))
     .optional(),
-  lookedAt: z.int().optional(),
-  isComplete: z.boolean().optional(),
+  lookedAt: optionalInt,
+  isComplete: optionalBoolean,
 })
 /** Sales per hour, and counts of the orders that need attention. */
 export type OrderSummary = z.infer<typeof orderSummarySchema>

@@ -41,7 +41,7 @@ import { Applier } from '#node/core/state/applier.ts'
 import type { CommandTable } from '#node/core/state/commands.ts'
 import { CrashGuard } from '#node/core/state/crash-guard.ts'
 import { Evaluator } from '#node/core/state/evaluator.ts'
-import { ReportRunner } from '#node/core/state/reports/runner.ts'
+import { createReportRunner } from '#node/core/state/reports/runner.ts'
 import { Scrubber } from '#node/core/state/scrubber/scrubber.ts'
 import { SnapshotStore } from '#node/core/state/snapshots/store.ts'
 import { SnapshotTransfer } from '#node/core/state/snapshots/transfer.ts'
@@ -190,7 +190,7 @@ export function wireCore(options: Options): { core: Core; background: object[] }
   const holdMonitor = new HoldMonitor(cluster)
   const siblings = new SiblingDetector({ ...cluster, fence })
   const upgrades = new UpgradeService(cluster)
-  const reports = new ReportRunner(cluster)
+  const reports = createReportRunner(cluster)
   return {
     core: {
       ...cluster,

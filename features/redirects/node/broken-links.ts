@@ -39,65 +39,61 @@ function byFrequency(one: BrokenLink, other: BrokenLink): number {
  * second visitor requests it. So the many paths that a single scanner tries can't evict a broken link that
  * real visitors follow.
  */
-export class BrokenLinkService {
-  readonly #core: Core
-  readonly #onProbation = new Map<string, Count>()
-  readonly #confirmed = new Map<string, Count>()
-  readonly #added = new LruMap<string, { hour: number; count: number }>(visitorsMax)
+export function createBrokenLinkService({ clock, failureDetector, rpc }: Core) {
+  const onProbation = new Map<string, Count>()
+  const confirmed = new Map<string, Count>()
+  const added = new LruMap<string, { hour: number; count: number }>(visitorsMax)
+  rpc.handle(brokenLinksRpc, async () => ({ items: listOwn() }))
 
-  constructor(core: Core) {
-    this.#core = core
-    core.rpc.handle(brokenLinksRpc, async () => ({ items: this.#listOwn() }))
-  }
-
-  /** Counts a request. `visitor` is a keyed hash of its IP address, and never leaves the node. */
-  count(path: string, visitor: string): void {
-    const count = this.#confirmed.get(path) ?? this.#onProbation.get(path) ?? this.#admit(path, visitor)
-    if (count === null) return
-    count.requests += 1
-    if (count.recent.includes(visitor)) return
-    count.visitors += 1
-    count.recent = [visitor, ...count.recent.slice(0, recentVisitorsMax - 1)]
-    this.#onProbation.delete(path)
-    this.#confirmed.delete(path)
-    const counts = count.visitors > 1 ? this.#confirmed : this.#onProbation
-    counts.set(count.path, count)
-    if (counts.size > pathsMax) counts.delete(counts.keys().next().value!)
-  }
-
-  #admit(path: string, visitor: string): Count | null {
-    const hour = Math.floor(this.#core.clock.monotonicMs() / hourMs)
-    const before = this.#added.get(visitor)
+  function admit(path: string, visitor: string): Count | null {
+    const hour = Math.floor(clock.monotonicMs() / hourMs)
+    const before = added.get(visitor)
     const count = before?.hour === hour ? before.count : 0
     if (count >= pathsPerVisitorMax || path.length > brokenPathLengthMax) return null
-    this.#added.set(visitor, { hour, count: count + 1 })
+    added.set(visitor, { hour, count: count + 1 })
     // Copy the path through a Buffer. V8 stores a substring as a pointer into the original string, which
     // would keep the whole URL in memory.
     return { path: Buffer.from(path).toString(), visitors: 0, requests: 0, recent: [] }
   }
 
-  #listOwn(): BrokenLink[] {
-    const counts = [...this.#confirmed.values(), ...this.#onProbation.values()]
+  function listOwn(): BrokenLink[] {
+    const counts = [...confirmed.values(), ...onProbation.values()]
     return counts.map(({ path, visitors, requests }) => ({ path, visitors, requests }))
   }
 
-  /**
-   * Returns the broken links of the whole cluster, with the most visitors first. It adds up the counts of all
-   * members that respond.
-   */
-  async list(): Promise<BrokenLink[]> {
-    const { failureDetector, rpc: router } = this.#core
-    const sums = indexBy(this.#listOwn(), 'path')
-    const responses = await Promise.all(
-      failureDetector
-        .livePeers()
-        .map((member) => router.tryRequest(member, brokenLinksRpc, {}, { timeoutMs: requestTimeoutMs })),
-    )
-    for (const { path, visitors, requests } of responses.flatMap((response) => response?.items ?? [])) {
-      const sum = sums.getOrInsert(path, { path, visitors: 0, requests: 0 })
-      sum.visitors += visitors
-      sum.requests += requests
-    }
-    return [...sums.values()].sort(byFrequency)
+  return {
+    /** Counts a request. `visitor` is a keyed hash of its IP address, and never leaves the node. */
+    count(path: string, visitor: string): void {
+      const count = confirmed.get(path) ?? onProbation.get(path) ?? admit(path, visitor)
+      if (count === null) return
+      count.requests += 1
+      if (count.recent.includes(visitor)) return
+      count.visitors += 1
+      count.recent = [visitor, ...count.recent.slice(0, recentVisitorsMax - 1)]
+      onProbation.delete(path)
+      confirmed.delete(path)
+      const counts = count.visitors > 1 ? confirmed : onProbation
+      counts.set(count.path, count)
+      if (counts.size > pathsMax) counts.delete(counts.keys().next().value!)
+    },
+
+    /**
+     * Returns the broken links of the whole cluster, with the most visitors first. It adds up the counts of all
+     * members that respond.
+     */
+    async list(): Promise<BrokenLink[]> {
+      const sums = indexBy(listOwn(), 'path')
+      const responses = await Promise.all(
+        failureDetector
+          .livePeers()
+          .map((member) => rpc.tryRequest(member, brokenLinksRpc, {}, { timeoutMs: requestTimeoutMs })),
+      )
+      for (const { path, visitors, requests } of responses.flatMap((response) => response?.items ?? [])) {
+        const sum = sums.getOrInsert(path, { path, visitors: 0, requests: 0 })
+        sum.visitors += visitors
+        sum.requests += requests
+      }
+      return [...sums.values()].sort(byFrequency)
+    },
   }
 }

@@ -1,7 +1,7 @@
 import { defineModule } from '#node/core/module.ts'
 import { catalogModule } from '#node/shop/catalog/module.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
-import { BrokenLinkService, brokenLinksRpc } from './broken-links.ts'
+import { createBrokenLinkService, brokenLinksRpc } from './broken-links.ts'
 import { deleteRedirect, importRedirects, putRedirect } from './commands.ts'
 import { RedirectTable } from './redirects-table.ts'
 import { RedirectService, redirectChanges } from './redirects.ts'
@@ -27,5 +27,5 @@ export const redirectsModule = defineModule({
   rpcs: [brokenLinksRpc],
   commands: [putRedirect, deleteRedirect, importRedirects],
   observe: observeRenames,
-  create: (core) => ({ redirects: new RedirectService(core), brokenLinks: new BrokenLinkService(core) }),
+  create: (core) => ({ redirects: new RedirectService(core), brokenLinks: createBrokenLinkService(core) }),
 })

@@ -4,7 +4,7 @@ import { imagesModule } from '#node/shop/images/module.ts'
 import { abandonHost, recordResults, rewriteProducts, scanRequests, startCopying } from './commands.ts'
 import { ImageCopier } from './copier.ts'
 import type { RemoteImagePorts } from './port.ts'
-import { RemoteImageService } from './remote-images.ts'
+import { createRemoteImageService } from './remote-images.ts'
 import { RemoteImageTable } from './table.ts'
 
 /** Copies product images from other hosts into the cluster, in the background. */
@@ -63,6 +63,6 @@ export const remoteImagesModule = defineModule({
       gauge('remote_images_failed', 'Remote images that could not be copied, on voters.', failed)
     })
     const imageCopier = new ImageCopier({ ...core, images, download, resizeImage })
-    return { remoteImages: new RemoteImageService(core), imageCopier }
+    return { remoteImages: createRemoteImageService(core), imageCopier }
   },
 })

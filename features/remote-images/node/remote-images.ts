@@ -27,41 +27,10 @@ const statusQuery = query('remote-images', {
 })
 
 /** Starts copying remote images and reports the progress, from any node. */
-export class RemoteImageService {
-  readonly #core: Core<RemoteImageRows>
+export function createRemoteImageService({ log, shop }: Core<RemoteImageRows>) {
+  log.handleQuery(statusQuery, ({ after }) => readStatus(after))
 
-  constructor(core: Core<RemoteImageRows>) {
-    this.#core = core
-    core.log.handleQuery(statusQuery, ({ after }) => this.#readStatus(after))
-  }
-
-  /**
-   * Starts copying the remote images of all products, or only those that failed.
-   * @throws SoukError `no-primary`, `outcome-unknown`
-   */
-  async copy(scope: 'catalog' | 'failures'): Promise<void> {
-    await this.#core.log.submit(startCopying, { scope })
-  }
-
-  /**
-   * Returns the progress, and the failures after `cursor`.
-   * @throws SoukError `no-primary`, `invalid-request`
-   */
-  async status(cursor?: string): Promise<CopyStatus> {
-    const { log } = this.#core
-    const request = {
-      after: cursor === undefined ? 0 : Number(decodeCursor(cursorList, 'number', cursor).key),
-    }
-    try {
-      return await log.query(statusQuery, request, { timeoutMs: statusTimeoutMs })
-    } catch (error) {
-      rethrowUnless(error, 'no-primary')
-      return await log.query(statusQuery, request, { isLinearizable: false, timeoutMs: statusTimeoutMs })
-    }
-  }
-
-  #readStatus(after: number): CopyStatus {
-    const { shop } = this.#core
+  function readStatus(after: number): CopyStatus {
     const { pending, stored, copied, failed, pauseReason } = shop.remoteImages.progress()
     const images = shop.remoteImages.listFailures(after, failuresPerPageMax + 1)
     const last = images.length > failuresPerPageMax ? images[failuresPerPageMax - 1] : undefined
@@ -72,18 +41,44 @@ export class RemoteImageService {
       pending: pending + stored,
       copied,
       failed,
-      failures: images.slice(0, failuresPerPageMax).map((image) => this.#toFailure(image)),
+      failures: images.slice(0, failuresPerPageMax).map(toFailure),
       next: last === undefined ? null : encodeCursor(cursorList, { key: last.id, id: '' }),
     }
   }
 
-  #toFailure({ id, url, state, attempts, failure }: RemoteImage): CopyFailure {
+  function toFailure({ id, url, state, attempts, failure }: RemoteImage): CopyFailure {
     return {
       url: truncate(url.replace(/^(\w+:\/\/)[^/\\?#]*@/, '$1'), urlLengthMax),
-      products: this.#core.shop.remoteImages.listProducts(id, productsPerFailureMax),
+      products: shop.remoteImages.listProducts(id, productsPerFailureMax),
       reason: failure ?? '',
       attempts,
       willRetry: state === 'pending',
     }
+  }
+
+  return {
+    /**
+     * Starts copying the remote images of all products, or only those that failed.
+     * @throws SoukError `no-primary`, `outcome-unknown`
+     */
+    async copy(scope: 'catalog' | 'failures'): Promise<void> {
+      await log.submit(startCopying, { scope })
+    },
+
+    /**
+     * Returns the progress, and the failures after `cursor`.
+     * @throws SoukError `no-primary`, `invalid-request`
+     */
+    async status(cursor?: string): Promise<CopyStatus> {
+      const request = {
+        after: cursor === undefined ? 0 : Number(decodeCursor(cursorList, 'number', cursor).key),
+      }
+      try {
+        return await log.query(statusQuery, request, { timeoutMs: statusTimeoutMs })
+      } catch (error) {
+        rethrowUnless(error, 'no-primary')
+        return await log.query(statusQuery, request, { isLinearizable: false, timeoutMs: statusTimeoutMs })
+      }
+    },
   }
 }

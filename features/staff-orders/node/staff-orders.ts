@@ -33,84 +33,77 @@ function hashDraft({
 }
 
 /** Creates, edits and exchanges orders for staff. The returned orders have no personal data. */
-export class StaffOrderService {
-  readonly #log: Core['log']
-  readonly #withDay: (draft: Draft) => Draft
+export function createStaffOrderService(context: Core<OrderRows>) {
+  const { clusterTime, log, stores } = context
+  const withDay = (draft: Draft) => ({ ...draft, ...findCommandDay(context) })
+  log.handleQuery(previewQuery, (draft) => {
+    const subject = loadSubject(stores.shop, draft)
+    if (subject === null) return null
+    const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))
+    const { lines, parts, items, current, shippingOptions, credited, balance, rejection } = plan
+    return {
+      conversion: subject.conversion,
+      lines,
+      origins: parts.map(({ origin }) => origin),
+      quote: items.quote,
+      current,
+      shippingOptions: [...shippingOptions],
+      credited,
+      balance,
+      rejection,
+    }
+  })
 
-  constructor(context: Core<OrderRows>) {
-    const { log, stores, clusterTime } = context
-    this.#log = log
-    this.#withDay = (draft) => ({ ...draft, ...findCommandDay(context) })
-    log.handleQuery(previewQuery, (draft) => {
-      const subject = loadSubject(stores.shop, draft)
-      if (subject === null) return null
-      const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))
-      const { lines, parts, items, current, shippingOptions, credited, balance, rejection } = plan
-      return {
-        conversion: subject.conversion,
-        lines,
-        origins: parts.map(({ origin }) => origin),
-        quote: items.quote,
-        current,
-        shippingOptions: [...shippingOptions],
-        credited,
-        balance,
-        rejection,
-      }
-    })
-  }
+  return {
+    /**
+     * Prices and checks a draft, and changes nothing.
+     * @throws `not-found` for an unknown order, `no-primary`
+     */
+    async preview(draft: Draft): Promise<Preview> {
+      return requireFound(
+        await log.query(previewQuery, draft, { prefersPrimary: true }),
+        'there is no such order',
+      )
+    },
 
-  /**
-   * Prices and checks a draft, and changes nothing.
-   * @throws `not-found` for an unknown order, `no-primary`
-   */
-  async preview(draft: Draft): Promise<Preview> {
-    return requireFound(
-      await this.#log.query(previewQuery, draft, { prefersPrimary: true }),
-      'there is no such order',
-    )
-  }
+    /**
+     * Creates an order or an exchange, once per idempotency `key` of the staff member `by`.
+     * @throws `conflict` with `errors` by field, `total-changed`, `key-reused` with the `order` of that key,
+     * `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
+     */
+    async create(draft: Draft, key: string, by: string): Promise<OrderRecord> {
+      const id = computeOrderId(`staff ${by}` as UserId, key)
+      return await log.submit(createOrder, {
+        id,
+        draft: withDay(draft),
+        hash: hashDraft(draft),
+        by,
+      })
+    },
 
-  /**
-   * Creates an order or an exchange, once per idempotency `key` of the staff member `by`.
-   * @throws `conflict` with `errors` by field, `total-changed`, `key-reused` with the `order` of that key,
-   * `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
-   */
-  async create(draft: Draft, key: string, by: string): Promise<OrderRecord> {
-    const id = computeOrderId(`staff ${by}` as UserId, key)
-    return await this.#log.submit(createOrder, {
-      id,
-      draft: this.#withDay(draft),
-      hash: hashDraft(draft),
-      by,
-    })
-  }
+    /**
+     * Replaces the items of the order `draft.edit`. Repeating the same edit of the same revision has no further
+     * effect. Throws the same errors as `create`.
+     */
+    edit: (draft: Draft & { edit: { revision: number } }, by: string): Promise<OrderRecord> =>
+      log.submit(editOrder, { draft: withDay(draft), hash: hashDraft(draft), by }),
 
-  /**
-   * Replaces the items of the order `draft.edit`. Repeating the same edit of the same revision has no further
-   * effect. Throws the same errors as `create`.
-   */
-  async edit(draft: Draft & { edit: { revision: number } }, by: string): Promise<OrderRecord> {
-    return await this.#log.submit(editOrder, { draft: this.#withDay(draft), hash: hashDraft(draft), by })
-  }
+    /**
+     * Changes how an unpaid order will be paid. Idempotent.
+     * @throws `conflict`, `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
+     */
+    setPaymentMethod: (
+      base: NonNullable<Draft['edit']>,
+      paymentMethod: PaymentMethod,
+      by: string,
+    ): Promise<OrderRecord> => log.submit(setPaymentMethod, { ...base, paymentMethod, by }),
 
-  /**
-   * Changes how an unpaid order will be paid. Idempotent.
-   * @throws `conflict`, `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
-   */
-  async setPaymentMethod(
-    base: NonNullable<Draft['edit']>,
-    paymentMethod: PaymentMethod,
-    by: string,
-  ): Promise<OrderRecord> {
-    return await this.#log.submit(setPaymentMethod, { ...base, paymentMethod, by })
-  }
-
-  /**
-   * E-mails the customer how to pay the amount due. Calls with the same `command` id send only one e-mail.
-   * @throws `conflict`, `not-found`, `no-primary`
-   */
-  async requestPayment(order: OrderId, command?: CommandId): Promise<void> {
-    await this.#log.propose(requestPayment, command, { order })
+    /**
+     * E-mails the customer how to pay the amount due. Calls with the same `command` id send only one e-mail.
+     * @throws `conflict`, `not-found`, `no-primary`
+     */
+    async requestPayment(order: OrderId, command?: CommandId): Promise<void> {
+      await log.propose(requestPayment, command, { order })
+    },
   }
 }

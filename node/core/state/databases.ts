@@ -13,7 +13,7 @@ import type { Combined, StateDefinition, StateModules } from './definition.ts'
 import type { Layout } from './layout.ts'
 import { LocalDatabase } from './local.ts'
 import { ShopDatabase } from './shop.ts'
-import { StorageMonitor } from './storage-monitor.ts'
+import { createStorageMonitor, type StorageMonitor } from './storage-monitor.ts'
 import {
   DirectoryStorage,
   MemoryStorage,
@@ -236,7 +236,7 @@ export function openStores<Modules extends StateModules>(
       createNode(connections.log, memberId, privateKey)
       storage.unmark?.('creating')
     }
-    const monitor = new StorageMonitor(storage, connections, options.onFailure)
+    const monitor = createStorageMonitor(storage, connections, options.onFailure)
     checkClusterIds(storage.title, connections)
     const staleReason = readStaleReason(connections)
     if (staleReason !== null) throw new StaleDataError(storage.title, staleReason)

@@ -6,7 +6,7 @@ import { rewriteFirstPage } from '#node/core/sqlite/write-ahead-log.ts'
 import type { ClusterId, UserId } from '#util/ids.ts'
 import type { StateDefinition, StateModules } from './definition.ts'
 import { addRows } from './rows.ts'
-import { RunningNote } from './running-note.ts'
+import { createRunningNote, type RunningNote } from './running-note.ts'
 
 /**
  * The fingerprint of the request that was running when this node crashed, and the wall-clock time of the
@@ -23,7 +23,7 @@ export class LocalDatabase {
   readonly #modules: StateModules
 
   constructor({ modules, layout }: StateDefinition, connection: Connection, directory: string | null = null) {
-    this.running = new RunningNote(directory)
+    this.running = createRunningNote(directory)
     this.#connection = connection
     this.#meta = new Meta(connection, layout.localMeta)
     this.#modules = modules

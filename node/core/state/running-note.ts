@@ -8,45 +8,45 @@ import { ownerOnly } from '#node/core/sqlite/open.ts'
  * running, or 0. `CrashGuard` reads it after a crash. The file only has to survive the process, so it needs
  * no fsync. Writing a row of `local.db` instead would cost as much as the request itself.
  */
-export class RunningNote {
-  readonly #path: string | null
-  #descriptor: number | null = null
+export function createRunningNote(directory: string | null) {
+  let opened: number | null = null
+  const path = directory === null ? null : join(directory, 'running')
 
-  /** With a null `directory` (an in-memory node), nothing is recorded. */
-  constructor(directory: string | null) {
-    this.#path = directory === null ? null : join(directory, 'running')
-  }
-
-  /**
-   * Returns the fingerprint that the previous process left in the file, or 0. Call it once, before `write`.
-   */
-  read(): number {
-    const bytes = this.#use((descriptor) => readFileSync(descriptor))
-    return bytes?.length === 4 ? bytes.readUInt32BE() : 0
-  }
-
-  /**
-   * Records the fingerprint of the running request, or 0 for none.
-   * @throws `disk-full`, StorageError
-   */
-  write(fingerprint: number): void {
-    const bytes = Buffer.allocUnsafe(4)
-    bytes.writeUInt32BE(fingerprint)
-    this.#use((descriptor) => writeSync(descriptor, bytes, 0, bytes.length, 0))
-  }
-
-  close(): void {
-    if (this.#descriptor !== null) closeSync(this.#descriptor)
-    this.#descriptor = null
-  }
-
-  #use<T>(work: (descriptor: number) => T): T | null {
-    if (this.#path === null) return null
+  function use<T>(work: (descriptor: number) => T): T | null {
+    if (path === null) return null
     try {
-      this.#descriptor ??= openSync(this.#path, constants.O_RDWR | constants.O_CREAT, ownerOnly)
-      return work(this.#descriptor)
+      opened ??= openSync(path, constants.O_RDWR | constants.O_CREAT, ownerOnly)
+      return work(opened)
     } catch (error) {
-      throw translateError(this.#path, error)
+      throw translateError(path, error)
     }
   }
+
+  return {
+    /**
+     * Returns the fingerprint that the previous process left in the file, or 0. Call it once, before `write`.
+     */
+    read(): number {
+      const bytes = use((descriptor) => readFileSync(descriptor))
+      return bytes?.length === 4 ? bytes.readUInt32BE() : 0
+    },
+
+    /**
+     * Records the fingerprint of the running request, or 0 for none.
+     * @throws `disk-full`, StorageError
+     */
+    write(fingerprint: number): void {
+      const bytes = Buffer.allocUnsafe(4)
+      bytes.writeUInt32BE(fingerprint)
+      use((descriptor) => writeSync(descriptor, bytes, 0, bytes.length, 0))
+    },
+
+    close(): void {
+      if (opened !== null) closeSync(opened)
+      opened = null
+    },
+  }
 }
+
+/** The service that `createRunningNote` returns. */
+export type RunningNote = ReturnType<typeof createRunningNote>

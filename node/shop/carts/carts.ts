@@ -11,11 +11,11 @@ import type { CartChange, CartChangeResult, CartView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
 import { isOverdueGuest } from './guest-expiry.ts'
 import { GuestMerger, type Mutation } from './guests.ts'
-import { MergedNotices } from './merged-notices.ts'
+import { createMergedNotices, type MergedNotices } from './merged-notices.ts'
 import { cartChangeRpc, cartViewRpc, cartsHeartbeat, type ViewPurpose } from './messages.ts'
 import { awaitsOutcome, getSales } from './order-outcome.ts'
 import { checkForSale } from './pricing.ts'
-import { CartRedactor } from './redaction.ts'
+import { createCartRedactor, type CartRedactor } from './redaction.ts'
 import type { BacklogCounts } from './replication/backlog.ts'
 import { CartReplication } from './replication/replication.ts'
 import { pullWaitMs } from './replication/takeover.ts'
@@ -24,7 +24,7 @@ import type { Sale } from './sales-table.ts'
 import { prefetch } from './scans.ts'
 import { SoldEntries } from './sold-entries.ts'
 import { CartStore, type CartTransaction, type Change } from './store.ts'
-import { UnfinishedCarts } from './unfinished.ts'
+import { createUnfinishedCarts, type UnfinishedCarts } from './unfinished.ts'
 import { buildCartView } from './view.ts'
 
 /**
@@ -85,11 +85,11 @@ export class CartService {
     this.#context = context
     this.#store = new CartStore(context)
     this.#lastIndexAtStart = context.stores.log.lastIndex()
-    this.#merged = new MergedNotices(context.clock)
+    this.#merged = createMergedNotices(context.clock)
     this.sold = new SoldEntries(context, this.#store)
     this.#replication = new CartReplication(context, this.#store)
-    this.#unfinished = new UnfinishedCarts(context, this.#store)
-    this.#redactor = new CartRedactor(context, this.#store, this.sold)
+    this.#unfinished = createUnfinishedCarts(context, this.#store)
+    this.#redactor = createCartRedactor(context, this.#store, this.sold)
     this.#activation = new CartActivation(context, (user) => this.#fetch(user))
     this.#guests = new GuestMerger(context, this.#store, {
       mutate: (user, work) => this.#mutate(user, work),

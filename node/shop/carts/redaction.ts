@@ -25,49 +25,46 @@ function needsRedaction(document: CartDocument): boolean {
  * Deleting an erased person's own cart is not enough, because that person may be the contact of an order in
  * someone else's cart.
  */
-export class CartRedactor {
-  readonly #context: CartContext
-  readonly #store: CartStore
-  readonly #sold: SoldEntries
-  readonly #waiting = new Set<UserId>()
+export function createCartRedactor(context: CartContext, store: CartStore, sold: SoldEntries) {
+  const { clock, failedItems } = context
+  const waiting = new Set<UserId>()
 
-  constructor(context: CartContext, store: CartStore, sold: SoldEntries) {
-    this.#context = context
-    this.#store = store
-    this.#sold = sold
-  }
-
-  start(): void {
-    repeatingTask(this.#context, intervalMs, () => this.#redactWaiting(), 'failed to redact a cart; retrying')
-  }
-
-  /** Queues the cart for compaction if it still holds the personal data of a completed order. */
-  check({ user, document }: Pick<StoredCart, 'user' | 'document'>): void {
-    if (document.hasMetadata()) this.#sold.mark(user, document)
-    if (this.#waiting.size < waitingMax && needsRedaction(document)) this.#waiting.add(user)
-  }
-
-  async #redactWaiting(): Promise<void> {
-    const slice = new TimeSlice(this.#context.clock)
+  async function redactWaiting(): Promise<void> {
+    const slice = new TimeSlice(clock)
     try {
-      for (const user of Array.from(this.#waiting)) {
+      for (const user of Array.from(waiting)) {
         await slice.step()
-        await this.#context.failedItems.attemptAsync(`cart redaction: ${user}`, () => this.#redact(user))
+        await failedItems.attemptAsync(`cart redaction: ${user}`, () => redact(user))
       }
     } catch (error) {
       if (!isDiskFull(error)) throw error
     }
   }
 
-  async #redact(user: UserId): Promise<void> {
-    using _lock = await this.#store.lock(user)
-    const stored = this.#store.get(user)
-    if (stored?.document.hasMetadata()) this.#sold.mark(user, stored.document)
+  async function redact(user: UserId): Promise<void> {
+    using _lock = await store.lock(user)
+    const stored = store.get(user)
+    if (stored?.document.hasMetadata()) sold.mark(user, stored.document)
     if (stored !== null && needsRedaction(stored.document)) {
-      using transaction = this.#store.begin(user)
-      this.#store.compact(transaction.cart)
+      using transaction = store.begin(user)
+      store.compact(transaction.cart)
       await transaction.commit()
     }
-    this.#waiting.delete(user)
+    waiting.delete(user)
+  }
+
+  return {
+    start(): void {
+      repeatingTask(context, intervalMs, redactWaiting, 'failed to redact a cart; retrying')
+    },
+
+    /** Queues the cart for compaction if it still holds the personal data of a completed order. */
+    check({ user, document }: Pick<StoredCart, 'user' | 'document'>): void {
+      if (document.hasMetadata()) sold.mark(user, document)
+      if (waiting.size < waitingMax && needsRedaction(document)) waiting.add(user)
+    },
   }
 }
+
+/** The service that `createCartRedactor` returns. */
+export type CartRedactor = ReturnType<typeof createCartRedactor>

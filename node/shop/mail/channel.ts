@@ -22,7 +22,7 @@ import { isSoukError } from '#util/errors.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
 import { classifyResponse, outcomes, redactAddresses } from './classify.ts'
 import { saveMailProgress } from './commands.ts'
-import { MailLimiter } from './limiter.ts'
+import { createMailLimiter, type MailLimiter } from './limiter.ts'
 import { mailRunSetting, mailSetting, type Mail } from './mail.ts'
 import { mailSenderRpcs } from './messages.ts'
 import { sendTimeoutMs, smtpConnections, type MailPorts } from './port.ts'
@@ -76,13 +76,13 @@ export class MailChannel implements Channel<MailResult> {
    * requesting password resets for somebody's account. The window for accounts is therefore only an hour.
    */
   readonly #limiters = {
-    order: new MailLimiter(dayMs),
-    account: new MailLimiter(hourMs),
-    subscription: new MailLimiter(dayMs),
-    queuedByVisitor: new MailLimiter(dayMs),
-    queuedByShop: new MailLimiter(dayMs),
-    orderCopy: new MailLimiter(hourMs),
-    withdrawalCopy: new MailLimiter(hourMs),
+    order: createMailLimiter(dayMs),
+    account: createMailLimiter(hourMs),
+    subscription: createMailLimiter(dayMs),
+    queuedByVisitor: createMailLimiter(dayMs),
+    queuedByShop: createMailLimiter(dayMs),
+    orderCopy: createMailLimiter(hourMs),
+    withdrawalCopy: createMailLimiter(hourMs),
   }
 
   constructor(context: MailContext) {

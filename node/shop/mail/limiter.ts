@@ -40,49 +40,49 @@ function hasCapacity(log: SlidingLog, startMs: number, max: number): boolean {
  * Once the hourly limit is reached, a reserve of the same size remains for clients that have caused no e-mail
  * in the last hour. So one client that floods the shop can't delay everybody else's e-mails.
  */
-export class MailLimiter {
-  readonly #mailboxWindowMs: number
-  readonly #all: SlidingLog = new Map()
-  readonly #byMailbox = new LruMap<string, SlidingLog>(mailboxesMax)
+export function createMailLimiter(mailboxWindowMs: number) {
+  const all: SlidingLog = new Map()
+  const byMailbox = new LruMap<string, SlidingLog>(mailboxesMax)
   /** The id of each client's latest e-mail. */
-  readonly #latestByClient = new LruMap<string, string>(mailboxesMax)
+  const latestByClient = new LruMap<string, string>(mailboxesMax)
 
-  constructor(mailboxWindowMs: number) {
-    this.#mailboxWindowMs = mailboxWindowMs
+  function hasReserve(client: string | null, perHour: number): boolean {
+    if (client === null || all.size >= 2 * perHour) return false
+    return !all.has(latestByClient.peek(client) ?? '')
   }
 
-  /**
-   * Counts an e-mail, once per `id` and mailbox. Returns false, and counts nothing, if it would exceed a
-   * limit.
-   */
-  acquire(
-    id: string,
-    to: string,
-    settings: MailSettings,
-    nowMs: number,
-    client: string | null = null,
-  ): boolean {
-    const key = toMailboxKey(to)
-    const own = this.#byMailbox.get(key) ?? new Map<string, number>()
-    if (own.has(id)) return true
-    const perAddress = settings.unverifiedPerAddressMax ?? defaultMailLimits.unverifiedPerAddressMax
-    const perHour = settings.unverifiedPerHourMax ?? defaultMailLimits.unverifiedPerHourMax
-    if (!hasCapacity(own, nowMs - this.#mailboxWindowMs, perAddress)) return false
-    if (!hasCapacity(this.#all, nowMs - hourMs, perHour) && !this.#hasReserve(client, perHour)) return false
-    if (client !== null) this.#latestByClient.set(client, id)
-    this.#byMailbox.set(key, own.set(id, nowMs))
-    this.#all.getOrInsert(id, nowMs)
-    return true
-  }
+  return {
+    /**
+     * Counts an e-mail, once per `id` and mailbox. Returns false, and counts nothing, if it would exceed a
+     * limit.
+     */
+    acquire(
+      id: string,
+      to: string,
+      settings: MailSettings,
+      nowMs: number,
+      client: string | null = null,
+    ): boolean {
+      const key = toMailboxKey(to)
+      const own = byMailbox.get(key) ?? new Map<string, number>()
+      if (own.has(id)) return true
+      const perAddress = settings.unverifiedPerAddressMax ?? defaultMailLimits.unverifiedPerAddressMax
+      const perHour = settings.unverifiedPerHourMax ?? defaultMailLimits.unverifiedPerHourMax
+      if (!hasCapacity(own, nowMs - mailboxWindowMs, perAddress)) return false
+      if (!hasCapacity(all, nowMs - hourMs, perHour) && !hasReserve(client, perHour)) return false
+      if (client !== null) latestByClient.set(client, id)
+      byMailbox.set(key, own.set(id, nowMs))
+      all.getOrInsert(id, nowMs)
+      return true
+    },
 
-  #hasReserve(client: string | null, perHour: number): boolean {
-    if (client === null || this.#all.size >= 2 * perHour) return false
-    return !this.#all.has(this.#latestByClient.peek(client) ?? '')
-  }
-
-  /** Removes an e-mail from the counts, so that it no longer uses up the limits. */
-  release(id: string, to: string): void {
-    this.#all.delete(id)
-    this.#byMailbox.peek(toMailboxKey(to))?.delete(id)
+    /** Removes an e-mail from the counts, so that it no longer uses up the limits. */
+    release(id: string, to: string): void {
+      all.delete(id)
+      byMailbox.peek(toMailboxKey(to))?.delete(id)
+    },
   }
 }
+
+/** The service that `createMailLimiter` returns. */
+export type MailLimiter = ReturnType<typeof createMailLimiter>

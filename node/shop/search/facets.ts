@@ -45,76 +45,27 @@ export function createFacetCache(): FacetCache {
 }
 
 /** Computes and caches the facets of product queries. */
-export class ProductFacetCounts {
-  readonly #columns: ProductColumns
-  readonly #ranking: ProductRanking
-  readonly #cache: FacetCache
-
-  constructor(columns: ProductColumns, ranking: ProductRanking, cache: FacetCache) {
-    this.#cache = cache
-    this.#columns = columns
-    this.#ranking = ranking
-  }
-
-  compute(query: ProductQuery): ProductFacets {
-    this.#columns.refresh()
-    return this.#getCached(query, null, () => this.#count(query))
-  }
-
-  /**
-   * Returns the facets for option values and availability. They are separate from `compute`, because they
-   * always depend on stock levels, and few callers need them. See `computeVariantFacets` for `names`.
-   */
-  computeForVariants(query: ProductQuery, names: readonly string[] = []): VariantFacets {
-    const columns = this.#columns
-    columns.refresh()
-    const version = columns.soldOut.versions[narrowsVariants(query) ? 'variants' : 'products']
-    return this.#getCached(query, [version, names], () =>
-      computeVariantFacets(columns, query, this.#ranking.filter(query), names),
-    )
-  }
-
-  /** Returns the most used options or attributes of all products, each with its most used values. */
-  listUsed(kind: 'options' | 'attributes'): OptionFacet[] {
-    this.#columns.refresh()
-    return listUsed(this.#columns, kind)
-  }
-
-  isNameUsed(name: string): boolean {
-    this.#columns.refresh()
-    return isNameUsed(this.#columns, name)
-  }
-
-  #getCached<T extends ProductFacets | VariantFacets>(
+export function createProductFacetCounts(
+  columns: ProductColumns,
+  ranking: ProductRanking,
+  cache: FacetCache,
+) {
+  function getCached<T extends ProductFacets | VariantFacets>(
     query: ProductQuery,
     otherInputs: unknown,
     compute: () => T,
   ): T {
-    const key = JSON.stringify([otherInputs, this.#ranking.getKey(query), filtersKey(this.#columns, query)])
-    return this.#cache.get(this.#columns, key, compute) as T
-  }
-
-  /** Returns the categories of active products, sorted by name. */
-  categories(): FacetCount[] {
-    this.#columns.refresh()
-    const { categories, category } = this.#columns
-    const misses = computeFilterMisses(this.#columns, { status: 'active' }, null)
-    const counts = countValues(categories, category, { misses, ids: selectFound(misses) }, 0)
-    mergeSpellings(categories, counts)
-    return categories.texts
-      .map((name, code) => ({ name, count: counts[code] ?? 0 }))
-      .filter(({ name, count }) => name !== '' && count > 0)
-      .sort((a, b) => (a.name < b.name ? -1 : 1))
+    const key = JSON.stringify([otherInputs, ranking.getKey(query), filtersKey(columns, query)])
+    return cache.get(columns, key, compute) as T
   }
 
   /**
    * Counts the products for each facet value. A product counts toward a facet if it passes all filters, or
    * fails only that facet's own filter. So selecting one vendor still shows the counts of the other vendors.
    */
-  #count(query: ProductQuery): ProductFacets {
-    const columns = this.#columns
+  function count(query: ProductQuery): ProductFacets {
     const { category, categories, vendor, vendors, tagNames } = columns
-    const misses = this.#ranking.filter(query)
+    const misses = ranking.filter(query)
     const found = { misses, ids: selectFound(misses) }
     const byCategory = countValues(categories, category, found, filterBits.category)
     const byVendor = countValues(vendors, vendor, found, filterBits.vendor)
@@ -124,6 +75,49 @@ export class ProductFacetCounts {
       tag: listFacetValues(tagNames, countTags(columns, found), query.tag),
       price: computePriceFacet(columns, found, query),
     }
+  }
+
+  return {
+    compute(query: ProductQuery): ProductFacets {
+      columns.refresh()
+      return getCached(query, null, () => count(query))
+    },
+
+    /**
+     * Returns the facets for option values and availability. They are separate from `compute`, because they
+     * always depend on stock levels, and few callers need them. See `computeVariantFacets` for `names`.
+     */
+    computeForVariants(query: ProductQuery, names: readonly string[] = []): VariantFacets {
+      columns.refresh()
+      const version = columns.soldOut.versions[narrowsVariants(query) ? 'variants' : 'products']
+      return getCached(query, [version, names], () =>
+        computeVariantFacets(columns, query, ranking.filter(query), names),
+      )
+    },
+
+    /** Returns the most used options or attributes of all products, each with its most used values. */
+    listUsed(kind: 'options' | 'attributes'): OptionFacet[] {
+      columns.refresh()
+      return listUsed(columns, kind)
+    },
+
+    isNameUsed(name: string): boolean {
+      columns.refresh()
+      return isNameUsed(columns, name)
+    },
+
+    /** Returns the categories of active products, sorted by name. */
+    categories(): FacetCount[] {
+      columns.refresh()
+      const { categories, category } = columns
+      const misses = computeFilterMisses(columns, { status: 'active' }, null)
+      const counts = countValues(categories, category, { misses, ids: selectFound(misses) }, 0)
+      mergeSpellings(categories, counts)
+      return categories.texts
+        .map((name, code) => ({ name, count: counts[code] ?? 0 }))
+        .filter(({ name, count }) => name !== '' && count > 0)
+        .sort((a, b) => (a.name < b.name ? -1 : 1))
+    },
   }
 }
 

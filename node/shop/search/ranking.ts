@@ -5,7 +5,7 @@ import type { Translate } from '#util/text-contexts.ts'
 import type { ProductColumns } from './columns.ts'
 import { computeFilterMisses, filtersKey } from './filters.ts'
 import type { TextIndex } from './index/text-index.ts'
-import { VariantMatcher } from './matched-variant.ts'
+import { createVariantMatcher, type VariantMatcher } from './matched-variant.ts'
 import type { ProductPage, ProductQuery } from './product-query.ts'
 import { ResultCache } from './result-cache.ts'
 import type { Synonyms } from './synonyms.ts'
@@ -159,7 +159,7 @@ export class ProductRanking {
   #createMatcherFinder(query: ProductQuery): (id: number) => VariantMatcher | null {
     const ranking = this.search(query)
     if (ranking === null) return () => null
-    const matcher = new VariantMatcher(ranking, this.#index.dictionary, this.#translate)
+    const matcher = createVariantMatcher(ranking, this.#index.dictionary, this.#translate)
     return (id) => (ranking.scores[id]! % 2 === 1 ? matcher : null)
   }
 

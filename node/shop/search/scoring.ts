@@ -4,7 +4,7 @@ import { allFields, fieldBits } from './index/fields.ts'
 import type { TextIndex } from './index/text-index.ts'
 import type { Alternative, Clause, Origin } from './query.ts'
 import { countBits } from './text/edit-distance.ts'
-import { WordMatcher, type QueryWord, type Relation } from './word-matching.ts'
+import { createWordMatcher, type WordMatcher, type QueryWord, type Relation } from './word-matching.ts'
 
 /**
  * The score of a match in each field. This score is multiplied by a weight from `relationWeights` and one
@@ -144,7 +144,7 @@ export class Scorer {
     this.#index = index
     this.#end = end
     this.#tally = new Int32Array(end)
-    this.words = new WordMatcher(index.dictionary)
+    this.words = createWordMatcher(index.dictionary)
   }
 
   /**

@@ -3,7 +3,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
 import { createTextCache, ProductColumns } from './columns.ts'
-import { createFacetCache, ProductFacetCounts } from './facets.ts'
+import { createFacetCache, createProductFacetCounts } from './facets.ts'
 import { TextIndex } from './index/text-index.ts'
 import { createListCache, ProductLists } from './lists.ts'
 import { createRankingCache, ProductRanking } from './ranking.ts'
@@ -40,7 +40,7 @@ export function createStructuresFactory(connection: Connection, availability: Av
       textIndex,
       ranking,
       lists: new ProductLists(productColumns, ranking, caches.lists),
-      facets: new ProductFacetCounts(productColumns, ranking, caches.facets),
+      facets: createProductFacetCounts(productColumns, ranking, caches.facets),
     }
   }
 }

@@ -187,26 +187,22 @@ function matchWord(dictionary: TermDictionary, { text, isPrefix, isPart }: Query
  * Matches the words of one search, and bounds the total cost. Once `matchedTermsMax` terms have matched,
  * later words no longer match prefixes or parts of compounds.
  */
-export class WordMatcher {
-  readonly #dictionary: TermDictionary
-  readonly #matches = new Map<string, WordMatch>()
-  #termsCount = 0
+export function createWordMatcher(dictionary: TermDictionary) {
+  const matches = new Map<string, WordMatch>()
+  let termsCount = 0
 
-  constructor(dictionary: TermDictionary) {
-    this.#dictionary = dictionary
-  }
-
-  match(word: QueryWord): WordMatch {
-    return this.#matches.getOrInsertComputed(JSON.stringify(word), () => {
-      const match = matchWord(
-        this.#dictionary,
-        this.#termsCount < matchedTermsMax ? word : { text: word.text },
-      )
-      for (const [, terms] of match) this.#termsCount += terms.length
-      return match
-    })
+  return {
+    match: (word: QueryWord): WordMatch =>
+      matches.getOrInsertComputed(JSON.stringify(word), () => {
+        const match = matchWord(dictionary, termsCount < matchedTermsMax ? word : { text: word.text })
+        for (const [, terms] of match) termsCount += terms.length
+        return match
+      }),
   }
 }
+
+/** The service that `createWordMatcher` returns. */
+export type WordMatcher = ReturnType<typeof createWordMatcher>
 
 /** Returns the ways to read a word as two words of active products, such as "rain" and "coat". */
 export function splitWord(dictionary: TermDictionary, text: string): [string, string][] {

@@ -22,54 +22,33 @@ type Options = {
  * Runs reports on this node's rows, off the event loop. To run one on a voter, call it from a query's
  * handler.
  */
-export class ReportRunner {
-  readonly #options: Options
-  #lastId = 0
-  #running = 0
-  #replacements = 0
+export function createReportRunner(options: Options) {
+  let lastId = 0
+  let running = 0
+  let replacementCount = 0
   /** The value of `#replacements` at the last step, and so for the rows that the executor has cached. */
-  #cachedReplacements = 0
+  let cachedReplacements = 0
+  options.shop.replaced.on(() => (replacementCount += 1))
 
-  constructor(options: Options) {
-    this.#options = options
-    options.shop.replaced.on(() => (this.#replacements += 1))
-  }
-
-  /**
-   * Runs a report. It sees at least what was applied before this call.
-   * @throws `overloaded` if too many are running, on timeout, or if a snapshot replaces the rows; the
-   * report's own errors.
-   */
-  async run<Request, Result>(report: Report<Request, Result>, request: NoInfer<Request>): Promise<Result> {
-    if (this.#running >= reportsMax) throw overloaded('too many reports and searches are running')
-    const timeout = new AbortController()
-    return await withTimeout(
-      this.#options.clock,
-      this.#runSteps(report, request, timeout.signal),
-      reportTimeoutMs,
-      () => {
-        const error = overloaded('the report or search took too long')
-        timeout.abort(error)
-        return error
-      },
-    )
-  }
-
-  async #runSteps<Request, Result>(report: Report<Request, Result>, request: Request, signal: AbortSignal) {
-    const { clock, shop } = this.#options
-    const id = (this.#lastId += 1)
-    const replacements = this.#replacements
+  async function runSteps<Request, Result>(
+    report: Report<Request, Result>,
+    request: Request,
+    signal: AbortSignal,
+  ) {
+    const { clock, shop } = options
+    const id = (lastId += 1)
+    const replacements = replacementCount
     const overdueAtMs = clock.monotonicMs() + overdueMs
     const runStep = async () => {
       signal.throwIfAborted()
       if (shop.isClosed) throw new SoukError('internal', 'this node is stopping')
-      if (replacements !== this.#replacements) throw overloaded('a snapshot has replaced the rows')
+      if (replacements !== replacementCount) throw overloaded('a snapshot has replaced the rows')
       // A snapshot may repair a row without changing its stamp.
-      if (replacements !== this.#cachedReplacements) shop.reportSteps.release()
-      this.#cachedReplacements = replacements
+      if (replacements !== cachedReplacements) shop.reportSteps.release()
+      cachedReplacements = replacements
       return await shop.reportSteps.step(id, report, request, clock.monotonicMs() >= overdueAtMs)
     }
-    this.#running += 1
+    running += 1
     try {
       for (;;) {
         const step = await shop.exclusively(runStep)
@@ -78,7 +57,32 @@ export class ReportRunner {
       }
     } finally {
       shop.reportSteps.end(id)
-      this.#running -= 1
+      running -= 1
     }
   }
+
+  return {
+    /**
+     * Runs a report. It sees at least what was applied before this call.
+     * @throws `overloaded` if too many are running, on timeout, or if a snapshot replaces the rows; the
+     * report's own errors.
+     */
+    async run<Request, Result>(report: Report<Request, Result>, request: NoInfer<Request>): Promise<Result> {
+      if (running >= reportsMax) throw overloaded('too many reports and searches are running')
+      const timeout = new AbortController()
+      return await withTimeout(
+        options.clock,
+        runSteps(report, request, timeout.signal),
+        reportTimeoutMs,
+        () => {
+          const error = overloaded('the report or search took too long')
+          timeout.abort(error)
+          return error
+        },
+      )
+    },
+  }
 }
+
+/** The service that `createReportRunner` returns. */
+export type ReportRunner = ReturnType<typeof createReportRunner>

@@ -31,40 +31,15 @@ export function unseal<Message>({ content, digest }: Envelope, schema: z.ZodType
 }
 
 /** Sends carts through the primary, which may reach a member that the sender can't. */
-export class CartRelay {
-  readonly #context: CartContext
-  readonly #replicator: CartReplicator
+export function createCartRelay(
+  { log, members, metrics, rpc, selfId }: CartContext,
+  replicator: CartReplicator,
+) {
+  rpc.handle(cartRelayRpc, handleRelay)
 
-  constructor(context: CartContext, replicator: CartReplicator) {
-    this.#context = context
-    this.#replicator = replicator
-    context.rpc.handle(cartRelayRpc, (from, request) => this.#handleRelay(from, request))
-  }
-
-  /**
-   * Returns the primary to relay through, or null if there is no primary, or it is this node or `member`
-   * itself.
-   */
-  findPrimary(member: MemberId): MemberId | null {
-    const { log, selfId } = this.#context
-    const primary = log.primary()?.id ?? selfId
-    return primary === selfId || primary === member ? null : primary
-  }
-
-  /** Like `CartReplicator.send`, but through `primary`. */
-  async send(primary: MemberId, to: MemberId, items: readonly CartTransfer[]): Promise<void> {
-    const { metrics, rpc } = this.#context
-    metrics.add('cart_syncs_total')
-    await this.#replicator.sendWith(to, items, async (push) => {
-      const request = { to, membersVersion: push.membersVersion, envelope: seal(push) }
-      return unseal(await rpc.request(primary, cartRelayRpc, request, firstHopOptions), cartPushRpc.response)
-    })
-  }
-
-  async #handleRelay(from: MemberId, request: RequestOf<typeof cartRelayRpc>): Promise<Envelope> {
-    const { log, members, rpc, selfId } = this.#context
+  async function handleRelay(from: MemberId, request: RequestOf<typeof cartRelayRpc>): Promise<Envelope> {
     if (request.to === selfId)
-      return seal(await this.#replicator.handlePush(from, unseal(request.envelope, cartPushRpc.request)))
+      return seal(await replicator.handlePush(from, unseal(request.envelope, cartPushRpc.request)))
     if (!log.isPrimary()) {
       const primary = log.primary()?.id ?? null
       throw new SoukError('no-primary', 'this node is not the primary', { primary }, { retryAfterSeconds: 1 })
@@ -73,5 +48,28 @@ export class CartRelay {
     // because the relayed request comes from here.
     await members.learn(request.membersVersion, from)
     return await rpc.request(request.to, cartRelayRpc, request, lastHopOptions)
+  }
+
+  return {
+    /**
+     * Returns the primary to relay through, or null if there is no primary, or it is this node or `member`
+     * itself.
+     */
+    findPrimary(member: MemberId): MemberId | null {
+      const primary = log.primary()?.id ?? selfId
+      return primary === selfId || primary === member ? null : primary
+    },
+
+    /** Like `CartReplicator.send`, but through `primary`. */
+    async send(primary: MemberId, to: MemberId, items: readonly CartTransfer[]): Promise<void> {
+      metrics.add('cart_syncs_total')
+      await replicator.sendWith(to, items, async (push) => {
+        const request = { to, membersVersion: push.membersVersion, envelope: seal(push) }
+        return unseal(
+          await rpc.request(primary, cartRelayRpc, request, firstHopOptions),
+          cartPushRpc.response,
+        )
+      })
+    },
   }
 }

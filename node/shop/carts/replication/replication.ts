@@ -2,7 +2,7 @@ import type { Backlog } from '#node/core/cluster/backlog.ts'
 import type { CartContext } from '#node/shop/carts/carts-table.ts'
 import type { CartStore, Change } from '#node/shop/carts/store.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
-import { CartAntiEntropy } from './anti-entropy.ts'
+import { createCartAntiEntropy, type CartAntiEntropy } from './anti-entropy.ts'
 import { CartBacklog, type BacklogCounts } from './backlog.ts'
 import { BulkReceiver } from './bulk-receiver.ts'
 import { BulkTransfer } from './bulk-transfer.ts'
@@ -32,7 +32,7 @@ export class CartReplication {
     this.replicator = new CartReplicator(context, store, this.backlog, this.#cursors)
     this.stream = new CartStream(context, this.replicator, this.backlog)
     this.takeover = new Takeover(context, this.replicator)
-    this.#antiEntropy = new CartAntiEntropy(context, this.replicator, this.backlog, this.#cursors)
+    this.#antiEntropy = createCartAntiEntropy(context, this.replicator, this.backlog, this.#cursors)
     this.#bulk = new BulkTransfer(context, store, this.replicator, this.backlog, this.#cursors)
     this.receiver = new BulkReceiver(context, store, this.backlog, this.#cursors)
     store.changed.on((user) => this.backlog.add(user))

@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { reportTimeoutMs } from '#node/core/log/limits.ts'
 import { cacheLengthMax, readCached } from '#node/core/state/reports/cache.ts'
-import { ReportRunner, overdueMs, reportsMax } from '#node/core/state/reports/runner.ts'
+import { createReportRunner, overdueMs, reportsMax } from '#node/core/state/reports/runner.ts'
 import { SnapshotThreads } from '#node/core/state/snapshots/thread.ts'
 import { copySnapshot, fileBackend, setCluster } from '#test/fixtures/stores.ts'
 import type { Clock } from '#util/clock.ts'
@@ -28,7 +28,7 @@ function setUp() {
   } as unknown as Clock
   const fire = (delayMs: number): void =>
     timers.forEach((timer) => timer.delayMs === delayMs && timer.callback())
-  const runner = new ReportRunner({ clock, shop: stores.shop })
+  const runner = createReportRunner({ clock, shop: stores.shop })
   const run = (sql = 'SELECT id AS name FROM records', steps = 1) => runner.run(testReport, { sql, steps })
   const endless = (sql?: string) => run(sql, Infinity).catch((error: unknown) => error)
   const connection = stores.connections.shop

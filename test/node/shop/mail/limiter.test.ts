@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { MailLimiter } from '#node/shop/mail/limiter.ts'
+import { createMailLimiter } from '#node/shop/mail/limiter.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { dayMs, hourMs } from '#util/durations.ts'
 
 test('by default, the limiter allows 10 e-mails per mailbox in its window, and 100 per hour in total', () => {
-  const limiter = new MailLimiter(dayMs)
+  const limiter = createMailLimiter(dayMs)
   const send = (nowMs: number, toAddress: (index: number) => string): number =>
     Array.from({ length: 120 }, (_, index) => toAddress(index)).filter((to) =>
       limiter.acquire(`${nowMs} ${to}`, to, mailSetting.initial, nowMs),
@@ -20,7 +20,7 @@ test('by default, the limiter allows 10 e-mails per mailbox in its window, and 1
 })
 
 test('once the hourly limit of 100 e-mails is reached, up to 100 other clients can each still cause one e-mail', () => {
-  const limiter = new MailLimiter(dayMs)
+  const limiter = createMailLimiter(dayMs)
   let id = 0
   const send = (nowMs: number, toClient: (index: number) => string): number =>
     Array.from({ length: 120 }, (_, index) => toClient(index)).filter((client) => {

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { askPeers } from '#node/core/ask-peers.ts'
 import type { Core } from '#node/core/core.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { hourMs } from '#util/durations.ts'
@@ -20,7 +21,6 @@ const visitorsMax = 10_000
  * many other visitors.
  */
 const recentVisitorsMax = 8
-const requestTimeoutMs = 2_000
 
 /** Asks a cluster member for the 404 paths that it has counted. */
 export const brokenLinksRpc = rpc('broken-links', {
@@ -39,7 +39,8 @@ function byFrequency(one: BrokenLink, other: BrokenLink): number {
  * second visitor requests it. So the many paths that a single scanner tries can't evict a broken link that
  * real visitors follow.
  */
-export function createBrokenLinkService({ clock, failureDetector, rpc }: Core) {
+export function createBrokenLinkService(core: Core) {
+  const { clock, rpc } = core
   const onProbation = new Map<string, Count>()
   const confirmed = new Map<string, Count>()
   const added = new LruMap<string, { hour: number; count: number }>(visitorsMax)
@@ -83,11 +84,7 @@ export function createBrokenLinkService({ clock, failureDetector, rpc }: Core) {
      */
     async list(): Promise<BrokenLink[]> {
       const sums = indexBy(listOwn(), 'path')
-      const responses = await Promise.all(
-        failureDetector
-          .livePeers()
-          .map((member) => rpc.tryRequest(member, brokenLinksRpc, {}, { timeoutMs: requestTimeoutMs })),
-      )
+      const responses = await askPeers(core, brokenLinksRpc, {})
       for (const { path, visitors, requests } of responses.flatMap((response) => response?.items ?? [])) {
         const sum = sums.getOrInsert(path, { path, visitors: 0, requests: 0 })
         sum.visitors += visitors

@@ -1,11 +1,8 @@
+import { askPeers } from '#node/core/ask-peers.ts'
 import type { Core } from '#node/core/core.ts'
-import type { Rpc } from '#node/core/network/messages.ts'
 import { SoukError, conflict } from '#util/errors.ts'
 import { overloaded } from '#util/timing.ts'
 import { importJobsRpc, importPreviewedRpc } from './messages.ts'
-
-/** Timeout for asking a peer about its import jobs. Short, because the admin UI polls every second. */
-const requestTimeoutMs = 2_000
 
 type FindImports = (id: string | null) => readonly object[]
 /**
@@ -24,24 +21,14 @@ type ImportPreviewed = (id: string, importer: PreviewRequest) => Promise<string 
  * Finds import jobs across the cluster. Jobs are local to the node that runs them, so lookups fan out to all
  * members.
  */
-export function createImportFinder({ failureDetector, log, rpc }: Core) {
+export function createImportFinder(core: Core) {
+  const { log, rpc } = core
   let findOwn: FindImports = () => []
   let importOwn: ImportPreviewed = () => Promise.resolve(null)
   rpc.handle(importJobsRpc, async (_from, { id }) => ({ imports: [...findOwn(id)] }))
   rpc.handle(importPreviewedRpc, async (_from, { id, ...importer }) => ({
     id: await importOwn(id, importer),
   }))
-
-  /** Returns the responses of all live peers, with null for each that does not respond. */
-  function requestAll<Request, Response>(
-    kind: Rpc<Request, Response>,
-    request: Request,
-  ): Promise<(Response | null)[]> {
-    const options = { timeoutMs: requestTimeoutMs }
-    return Promise.all(
-      failureDetector.livePeers().map((member) => rpc.tryRequest(member, kind, request, options)),
-    )
-  }
 
   return {
     /** Registers the HTTP layer's callbacks that look up local import jobs and import a previewed file. */
@@ -62,7 +49,7 @@ export function createImportFinder({ failureDetector, log, rpc }: Core) {
       const { sheet, encoding, decimalMark, dateOrder } = importer.choice ?? {}
       if ((sheet ?? encoding ?? decimalMark ?? dateOrder) !== undefined && !log.supports({ level: 4 }))
         throw conflict('you can choose how the file is read once the upgrade is finalized')
-      const responses = await requestAll(importPreviewedRpc, { id, ...importer })
+      const responses = await askPeers(core, importPreviewedRpc, { id, ...importer })
       const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
       // Don't report "not found" if a node did not respond: that node may have the file and may have started
       // the import.
@@ -75,7 +62,7 @@ export function createImportFinder({ failureDetector, log, rpc }: Core) {
     async find(id: string | null): Promise<object[]> {
       const own = findOwn(id)
       if (id !== null && own.length > 0) return [...own]
-      const found = await requestAll(importJobsRpc, { id })
+      const found = await askPeers(core, importJobsRpc, { id })
       const all = [...own, ...found.flatMap((response) => response?.imports ?? [])]
       // Don't report "not found" if a node did not respond: that node may have the job. Ask the client to retry
       // instead.

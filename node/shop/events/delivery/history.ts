@@ -1,3 +1,4 @@
+import { askPeers } from '#node/core/ask-peers.ts'
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { Rpc } from '#node/core/network/messages.ts'
@@ -7,8 +8,6 @@ import { recentDeliveriesMax, type Delivery } from './delivery.ts'
 
 /** Characters of a response retained for diagnosis. */
 const responseLengthMax = 300
-/** Timeout for fetching a member's deliveries. It is short, because an administrator waits. */
-const requestTimeoutMs = 2_000
 
 /** Retains each reader's recent delivery attempts in memory. */
 export class DeliveryHistory<Attempt extends Delivery> {
@@ -48,13 +47,11 @@ export function sanitizeResponse(text: string): string {
  * the primary has the current queue state, while former primaries still have their past attempts in memory.
  */
 export async function collectReports<Request, Report>(
-  { failureDetector, rpc }: Pick<Core, 'failureDetector' | 'rpc'>,
+  core: Pick<Core, 'failureDetector' | 'rpc'>,
   reportRpc: Rpc<Request, Report>,
   request: NoInfer<Request>,
 ): Promise<Report[]> {
-  const options = { timeoutMs: requestTimeoutMs }
-  const peers = failureDetector.livePeers()
-  const reports = await Promise.all(peers.map((id) => rpc.tryRequest(id, reportRpc, request, options)))
+  const reports = await askPeers(core, reportRpc, request)
   return reports.filter((report) => report !== null)
 }
 

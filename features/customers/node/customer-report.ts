@@ -24,6 +24,7 @@ import { OrderSearch, type Slice as OrderSlice } from '#node/shop/orders/search/
 import { contactEmail, formerLocale, parseOrder } from '#node/shop/orders/stored-order.ts'
 import { toComparableEmail, toStoredEmail } from '#util/email.ts'
 import { compact, sumBy } from '#util/lists.ts'
+import { clamp } from '#util/numbers.ts'
 import type { Address } from '#util/postal-address.ts'
 import {
   examinedOrdersMax,
@@ -170,7 +171,7 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
       : null,
     orderCount: orders.length,
     spent: sumBooked(getSpent),
-    paid: sumBooked((one) => Math.max(0, Math.min(getSpent(one), one.paid - one.refunded))),
+    paid: sumBooked((one) => clamp(getSpent(one), 0, one.paid - one.refunded)),
     amountDue: sumBooked(({ order }) => getAmountDue(order)),
     refundDue: sumBooked(({ balance }) => Math.max(0, -balance)),
     isComplete: rows.length <= examinedOrdersMax,

@@ -21,6 +21,7 @@ import type { Credit } from '#node/shop/quotes/credits.ts'
 import { dayMs } from '#util/durations.ts'
 import { descending, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
+import { clamp } from '#util/numbers.ts'
 import { issue } from './cards.ts'
 import { batchMax, deliveryKeys, toCardId, type StoredCard } from './gift-card.ts'
 import type { GiftCardRows } from './gift-cards-table.ts'
@@ -74,7 +75,7 @@ function issueCards(rows: GiftCardRows, order: OrderRecord, { atMs, index }: Ent
 /** Returns what the buyer owes because of chargebacks, even if staff have written it off. */
 function sumChargebackDebt(order: OrderRecord): number {
   const { balance, writtenOff } = getExpectedLedger(order)
-  return Math.max(0, Math.min(sumChargedBack(order), balance + writtenOff))
+  return clamp(sumChargedBack(order), 0, balance + writtenOff)
 }
 
 /** Returns what is credited on a purchase, and has not been taken off its cards. */

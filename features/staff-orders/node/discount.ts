@@ -109,7 +109,7 @@ export function limitCode(
     if (parts.every(({ variant }) => variant !== id)) agreed.getOrInsert(id, false)
   // An export order may have had the shop's home tax deducted from its prices. Don't pass such prices to
   // `listExcluded`. They are below the catalog's prices, so it would mistake the items for sale items.
-  const isComparable = base?.quote?.isHomeTaxDeducted !== true
+  const isComparable = !base?.quote?.isHomeTaxDeducted
   const added = parts.flatMap(({ variant, unitPrice }) =>
     agreed.has(variant) ? [] : { variant, unitPrice: isComparable ? unitPrice : undefined },
   )

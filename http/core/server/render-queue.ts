@@ -4,6 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
+import { clamp } from '#util/numbers.ts'
 
 /**
  * The most queued requests. It is well below `requestsInFlightMax`, so that a crawler that fills the queue
@@ -96,7 +97,7 @@ export class RenderQueue {
   async #run(): Promise<void> {
     this.#isRunning = true
     for (let othersMs = await this.#yield(); this.#size > 0; othersMs = await this.#yield()) {
-      const endMs = this.#nowMs() + Math.min(Math.max(sliceShare * othersMs, sliceMs.min), sliceMs.max)
+      const endMs = this.#nowMs() + clamp(sliceShare * othersMs, sliceMs.min, sliceMs.max)
       do {
         this.#admitNext()
         await drainMicrotasks()

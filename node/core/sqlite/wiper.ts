@@ -2,6 +2,7 @@ import { closeSync, fdatasync, openSync, read } from 'node:fs'
 import { promisify } from 'node:util'
 import type Database from 'better-sqlite3'
 import { StorageError, assert } from '#util/errors.ts'
+import { readPragma } from './pragma.ts'
 import { zeroUnusedBytes } from './unused-bytes.ts'
 import { WriteAheadLogReader } from './wal-reader.ts'
 
@@ -73,9 +74,9 @@ export class Wiper {
    * @returns whether the pass is complete.
    */
   step(database: Database.Database): boolean {
-    const pageCount = Number(database.pragma('page_count', { simple: true }))
+    const pageCount = readPragma(database, 'page_count')
     assert(pageCount < pagesMax, 'overflow pages are distinguishable from b-tree pages')
-    const pageSizeBytes = Number(database.pragma('page_size', { simple: true }))
+    const pageSizeBytes = readPragma(database, 'page_size')
     const descriptor = (this.#descriptor ??= openSync(this.#file, 'r+'))
     this.#log ??= new WriteAheadLogReader(`${this.#file}-wal`)
     this.#buffer ??= Buffer.alloc(pagesPerStep * pageSizeBytes)

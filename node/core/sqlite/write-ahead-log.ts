@@ -3,6 +3,7 @@ import { StorageError } from '#util/errors.ts'
 import { Checkpointer } from './checkpoints.ts'
 import { isDiskFull } from './disk-full.ts'
 import { FileFlusher } from './file-flusher.ts'
+import { readPragma } from './pragma.ts'
 
 /**
  * When this many WAL pages are waiting to be copied into the database file, a checkpoint starts on the worker
@@ -36,7 +37,7 @@ type WriteAheadLogOptions = {
 }
 
 function withPragma<T>(database: Database.Database, name: string, value: number, work: () => T): T {
-  const before = Number(database.pragma(name, { simple: true }))
+  const before = readPragma(database, name)
   database.pragma(`${name} = ${value}`)
   try {
     return work()
@@ -53,7 +54,7 @@ export function truncateWriteAheadLog(database: Database.Database): boolean {
 
 /** Commits one page without changing it. */
 export function rewriteFirstPage(database: Database.Database): void {
-  database.exec(`PRAGMA user_version = ${Number(database.pragma('user_version', { simple: true }))}`)
+  database.exec(`PRAGMA user_version = ${readPragma(database, 'user_version')}`)
 }
 
 /**

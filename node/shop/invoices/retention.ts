@@ -4,6 +4,7 @@
  */
 
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { findDayStart } from '#node/shop/quotes/validation.ts'
 import { Temporal } from '#util/temporal.ts'
 
 type Retention = Pick<CheckoutSettings, 'invoiceRetentionYears' | 'timeZone'>
@@ -29,6 +30,5 @@ export function getRetentionCutoff(nowMs: number, settings: Retention): string {
   const { invoiceRetentionYears: years, timeZone } = settings
   if (years === 0) return endOfTime
   const { year } = Temporal.Instant.fromEpochMilliseconds(Math.floor(nowMs)).toZonedDateTimeISO(timeZone)
-  const start = new Temporal.PlainDate(year - years, 1, 1).toZonedDateTime(timeZone)
-  return start.toInstant().toString({ fractionalSecondDigits: 3 })
+  return findDayStart(`${year - years}-01-01`, timeZone)
 }

@@ -3,6 +3,7 @@ import type { CurrencyService } from '#node/shop/currency/currencies.ts'
 import type { Purchase } from '#node/shop/orders/payment-methods.ts'
 import { dayMs } from '#util/durations.ts'
 import { isSoukError, rethrowUnexpected } from '#util/errors.ts'
+import { clamp } from '#util/numbers.ts'
 import { ThrottledLog } from '#util/throttled-log.ts'
 import { overloaded } from '#util/timing.ts'
 import { guessStorefront, openTrialSession, type Storefront } from './check.ts'
@@ -199,7 +200,7 @@ export class GatewayClient {
    */
   #backOff(): void {
     if (this.#isBackingOff()) return
-    const durationMs = Math.min(Math.max(2 * this.#backoff.durationMs, backoffMs.min), backoffMs.max)
+    const durationMs = clamp(2 * this.#backoff.durationMs, backoffMs.min, backoffMs.max)
     this.#backoff = { durationMs, untilMs: this.#context.clock.monotonicMs() + durationMs }
   }
 

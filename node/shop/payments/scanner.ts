@@ -3,6 +3,7 @@ import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
 import { isSoukError } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
+import { clamp } from '#util/numbers.ts'
 import { repeatingTask } from '#util/timing.ts'
 import { endCatchUp } from './commands.ts'
 import { findSession, isUnresolved, listedMax } from './payment.ts'
@@ -58,7 +59,7 @@ export function startScanner(context: PaymentContext, reconciler: Reconciler): v
     const nowMs = clusterTime.nowMs()
     for (const { order, changedMs } of shop.payments.listDisputed(listedMax)) {
       const checkedMs = Math.max(lastChecksMs.peek(order) ?? 0, changedMs)
-      if (nowMs - checkedMs < Math.min(Math.max(checkedMs - changedMs, stepMs), dayMs)) continue
+      if (nowMs - checkedMs < clamp(checkedMs - changedMs, stepMs, dayMs)) continue
       lastChecksMs.set(order, nowMs)
       const record = shop.payments.get(order)
       const payments = record.disputes

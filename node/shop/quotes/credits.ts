@@ -6,6 +6,7 @@
 
 import { z } from 'zod'
 import { sum, sumBy, sumOf } from '#util/lists.ts'
+import { clamp } from '#util/numbers.ts'
 import { allocate, scale } from './rounding.ts'
 import { computeTaxes, sumGross, taxLineSchema, withSums, type TaxLine, type Totals } from './totals.ts'
 
@@ -185,7 +186,7 @@ export function valueKept(totals: Totals, remainder: Remainder, returned: readon
     const price = (count: number): number => scale(amount - discount, count, quantity, amountStep)
     const reduction = price(units) - value
     const share = Math.sign(reduction) * scale(Math.abs(reduction), kept, units, amountStep)
-    return Math.max(0, Math.min(value, price(kept) - share))
+    return clamp(value, 0, price(kept) - share)
   })
 }
 

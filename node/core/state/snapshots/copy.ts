@@ -4,6 +4,7 @@ import type Database from 'better-sqlite3'
 import type { CatalogState } from '#node/core/log/catalog-versions.ts'
 import type { AppliedState } from '#node/core/log/rows.ts'
 import { Connection } from '#node/core/sqlite/connection.ts'
+import { readPragma } from '#node/core/sqlite/pragma.ts'
 import { select, type Declaration, type Layout } from '#node/core/state/layout.ts'
 import { CoreRows } from '#node/core/state/rows.ts'
 import { RunningDigest } from '#util/digest.ts'
@@ -85,8 +86,8 @@ export function stripSnapshot(database: Database.Database, layout: Layout, kind:
   dropOldVersions(database)
   if (kind === 'backup') deleteClusterRows(database, layout)
   database.exec('COMMIT')
-  const pages = Number(database.pragma('page_count', { simple: true }))
-  const free = Number(database.pragma('freelist_count', { simple: true }))
+  const pages = readPragma(database, 'page_count')
+  const free = readPragma(database, 'freelist_count')
   if (free > pages * freePageRatioMax) database.exec('VACUUM')
   return { applied, catalog, membersVersion, stats }
 }

@@ -4,6 +4,7 @@
  */
 
 import Database from 'better-sqlite3'
+import { readPragma } from '#node/core/sqlite/pragma.ts'
 import { select, type Declaration, type Layout } from '#node/core/state/layout.ts'
 
 type SchemaObject = { readonly type: string; readonly name: string; readonly sql: string }
@@ -29,8 +30,7 @@ export function copyPublicRows(shop: Database.Database, layout: Layout, file: st
 
 function fill(copy: Database.Database, shop: Database.Database, layout: Layout): void {
   const isPublic = ({ scope }: Declaration): boolean => scope === 'every-node'
-  for (const name of ['application_id', 'user_version'])
-    copy.pragma(`${name} = ${Number(shop.pragma(name, { simple: true }))}`)
+  for (const name of ['application_id', 'user_version']) copy.pragma(`${name} = ${readPragma(shop, name)}`)
   const objects = shop
     .prepare<[], SchemaObject>(`SELECT type, name, sql FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*'`)
     .all()

@@ -3,6 +3,7 @@ import { logFailure, type CancelTimer } from '#util/clock.ts'
 import type { Environment } from '#util/environment.ts'
 import { SoukError, notFound } from '#util/errors.ts'
 import type { CatalogVersion, LogIndex, MemberId } from '#util/ids.ts'
+import { clamp } from '#util/numbers.ts'
 import type { CopyKind } from './copy.ts'
 import type { SnapshotSource } from './source.ts'
 
@@ -25,7 +26,7 @@ const expiryMarginMs = 10_000
  * sender can't compact its log during the download.
  */
 export function getStallTimeoutMs(spentMs: number): number {
-  return Math.min(Math.max(spentMs, stallTimeout.minMs), stallTimeout.maxMs)
+  return clamp(spentMs, stallTimeout.minMs, stallTimeout.maxMs)
 }
 
 type StoredSnapshot = {

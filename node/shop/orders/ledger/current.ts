@@ -13,6 +13,7 @@ import { scale } from '#node/shop/quotes/rounding.ts'
 import { sumByRate, withSums, type Totals } from '#node/shop/quotes/totals.ts'
 import { sum } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
+import { clamp } from '#util/numbers.ts'
 import { getQuote, listStoredCredits } from './credits.ts'
 import type { HasHistory } from './events.ts'
 import { withPlanned } from './history.ts'
@@ -63,7 +64,7 @@ export function deductCredits(order: Items, credits: readonly Credit[]): Current
     const { rate, promotion } = charged.lines[line]!
     // No code applies to a line with a promotion, so the rounding of credits must not leave a cent for a code.
     if (promotion !== undefined) return { quantity, amount, discount, reduction: discount, rate, promotion }
-    return { quantity, amount, discount, reduction: Math.max(0, Math.min(discount, reductions[line]!)), rate }
+    return { quantity, amount, discount, reduction: clamp(discount, 0, reductions[line]!), rate }
   })
   const shares = charged.shipping.map(({ rate }, index) => ({ rate, amount: left.shipping[index]! }))
   const shipping = sumByRate(shares).filter(({ amount }) => amount !== 0)

@@ -8,6 +8,7 @@ import { scale, allocate } from '#node/shop/quotes/rounding.ts'
 import { computeDiscount, type Reduction, sumByRate } from '#node/shop/quotes/totals.ts'
 import type { OrderId } from '#util/ids.ts'
 import { ascending, sumOf, unique } from '#util/lists.ts'
+import { clamp } from '#util/numbers.ts'
 import { getCurrent } from './current.ts'
 import { listEventsOf, listEvents, getCredit } from './events.ts'
 import { listExchanges, listRelated, type ReadOrder, findFirst } from './exchanges.ts'
@@ -146,7 +147,7 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
     gone.given += sign * sumGiven(held)
   }
   const replace = (heldUnits: number): void => {
-    const missing = Math.max(0, Math.min(gone.quantity, wholeUnits - heldUnits))
+    const missing = clamp(gone.quantity, 0, wholeUnits - heldUnits)
     gone.given =
       missing > 0 && gone.given > 0 ? scale(gone.given, missing, gone.quantity, owner.quote?.amountStep) : 0
     gone.quantity = missing
@@ -191,7 +192,7 @@ export function computeCodeValue(
     const rounding = sumGiven(before) - computeDiscount(sumAmounts(before), value, step)
     return Math.abs(rounding) > roundingMax * step ? whole : Math.max(0, whole + rounding)
   }
-  return Math.max(0, Math.min(whole, value.amount - sumForfeited(read, holder, sumUnits(after))))
+  return clamp(whole, 0, value.amount - sumForfeited(read, holder, sumUnits(after)))
 }
 
 /**

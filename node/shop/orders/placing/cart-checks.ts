@@ -4,11 +4,11 @@ import { sumByVariant } from '#crdt/lines.ts'
 import type { IntentLine, OrderIntent } from '#crdt/types.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import { sumValue } from '#node/shop/quotes/promotions.ts'
 import { canSell, lowQuantityMax, type Shortage } from '#node/shop/stock/stock.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { sumOf } from '#util/lists.ts'
 import { orderTotalMax } from '#util/money.ts'
-import { computeSubtotal } from './intent.ts'
 import { checkUnpaidUnits } from './unpaid-limits.ts'
 
 /** The most gift cards that one order buys. */
@@ -105,7 +105,7 @@ export function checkCart(tables: OrderRows, intent: OrderIntent): Refusal | nul
   const refusal =
     checkAlreadySold(tables, intent) ?? checkPrices(tables, intent) ?? checkCardLines(tables, intent)
   if (refusal !== null) return refusal
-  if (computeSubtotal(intent) > orderTotalMax) return { reason: 'too-large' }
+  if (sumValue(intent.lines) > orderTotalMax) return { reason: 'too-large' }
   // Check the limit on unpaid units before the stock. Otherwise anybody could measure a large stock by
   // ordering huge quantities, and seeing which of them are refused as out of stock.
   const unpaidLimit = checkUnpaidUnits(tables, intent)

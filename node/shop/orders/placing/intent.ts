@@ -9,6 +9,7 @@ import { discountCodeSchema, giftsSchema } from '#node/shop/discounts/discount.t
 import { cardPaymentsMax } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema, type PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { offerSchema, type Offer } from '#node/shop/quotes/offer.ts'
+import { sumValue } from '#node/shop/quotes/promotions.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import {
   boundedText,
@@ -22,7 +23,7 @@ import {
   userIdSchema,
 } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
-import { sumBy, sumOf } from '#util/lists.ts'
+import { sumOf } from '#util/lists.ts'
 import { currencySchema, priceAmountMax } from '#util/money.ts'
 
 /** The fields of an order's terms that the shopper chooses. */
@@ -92,11 +93,6 @@ export function getOffer({ terms: { offer } }: OrderIntent): Offer | undefined {
   return offer === undefined ? undefined : offerSchema.parse(JSON.parse(offer))
 }
 
-/** Returns the sum of an intent's lines, in minor units. */
-export function computeSubtotal({ lines }: OrderIntent): number {
-  return sumBy(lines, (line) => line.quantity * line.unitPrice)
-}
-
 /** Returns what an intent's gift cards leave of a total. */
 export function getRest({ terms }: Pick<OrderIntent, 'terms'>, total: number): number {
   return total - sumOf(terms.giftCards ?? [], 'amount')
@@ -110,6 +106,6 @@ export function pickPaymentMethod({ terms }: OrderIntent, total: number): { paym
 
 /** Returns the total to show for an order that is pending or refused: the one that the shopper saw. */
 export function getShownTotal(intent: OrderIntent): number {
-  const total = intent.terms.total ?? computeSubtotal(intent)
+  const total = intent.terms.total ?? sumValue(intent.lines)
   return Number.isSafeInteger(total) ? total : 0
 }

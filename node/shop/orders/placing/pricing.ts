@@ -14,11 +14,11 @@ import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { findShownQuote, listLostGifts } from '#node/shop/quotes/best-quote.ts'
 import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
-import { listPromotions } from '#node/shop/quotes/promotions.ts'
+import { listPromotions, sumValue } from '#node/shop/quotes/promotions.ts'
 import { isGuest, type VariantId } from '#util/ids.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { checkCart, type Refusal } from './cart-checks.ts'
-import { computeSubtotal, getOffer, getRest } from './intent.ts'
+import { getOffer, getRest } from './intent.ts'
 import { checkUnpaidShares } from './unpaid-limits.ts'
 
 type Priced = Pick<OrderRecord, 'total' | 'quote'> & {
@@ -43,7 +43,7 @@ function findDiscount(
 ): (Discount & AppliedDiscount) | DiscountRefusal {
   const discount = tables.discounts.findCode(code, at, tables.currency.resolve(intent.currency))
   if ('reason' in discount) return discount
-  const refusal = checkConditions(discount, computeSubtotal(intent), at)
+  const refusal = checkConditions(discount, sumValue(intent.lines), at)
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount
   const customer = toCustomer(tables, intent)
   if (customer.email === undefined && isGuest(customer.user)) return { reason: 'email-required' }
@@ -55,7 +55,7 @@ function findDiscount(
  * destination can't be shipped to, or its total is too large or differs from the total that the shopper saw.
  */
 function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
-  const subtotal = computeSubtotal(intent)
+  const subtotal = sumValue(intent.lines)
   const { lines } = intent
   const { total: shown, shippingMethod } = intent.terms
   const isForCards = tables.pricing.areGiftCards(lines)

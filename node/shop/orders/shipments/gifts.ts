@@ -9,6 +9,7 @@ import { getOrderAtRevision, getOrdered } from '#node/shop/orders/ledger/state-m
 import { countOutcomes } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { VariantId } from '#util/ids.ts'
+import { clamp } from '#util/numbers.ts'
 import { countUnshipped, listUnshippedLines } from './fulfillment.ts'
 import { toLineUnits, type LineUnits } from './shipments.ts'
 
@@ -48,7 +49,7 @@ export function listSurplusGifts(
   return related.toReversed().flatMap((order) => {
     const quantities = countUnshipped(order).map((unshipped, index) => {
       const line = order.lines[index]!
-      const units = line.isGift ? Math.max(0, Math.min(unshipped, surplus.get(line.variant)!)) : 0
+      const units = line.isGift ? clamp(unshipped, 0, surplus.get(line.variant)!) : 0
       add(line, -units)
       return units
     })

@@ -2,6 +2,7 @@
 
 import type { Errors } from '#http/core/ui/forms/fields.ts'
 import { unique } from '#util/lists.ts'
+import { clamp } from '#util/numbers.ts'
 import type { Draft, VariantDraft } from './draft.ts'
 
 /**
@@ -48,7 +49,7 @@ export type VariantPage = {
 export function selectPage(draft: Draft): VariantPage {
   const matches = findMatchingRows(draft)
   const pagesCount = Math.max(1, Math.ceil(matches.length / pageLength))
-  const page = Math.max(1, Math.min(Math.trunc(draft.page) || 1, pagesCount))
+  const page = clamp(Math.trunc(draft.page) || 1, 1, pagesCount)
   const rows = matches.slice((page - 1) * pageLength, page * pageLength)
   return { rows, page, pagesCount, matchesCount: matches.length }
 }

@@ -128,7 +128,7 @@ test('placing an order does not make any voter query for new settings, revocatio
   await customer.cluster.runFor(100)
   const newestQueries = statements().filter((sql) => sql.startsWith('SELECT max('))
   expect(newestQueries.sort()).toEqual([
-    ...customer.homes.map(() => 'SELECT max(changed_index) AS max FROM orders'),
+    ...customer.homes.map(() => 'SELECT max(changed_index) FROM orders'),
     'SELECT max(number) FROM shop_events',
   ])
 })

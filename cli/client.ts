@@ -271,7 +271,7 @@ export class ClusterClient {
   async #request(path: string, options: RequestOptions): Promise<Response> {
     for (const _ of this.#urls) {
       const response = await this.#get(path, options)
-      if (response?.headers.has('souk-node') === true) {
+      if (response?.headers.has('souk-node')) {
         if (response.ok) return response
         throw toCliError(response.status, await parseProblem(response))
       }
@@ -304,7 +304,7 @@ export class ClusterClient {
         ...options,
         headers,
       })
-      if (response?.ok === true) return response
+      if (response?.ok) return response
       const problem = response === null ? {} : await parseProblem(response)
       if (problem.confirm !== undefined && isConfirmed && confirm === '') {
         confirm = `?confirm=${problem.confirm}`

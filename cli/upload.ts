@@ -171,7 +171,7 @@ async function pollJob(client: ClusterClient, location: string): Promise<ImportJ
   while (performance.now() - lastResponseAtMs < unreachableTimeoutMs) {
     const response = await tryFetch(`${client.url}${location}`, { headers })
     if (response?.status === 404) return null
-    if (response?.ok === true) {
+    if (response?.ok) {
       lastResponseAtMs = performance.now()
       const job = (await response.json()) as ImportJobResponse
       if (job.endedAt !== null) return job

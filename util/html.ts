@@ -76,7 +76,7 @@ export function parseMarkup(markup: string, visitor: Visitor): boolean {
       // Ignore the close event for a tag that is cut off by the end of the input. The parser closes such a
       // tag although it never reported it as open.
       if (isInTag) isInTag = false
-      else if (open.pop()?.isVisited === true) visitor.close?.(name)
+      else if (open.pop()?.isVisited) visitor.close?.(name)
     },
     ontext(text) {
       if (open.at(-1)?.showsText !== false) visitor.text?.(text)

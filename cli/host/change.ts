@@ -128,7 +128,7 @@ async function check(host: Host, changes: Changes, options: ChangeOptions, isCop
       '--currency, --name, --capacity and --not-eligible apply only to a new shop or member',
     )
   using preview = host.preview(changes)
-  if (options.isUndo === true) return
+  if (options.isUndo) return
   if (replacesBackupKey(host, changes) && !options.yes)
     throw new ConfirmationRequiredError(
       'the existing backups can be read only with the current key. Keep the current recovery file, ' +
@@ -195,7 +195,7 @@ export async function changeHost(host: Host, given: Changes, options: ChangeOpti
     if (blocker !== null) throw new CliError(`HTTPS did not open again: ${blocker}`)
   }
   try {
-    if (options.isUndo !== true && replacesBackupKey(host, changes)) await keepRecoveryFile(host)
+    if (!options.isUndo && replacesBackupKey(host, changes)) await keepRecoveryFile(host)
     await host.write(changes)
     await apply()
     // Delete the files of removed settings only now. `apply` may first reload the old process, which still

@@ -101,7 +101,7 @@ async function changeAll(host: Host, own: Changes, plan: Plan, { flags, signal }
   const changes = { ...all, ...selectShared(own) }
   try {
     for (const member of plan.reachable) {
-      if (signal?.aborted === true) throw new CliError('the command was interrupted.')
+      if (signal?.aborted) throw new CliError('the command was interrupted.')
       const undo = await plan.others.change(member, changes, flags)
       changed.unshift({
         node: member.node,

@@ -41,7 +41,7 @@ export type Changes = Variables
  * environment, because the service can read neither the operator's directory nor the operator's environment.
  */
 export function toChanges(variables: Variables, environment: NodeJS.ProcessEnv = process.env): Changes {
-  const aws = variables['SOUK_BACKUP_TO']?.startsWith('s3:') === true ? environment : {}
+  const aws = variables['SOUK_BACKUP_TO']?.startsWith('s3:') ? environment : {}
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } = aws
   const region = aws['AWS_REGION'] || aws['AWS_DEFAULT_REGION']
   return {
@@ -134,7 +134,7 @@ export class Host {
     return async () => {
       const now = readAll()
       for (const [name, content] of [...before].sort(ascending(([name]) => isLast(name))))
-        if (now.get(name)?.equals(content) !== true) await this.writeFile(name, content)
+        if (!now.get(name)?.equals(content)) await this.writeFile(name, content)
       for (const name of now.keys()) if (!before.has(name)) rmSync(toPath(name))
     }
   }
@@ -220,7 +220,7 @@ export class Host {
       editSettings(text, await this.#saveRecoveryFile(parseSettings(text))),
     )
     const { settings } = this
-    if (settings['SOUK_BACKUP_TO']?.startsWith(backupDirectory) === true && !existsSync(backupDirectory)) {
+    if (settings['SOUK_BACKUP_TO']?.startsWith(backupDirectory) && !existsSync(backupDirectory)) {
       mkdirSync(backupDirectory, { recursive: true, mode: 0o700 })
       chownSync(backupDirectory, this.machine.owner.uid, this.machine.owner.gid)
     }

@@ -44,7 +44,7 @@ const joinTokenTtlMs = 3_600_000
 const restoreRecordName = 'restored-from'
 
 function describeRestore(host: Host, { restore, to, copy }: InitCall['flags']): string {
-  const source = restore?.startsWith('s3:') === true ? restore : resolve(restore ?? '')
+  const source = restore?.startsWith('s3:') ? restore : resolve(restore ?? '')
   return `${JSON.stringify({ source, to, copy, cluster: host.readClusterId() })}\n`
 }
 

@@ -87,7 +87,7 @@ export class Preflight {
       const address = this.#settings[environmentName(flag)]
       if (!address) continue
       const { host, port } = splitHostPort(address)
-      if (running[environmentName(flag)]?.endsWith(`:${port}`) === true) continue
+      if (running[environmentName(flag)]?.endsWith(`:${port}`)) continue
       const server = createServer((_, response) => response.setHeader('souk-preflight', this.#nonce).end())
       try {
         // For `::`, omit the host. Node.js then falls back to IPv4 if IPv6 is disabled, as it does for the

@@ -74,15 +74,21 @@ export function formatCommand({ data }: Pick<Options, 'data'>, command: string):
  */
 export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {}) {
   const { values, positionals } = splitCommandLine(flags, args)
+  const {
+    data = dataDefault,
+    'copy-of': copyOf = null,
+    fresh = false,
+    follow = false,
+    yes = false,
+    json = false,
+  } = values
   const command = parseCommand(positionals)
   for (const name of ['fresh', 'no-sample', 'extension'] as const)
     if (name in values && values[name] !== false && command.kind !== 'up')
       throw new UsageError(`--${name} is only valid with up`)
-  if (values.follow === true && command.kind !== 'logs')
-    throw new UsageError('--follow is only valid with logs')
-  if (values.yes === true && command.kind !== 'remove' && command.kind !== 'wipe')
+  if (follow && command.kind !== 'logs') throw new UsageError('--follow is only valid with logs')
+  if (yes && command.kind !== 'remove' && command.kind !== 'wipe')
     throw new UsageError('--yes is only valid with remove and wipe')
-  const { data = dataDefault, 'copy-of': copyOf = null } = values
   if (copyOf !== null && (command.kind !== 'up' || values.currency !== undefined))
     throw new UsageError('--copy-of is only valid with up, and a copy keeps its currency')
   const passedOn = restoreOptions.filter((name) => values[name] !== undefined)
@@ -100,11 +106,11 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {
     extensions: values.extension?.split(',').flatMap((file) => (file === '' ? [] : resolve(file))),
     copyOf,
     restoreArguments: passedOn.map((name) => `--${name}=${values[name]}`),
-    fresh: values.fresh ?? false,
+    fresh,
     sample: values['no-sample'] !== true,
-    follow: values.follow ?? false,
-    yes: values.yes ?? false,
-    json: values.json ?? false,
+    follow,
+    yes,
+    json,
   }
 }
 

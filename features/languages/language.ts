@@ -108,10 +108,10 @@ function translateBranding(shop: AppContext, locale: string, translator: Transla
   // Each of the three numbers only grows, so their sum changes whenever one of them does.
   const revision = (): number =>
     own.revision() + dictionary.revision() + shop.node.settings.read(languagesSetting).revision
-  let last = { revision: revision(), ...translateLook(shop, own, locale, translator) }
+  const translate = () => ({ revision: revision(), ...translateLook(shop, own, locale, translator) })
+  let last = translate()
   const read = () => {
-    if (last.revision !== revision())
-      last = { revision: revision(), ...translateLook(shop, own, locale, translator) }
+    if (last.revision !== revision()) last = translate()
     return last
   }
   return {

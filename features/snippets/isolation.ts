@@ -53,7 +53,7 @@ async function withToken(shop: AppContext, context: Context, response: Response,
   const isOutOfReach =
     headers.get('content-security-policy')?.includes("frame-ancestors 'none'") === true &&
     headers.get('cross-origin-opener-policy') === securityHeaders['Cross-Origin-Opener-Policy']
-  if (!isOutOfReach || headers.get('content-type')?.startsWith('text/html') !== true) return response
+  if (!isOutOfReach || !headers.get('content-type')?.startsWith('text/html')) return response
   const url = new URL(context.req.url)
   url.searchParams.delete(tokenParameter)
   const ownUrl = (url.pathname + url.search).replaceAll('&', '&amp;')

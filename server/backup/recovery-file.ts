@@ -56,7 +56,7 @@ export function isRecoveryFile(path: string): boolean {
   // Don't pass an `s3:` URL to `stat`. As a relative path, it fails with EACCES when `sudo -u souk` runs in a
   // private home directory.
   if (path.startsWith('s3:')) return false
-  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return false
+  if (!statSync(path, { throwIfNoEntry: false })?.isFile()) return false
   const start = Buffer.alloc(256)
   using files = new DisposableStack()
   readSync(files.adopt(openSync(path, 'r'), closeSync), start)

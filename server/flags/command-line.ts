@@ -100,7 +100,7 @@ export function parseCommandLine<Table extends FlagTable>(
   const { values, positionals } = splitCommandLine<FlagTable>(flags, args)
   checkOperands(operands, positionals)
   const read = Object.entries(flags).map(([name, flag]) => {
-    const fromEnvironment = flag.typed === true ? undefined : environment[environmentName(name)]
+    const fromEnvironment = flag.typed ? undefined : environment[environmentName(name)]
     const value =
       flag.value === undefined
         ? parseBoolean(name, values[name], fromEnvironment)
@@ -193,7 +193,7 @@ function readValue(name: string, flag: Flag, given: RawValue): unknown {
   const raw = given === undefined || given === '' ? fallback : String(given)
   if (raw === undefined) {
     if (!required) return null
-    const other = flag.typed === true ? '' : ` (or ${environmentName(name)})`
+    const other = flag.typed ? '' : ` (or ${environmentName(name)})`
     throw new UsageError(`--${name} ${value} is missing${other}`)
   }
   const choices = parseChoices(value)

@@ -314,7 +314,7 @@ function checkAdminUrl({ adminUrl, publicUrl, alias }: ParsedFlags): void {
   // any parent domain.
   if (`.${shop.hostname.replace(/\.$/, '')}`.endsWith(`.${name}`))
     throw new UsageError('--admin-url: its host must not be that of --public-url, or a domain above it')
-  if (alias?.includes(name) === true) throw new UsageError('--admin-url: its host must not be in --alias')
+  if (alias?.includes(name)) throw new UsageError('--admin-url: its host must not be in --alias')
 }
 
 /**

@@ -133,7 +133,7 @@ export function createSender(toPrivate: boolean, findHost = createSystemResolver
     const lookup = ((_host, { all }, callback) => {
       const [first] = addresses
       if (first === undefined) callback(new Error('the host name does not resolve'), '')
-      else if (all === true) callback(null, [...addresses])
+      else if (all) callback(null, [...addresses])
       else callback(null, first.address, first.family)
     }) as LookupFunction
     const begin = (): ClientRequest =>

@@ -75,16 +75,16 @@ function listCurrencies({ node, i18n }: AppContext, stated: readonly string[]): 
 
 function readBalance(shop: AppContext, { numbers }: Table, row: Row, columns: Columns) {
   const number = numbers.read(row, columns.balance)
-  if (number !== null && 'ambiguity' in number) throw new LineError(row.line, number.ambiguity)
+  if (number !== null && 'ambiguity' in number) throw row.toError(number.ambiguity)
   // Take the sign from the text, because a workbook's number has it only in its format.
   const sign = row.text(columns.balance)?.replaceAll(/[\d\s.,'’–-]/g, '') ?? ''
   const [currency, other] = listCurrencies(shop, [row.text(columns.currency) ?? '', sign].filter(Boolean))
   const { digits } = shop.node.currency.resolve(currency ?? shop.node.currency.own().code)
   const amount = number?.isNegative === false && parsePrice(`${number.whole}.${number.fraction}`, digits)
   if (typeof amount !== 'number' || amount > priceAmountMax)
-    throw new LineError(row.line, 'the balance is not an amount of money')
+    throw row.toError('the balance is not an amount of money')
   if (currency === undefined || other !== undefined)
-    throw new LineError(row.line, 'the currency is not clearly one of the shop’s')
+    throw row.toError('the currency is not clearly one of the shop’s')
   return { amount, currency }
 }
 
@@ -93,25 +93,22 @@ function readCard(shop: AppContext, table: Table, row: Row, columns: Columns): F
   const { line } = row
   const read = (name: keyof Columns): string => row.text(columns[name]) ?? ''
   const malformed = checkRow(table, row)
-  if (malformed !== null) throw new LineError(line, malformed)
+  if (malformed !== null) throw row.toError(malformed)
   checkErrorValues(table.header, row)
   const [isActive, isExpired] = [parseBoolean(read('active') || '1'), parseBoolean(read('expired') || '0')]
   if (isActive === undefined || isExpired === undefined)
-    throw new LineError(line, 'write yes or no for whether the card is active or expired')
+    throw row.toError('write yes or no for whether the card is active or expired')
   const balance = readBalance(shop, table, row, columns)
   if (!isActive || isExpired || balance.amount === 0) return null
   const email = emailField.safeParse(read('email')).data
-  if (email === undefined && read('email') !== '') throw new LineError(line, 'the email address is not valid')
+  if (email === undefined && read('email') !== '') throw row.toError('the email address is not valid')
   // A masked code, such as XXXX-XXXX-XXXX-1234, would be easy to guess. Two lines may be two codes.
   const typed = /[•*…\t\n]|^x{4}/i.test(read('code')) ? '' : (parseCode(read('code')) ?? '')
   const code = parseCardCode(dropZeroDecimals(typed))?.plain
   if ((code ?? email) === undefined)
-    throw new LineError(
-      line,
-      'a card needs its whole code, of 8 to 64 letters and digits, or an email address',
-    )
+    throw row.toError('a card needs its whole code, of 8 to 64 letters and digits, or an email address')
   if (code === undefined && !shop.node.mail.isConfigured())
-    throw new LineError(line, 'this card needs a new code by email, so set up email first')
+    throw row.toError('this card needs a new code by email, so set up email first')
   const identity = JSON.stringify(read('id') ? [read('id')] : [email?.toLowerCase(), read('code').slice(-4)])
   // Staff can read a reference, so it must not be derived from a code.
   const reference = `import-${code === undefined ? hash('sha256', identity).slice(0, 32) : randomUUID()}`

@@ -1,7 +1,7 @@
 /** Finds the currency that a file states for its prices: in a column of its own, in a title or in the price. */
 
 import { quote } from '#http/core/csv/cells.ts'
-import { Header, LineError, normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
+import { Header, normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
 import { findIsoCurrency } from '#util/currencies.ts'
 import { withValues } from '#util/message.ts'
 import type { ByName } from '#util/objects.ts'
@@ -92,8 +92,7 @@ export function createCurrencyCheck(header: Header, code: string): CurrencyCheck
       sign,
     ]) {
       if (!stated || (spellings ??= listSpellings(code)).has(stated.toLowerCase())) continue
-      throw new LineError(
-        row.line,
+      throw row.toError(
         withValues(
           'the prices are in {stated}, but the shop’s currency is {code}; convert them in the file',
           {

@@ -185,7 +185,7 @@ class CsvImport {
     try {
       for (const row of rows) {
         const reason = checkRow(this.#file, row)
-        if (reason !== null) throw new LineError(row.line, reason)
+        if (reason !== null) throw row.toError(reason)
       }
       const values = new ValueReader(this.#values, ignore, ignore)
       const product = this.#reader.read(rows, values, before)

@@ -3,7 +3,7 @@ import { isFormulaError, quote, parseBoolean, parseCode } from '#http/core/csv/c
 import { toInstant, type FileDate } from '#http/core/csv/dates.ts'
 import { toNumber, type Decimal } from '#http/core/csv/numbers.ts'
 import type { Table } from '#http/core/csv/open.ts'
-import { checkErrorValues, LineError, normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
+import { checkErrorValues, normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
 import { isErrorValue } from '#http/core/csv/values-in-text.ts'
 import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import { parseUnit } from '#http/shop/catalog/unit-price.ts'
@@ -127,7 +127,7 @@ export class ValueReader {
    */
   #number(row: Row, column: Column, only?: 'thousands'): Decimal | null {
     const number = this.#file.table.numbers.read(row, column, only)
-    if (number !== null && 'ambiguity' in number) throw new LineError(row.line, number.ambiguity)
+    if (number !== null && 'ambiguity' in number) throw row.toError(number.ambiguity)
     return number
   }
 
@@ -170,7 +170,7 @@ export class ValueReader {
     const text = row.text(column)
     if (!text) return undefined
     const price = this.#price(row, column, text, rounds)
-    if (isMessage(price)) throw new LineError(row.line, price)
+    if (isMessage(price)) throw row.toError(price)
     return price
   }
 

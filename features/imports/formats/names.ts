@@ -2,7 +2,7 @@
 
 import type { Warn } from '#features/imports/warnings.ts'
 import { parseCode, quote } from '#http/core/csv/cells.ts'
-import { LineError, type Column, type Row } from '#http/core/csv/table.ts'
+import type { Column, Row } from '#http/core/csv/table.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import type { Handle, Sku } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
@@ -69,10 +69,9 @@ export function listSkuOwners(context: FormatContext, row: Row, column: Column):
 export function identifyBySku(context: FormatContext, row: Row, column: Column): Handle {
   const [handle, other] = listSkuOwners(context, row, column)
   const sku = quote(row.text(column) ?? '')
-  if (handle === undefined) throw new LineError(row.line, withValues('no variant has the SKU {sku}', { sku }))
+  if (handle === undefined) throw row.toError(withValues('no variant has the SKU {sku}', { sku }))
   if (other === undefined) return handle
-  throw new LineError(
-    row.line,
+  throw row.toError(
     withValues('several variants have the SKU {sku}; change them in an export instead', { sku }),
   )
 }
@@ -96,12 +95,11 @@ export function keepSkuSpellings(product: FileProduct, before: ProductFields | n
 }
 
 /** @throws LineError if an option name is repeated, or can't be a key of an object */
-export function checkOptionNames({ line }: Row, names: readonly string[]): void {
+export function checkOptionNames(row: Row, names: readonly string[]): void {
   const reserved = ['__proto__', 'constructor', 'prototype']
   for (const [index, name] of names.entries())
     if (reserved.includes(name) || (name !== '' && names.indexOf(name) < index))
-      throw new LineError(
-        line,
+      throw row.toError(
         withValues("{name} can't be the name of option {number}", { name: quote(name), number: index + 1 }),
       )
 }

@@ -22,8 +22,7 @@ export function isListBySku(header: Header): boolean {
 export function readHandle(row: Row, text: string): Handle {
   const handle = handleSchema.safeParse(text).data
   if (handle !== undefined) return handle
-  throw new LineError(
-    row.line,
+  throw row.toError(
     text === '' ? 'the handle is empty' : withValues('{value} is not a valid handle', { value: quote(text) }),
   )
 }
@@ -65,10 +64,7 @@ export function createIdentifier(columns: ShopifyColumns, context: FormatContext
     if (!lacksHandles || text !== '') return (last = readHandle(row, text))
     const isFirst = last === undefined && !hasSkus
     if (!isFirst && isTotal(row, columns, hasSkus) && listSkuOwners(context, row, columns.sku).length === 0)
-      throw new LineError(
-        row.line,
-        'the line looks like a total; if it is a product, give it a title and a SKU',
-      )
+      throw row.toError('the line looks like a total; if it is a product, give it a title and a SKU')
     hasSkus ||= row.isFilled(columns.sku)
     const title = row.text(columns.title)?.slice(0, 500)
     const value = row.text(columns.options[0]?.value)

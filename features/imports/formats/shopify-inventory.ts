@@ -4,7 +4,7 @@
  */
 
 import type { ValueReader } from '#features/imports/csv/values.ts'
-import { LineError, normalizeTitle, unreadable, type Header, type Row } from '#http/core/csv/table.ts'
+import { normalizeTitle, unreadable, type Header, type Row } from '#http/core/csv/table.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { stockQuantityMax } from '#node/shop/stock/stock.ts'
@@ -114,11 +114,10 @@ function createMatcher(
 
 function readProduct(reading: Reading, rows: Rows, before: ProductFields | null): FileProduct {
   const { columns, values } = reading
-  if (before === null)
-    throw new LineError(rows[0].line, 'there is no such product; import the products first')
+  if (before === null) throw rows[0].toError('there is no such product; import the products first')
   const groups = Map.groupBy(rows, createMatcher(reading, before))
   const unknown = groups.get(undefined)
-  if (unknown?.length === rows.length) throw new LineError(rows[0].line, 'the product has no such variant')
+  if (unknown?.length === rows.length) throw rows[0].toError('the product has no such variant')
   if (unknown !== undefined)
     values.warn(
       'unsupported',
@@ -132,8 +131,7 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
       .values()
       .find(({ length }) => length > 1)
     if (repeated !== undefined)
-      throw new LineError(
-        repeated[1]!.line,
+      throw repeated[1]!.toError(
         withValues('this variant and location are also in line {line}', { line: repeated[0]!.line }),
       )
     const units = own.flatMap((row) => readUnits(reading, row)).filter((count) => count !== undefined)
@@ -143,7 +141,7 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
         'Souk has one stock for each variant, so the available units of all locations were added up.',
       )
     const quantity = sum(units)
-    if (Math.abs(quantity) > stockQuantityMax) throw new LineError(own[0]!.line, 'the quantity is too large')
+    if (Math.abs(quantity) > stockQuantityMax) throw own[0]!.toError('the quantity is too large')
     const stock = units.length === 0 || Number.isNaN(quantity) ? null : { quantity }
     // Keep the customs data that the file leaves empty, because a count of the stock should not erase any.
     const { customsCode, originCountry } = own[0] ? values.customs(own[0], columns) : {}

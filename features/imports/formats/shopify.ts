@@ -7,7 +7,7 @@ import type { z } from 'zod'
 import { findGramsPerUnit, type ValueReader } from '#features/imports/csv/values.ts'
 import { parseExportedStock, type ExportedStock } from '#features/imports/exported-stock.ts'
 import { parseBoolean, quote } from '#http/core/csv/cells.ts'
-import { LineError, type Row } from '#http/core/csv/table.ts'
+import type { Row } from '#http/core/csv/table.ts'
 import { toPropertyKey } from '#http/shop/catalog/properties.ts'
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
@@ -84,16 +84,12 @@ function readStatus({ columns, values }: Reading, row: Row): ProductStatus | und
   const published = row.text(columns.published) ?? ''
   if (status === '' && published === '') return undefined
   if (!['active', 'draft', 'archived', 'unlisted', ''].includes(status))
-    throw new LineError(
-      row.line,
+    throw row.toError(
       withValues('{value} is not a valid status; use active, draft or archived', { value: quote(status) }),
     )
   const isPublished = published === '' || parseBoolean(published)
   if (isPublished === undefined)
-    throw new LineError(
-      row.line,
-      withValues('Published must be TRUE or FALSE, not {value}', { value: quote(published) }),
-    )
+    throw row.toError(withValues('Published must be TRUE or FALSE, not {value}', { value: quote(published) }))
   if (status === 'unlisted') values.warn('unsupported', 'Souk has no unlisted products, so they are drafts.')
   if (status === 'archived') return 'archived'
   return isPublished && (status === 'active' || status === '') ? 'active' : 'draft'
@@ -233,11 +229,7 @@ function readOptions(columns: ShopifyColumns, names: readonly string[], row: Row
     const name = names[at]
     const value = row.text(column)
     if (!value) continue
-    if (!name)
-      throw new LineError(
-        row.line,
-        withValues('option {number} has a value but no name', { number: index + 1 }),
-      )
+    if (!name) throw row.toError(withValues('option {number} has a value but no name', { number: index + 1 }))
     options ??= {}
     options[name] = value
   }
@@ -296,7 +288,7 @@ function readSaleTime(
   field: 'saleStart' | 'saleEnd' | 'currentSaleEnd',
 ): string | undefined {
   const { instants, ambiguity } = values.saleTimes(row, columns[field], field !== 'saleStart')
-  if (ambiguity !== undefined && field === 'currentSaleEnd') throw new LineError(row.line, ambiguity)
+  if (ambiguity !== undefined && field === 'currentSaleEnd') throw row.toError(ambiguity)
   if (ambiguity !== undefined) return values.skipAmbiguous(columns[field], ambiguity)
   return (
     instants.find((instant) => instant.startsWith('2')) ??
@@ -353,8 +345,7 @@ function readExportedStock({ columns }: Reading, row: Row): ExportedStock | unde
   if (note === undefined) return undefined
   const exported = parseExportedStock(note)
   if (exported !== undefined) return exported
-  throw new LineError(
-    row.line,
+  throw row.toError(
     'the column Stock At Export was edited; enter the stock under Variant Inventory Qty instead',
   )
 }
@@ -391,7 +382,7 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
   // Find the row with the product's own fields, which is the row with a title. If no row has a title, the
   // file only continues an existing product, and its empty cells must not clear that product's fields.
   const head = rows.find((row) => columns.title === undefined || row.isFilled(columns.title))
-  if (head === undefined && before === null) throw new LineError(rows[0].line, 'the title is empty')
+  if (head === undefined && before === null) throw rows[0].toError('the title is empty')
   for (const row of rows) if (row !== head) ignoreProductFields(reading, row, head)
   const variantRows = selectVariantRows(reading, rows)
   const optionNames = columns.options.map(({ index, name, value }) => {

@@ -49,7 +49,7 @@ export function readStock(reading: Reading, row: Row, isShared = false): Importe
   if (quantity === undefined) return readStatus(reading, row)
   const allowsOversell = values.boolean(row, columns.backorders, { notify: true })
   if (!isShared) return { quantity, allowsOversell }
-  if (quantity <= 0 && allowsOversell !== true) return soldOut
+  if (quantity <= 0 && !allowsOversell) return soldOut
   warnOfSharing(reading)
   return 'available'
 }

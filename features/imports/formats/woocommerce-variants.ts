@@ -188,9 +188,8 @@ export function readKnownVariants(reading: WooReading, rows: readonly Row[]): Fi
   })
 }
 
-function tooManyVariants({ line }: Row): LineError {
-  return new LineError(
-    line,
+function tooManyVariants(row: Row): LineError {
+  return row.toError(
     withValues('the variations make more than {count} variants; split the product', { count: variantsMax }),
   )
 }

@@ -101,7 +101,7 @@ class Parents {
         return owner
       }
     }
-    if (!name) throw new LineError(row.line, 'the name is empty')
+    if (!name) throw row.toError('the name is empty')
     const handle = this.#handles.claim(owner ?? (needsId ? withId : plain))
     for (const reference of [key, ...references]) this.#byReference.getOrInsert(reference, handle)
     return handle
@@ -274,19 +274,16 @@ function readProduct(
     return { fields: {}, images: [], optionNames: [], variants: readKnownVariants(reading, rows) }
   }
   if (named.length > 1)
-    throw new LineError(row.line, 'another line changes this product by its SKU; import the two separately')
+    throw row.toError('another line changes this product by its SKU; import the two separately')
   const variations = rows.filter((one) => one !== row)
   const type = readType(columns, row)
   if (type === 'grouped')
-    throw new LineError(
-      row.line,
-      'Souk has no grouped products; the products in the group are imported separately',
-    )
+    throw row.toError('Souk has no grouped products; the products in the group are imported separately')
   const attributes = readAttributes(reading, row)
   const filled = attributes.filter(({ values }) => values.length > 0)
   const { variants, optionNames } = readVariants(reading, row, variations, before, filled)
   if (variants.length === 0 && before === null)
-    throw new LineError(row.line, 'the file has no variation of this product that is enabled and has a price')
+    throw row.toError('the file has no variation of this product that is enabled and has a price')
   const options = [
     ...optionNames,
     ...(variants.length === 0 ? (before?.options ?? []).map(({ name }) => name) : []),

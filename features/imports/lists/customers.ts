@@ -16,7 +16,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { dropZeroDecimals } from '#http/core/csv/small-table.ts'
-import { LineError, unreadable, type Column, type Header, type Row } from '#http/core/csv/table.ts'
+import { unreadable, type Column, type Header, type Row } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { languageTags } from '#http/core/ui/i18n/languages.ts'
 import { fiveDigitCountries } from '#http/shop/addresses/postal-codes.ts'
@@ -169,9 +169,8 @@ function readCustomer(
     return isCode(field) ? dropZeroDecimals(parseCode(text) ?? text) : text
   }) as Cells
   const email = toStoredEmail(cells.email)
-  if (email === '') throw new LineError(row.line, 'the customer has no email address, which an account needs')
-  if (!isEmail(email) || email.toLowerCase().length > 254)
-    throw new LineError(row.line, 'the email address is not valid')
+  if (email === '') throw row.toError('the customer has no email address, which an account needs')
+  if (!isEmail(email) || email.toLowerCase().length > 254) throw row.toError('the email address is not valid')
   const name = shorten(`${cells.firstName} ${cells.lastName}`.trim() || cells.name, nameLengthMax, notes)
   const phones = unique([cells.addressPhone, cells.phone]).filter(Boolean)
   const phone = normalizePhone(phones[0] ?? '') ?? undefined
@@ -237,7 +236,7 @@ export function openCustomers(
         ? await customersOf(shop).previewImport(customers)
         : await customersOf(shop).import(customers, id, options.by)
       return batch.map(([line], at) => {
-        if (created[at] === true) return 'created'
+        if (created[at]) return 'created'
         tally.warnings.add('assumption', 'Customers who have an account already were left as they are.', {
           handle: '',
           line,

@@ -84,14 +84,14 @@ async function spoolItems<Item>(
     const { line } = row
     try {
       const reason = checkRow(file, row)
-      if (reason !== null) throw new LineError(line, reason)
+      if (reason !== null) throw row.toError(reason)
       const warnings: Parameters<Warn>[] = []
       const item = reader.read(row, { ignore, warn: (...warning) => void warnings.push(warning) })
       // The reader's own errors come first. They quote no title, which may be an address if there is no header.
       checkErrorValues(header, row)
       if (item !== null) {
         const first = lines.getOrInsert(hash('sha256', reader.toKey(item), 'base64'), line)
-        if (first !== line) throw new LineError(line, reader.describeRepeated(first))
+        if (first !== line) throw row.toError(reader.describeRepeated(first))
       }
       for (const [code, message] of warnings) tally.warnings.add(code, message, { handle: '', line })
       for (const column of row.cells.keys())
@@ -103,7 +103,7 @@ async function spoolItems<Item>(
       tally.reject({ line, reason: error.reason })
     }
   }
-  if (reader.hasNoHeader === true) await add(header.toRow())
+  if (reader.hasNoHeader) await add(header.toRow())
   let count = 0
   for await (const row of reader.observe ? observeFirst(file.rows, reader.observe) : file.rows) {
     await add(row)

@@ -20,7 +20,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { dropZeroDecimals } from '#http/core/csv/small-table.ts'
-import { Header, LineError, unreadable, type Row } from '#http/core/csv/table.ts'
+import { Header, unreadable, type Row } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { isSoukError } from '#util/errors.ts'
 import { withValues } from '#util/message.ts'
@@ -186,19 +186,18 @@ export function openRedirects(
     try {
       return parseRedirect(shop, options, { path, target: addFirstSlash(target) })
     } catch (error) {
-      throw isSoukError(error) ? new LineError(row.line, error.source.message) : error
+      throw isSoukError(error) ? row.toError(error.source.message) : error
     }
   }
   const read = (row: Row, { warn }: RowNotes): RedirectFields | null => {
-    const { line } = row
     const [type = '', matching = '', status = ''] = others.map((column) => row.text(column)?.toLowerCase())
     if (parseBoolean(matching) === true || /regex|contain|start|end/.test(matching))
-      throw new LineError(line, 'Souk has no redirects by regular expression')
+      throw row.toError('Souk has no redirects by regular expression')
     if (parseBoolean(status) === false || /^(?:disabled|inactive|off|trash|draft)/.test(status))
-      throw new LineError(line, 'the redirect is disabled')
+      throw row.toError('the redirect is disabled')
     const code = /\b\d{3}\b/.exec(`${type} ${status}`)?.[0] ?? '301'
     if (!/^30[12378]$/.test(code))
-      throw new LineError(line, 'the line is no redirect: its code is not 301 or the like')
+      throw row.toError('the line is no redirect: its code is not 301 or the like')
     const fields = parse(row)
     const { path, target } = fields
     const toKey = (url: string): string => (url.startsWith('/') ? toCanonicalPath(url) : url)

@@ -7,13 +7,13 @@
 import type { ImportTally, SendOptions } from '#features/imports/batches.ts'
 import type { Importer } from '#features/imports/jobs.ts'
 import type { ColumnChoice } from '#features/imports/schemas.ts'
-import { subscribersModule } from '#features/subscribers/node/module.ts'
 import { subscribersPerPageMax, type ImportedAddress } from '#features/subscribers/node/subscriber.ts'
+import { subscribersOf } from '#features/subscribers/service.ts'
 import { actingAs } from '#http/core/auth/actor.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { ColumnFields } from '#http/core/csv/columns.ts'
-import { Header, LineError, unreadable, type Row } from '#http/core/csv/table.ts'
+import { Header, unreadable, type Row } from '#http/core/csv/table.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { toComparableEmail } from '#util/email.ts'
@@ -93,12 +93,11 @@ function warnOfLeaving(header: Header, row: Row, { warn }: RowNotes): void {
  * another line says so.
  */
 function createWrite(
-  { node }: AppContext,
+  shop: AppContext,
   { dryRun, by, wording = '' }: Options,
   { warnings }: ImportTally,
   leaving: ReadonlySet<string>,
 ): ListWriter<ImportedAddress>['write'] {
-  const { subscribers } = node.servicesOf(subscribersModule)
   return async (batch) => {
     const addresses = batch
       .map(([, address]) => address)
@@ -107,7 +106,7 @@ function createWrite(
     // request that identified them has ended.
     const results = dryRun
       ? addresses.map(({ isSubscribed }) => (isSubscribed ? 'subscribed' : 'unsubscribed'))
-      : await actingAs({ kind: 'job', name: by }, () => subscribers.importBatch(addresses, wording))
+      : await actingAs({ kind: 'job', name: by }, () => subscribersOf(shop).importBatch(addresses, wording))
     return batch.map(([line, address]): ItemOutcome => {
       const result = results[addresses.indexOf(address)] ?? 'left'
       if (result === 'left')
@@ -146,10 +145,10 @@ export function openSubscribers(
   const leaving = new Set<string>()
   const read = (row: Row, notes: RowNotes): ImportedAddress | null => {
     const email = emailField.safeParse(row.text(emailColumn)).data
-    if (email === undefined) throw new LineError(row.line, 'the email address is not valid')
+    if (email === undefined) throw row.toError('the email address is not valid')
     const status = decideStatus(consent, readStatus(row), row.line)
     if (status === 'unknown')
-      throw new LineError(row.line, 'the status is unknown; replace it with subscribed or unsubscribed')
+      throw row.toError('the status is unknown; replace it with subscribed or unsubscribed')
     if (status === 'left') leaving.add(toComparableEmail(email))
     else if (status !== 'agreed') {
       notes.warn('assumption', 'People who have neither agreed nor left were left as they are.')

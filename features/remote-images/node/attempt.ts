@@ -71,23 +71,17 @@ function classifyFailure(result: Exclude<DownloadResult, { kind: 'body' }>): Att
     })
     return { kind: 'temporary', reason, retryAfterMs: Math.min(retryAfterMs, retryAfterMsMax) }
   }
-  if (status === 401 || status === 403) {
-    const advice = 'Turn off its password or hotlink protection and retry, or upload the image.'
-    return {
-      kind: 'permanent',
-      reason: withValues('The host denied access (HTTP {status}). {advice}', {
-        status,
-        advice: nested(advice),
-      }),
-    }
-  }
-  return {
-    kind: 'permanent',
-    reason: withValues('The host has no image at this URL (HTTP {status}). {advice}', {
-      status,
-      advice: nested(replaceAdvice),
-    }),
-  }
+  const reason =
+    status === 401 || status === 403
+      ? withValues('The host denied access (HTTP {status}). {advice}', {
+          status,
+          advice: nested('Turn off its password or hotlink protection and retry, or upload the image.'),
+        })
+      : withValues('The host has no image at this URL (HTTP {status}). {advice}', {
+          status,
+          advice: nested(replaceAdvice),
+        })
+  return { kind: 'permanent', reason }
 }
 
 async function store(

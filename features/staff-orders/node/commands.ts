@@ -275,7 +275,7 @@ function applyEdit(
     JSON.stringify(lineMetadata) === JSON.stringify(before.lineMetadata)
   )
     return succeeded(omitPersonalData(before))
-  if (before.packedAt !== undefined && draft.ignorePacking !== true)
+  if (before.packedAt !== undefined && !draft.ignorePacking)
     return reject({ problem: packedProblem, path: 'ignorePacking' }, before)
   const entry = { ...createEntry('edited', { by }, position.atMs), reference }
   const keepsLines = plan.keepsLines || undefined

@@ -73,7 +73,7 @@ export function findExchangeProblem(order: OrderRecord): Message | null {
 
 /** Returns why an order's customer can't be asked to pay, or null. */
 export function findRequestProblem(order: OrderRecord): Message | null {
-  if (!isUnpaid(order) || order.isPaymentProcessing === true) return 'nothing is due for the order'
+  if (!isUnpaid(order) || order.isPaymentProcessing) return 'nothing is due for the order'
   // Ignore the hold `unverified-buyer`, which delays only the shipment. The order is to be paid as usual.
   if (order.holds?.some((hold) => hold !== 'unverified-buyer')) return describeHolds(order)
   return order.contact?.email && findErasure(order) === null ? null : 'the order has no email address'
@@ -82,7 +82,7 @@ export function findRequestProblem(order: OrderRecord): Message | null {
 /** Returns why an order's payment method can't become `method`, or null. */
 export function findMethodProblem(order: OrderRecord, method: PaymentMethod): Message | null {
   if (!isUnpaid(order)) return 'nothing is due for the order'
-  if (order.isPaymentProcessing === true) return 'a payment of the order is being processed'
+  if (order.isPaymentProcessing) return 'a payment of the order is being processed'
   if (getRevision(order) >= changesMax) return tooManyChanges
   return method === 'on-delivery' && listUnshippedLines(order).length === 0
     ? 'no parcel is left to collect the amount due'

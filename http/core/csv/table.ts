@@ -197,6 +197,11 @@ export class Row {
   isFilled(column: Column): boolean {
     return Boolean(this.cell(column)?.trim())
   }
+
+  /** Returns the error that rejects this row. */
+  toError(reason: Message): LineError {
+    return new LineError(this.line, reason)
+  }
 }
 
 /**

@@ -8,10 +8,10 @@ import {
   parseBoolean,
   unescapeText,
 } from '#http/core/csv/cells.ts'
-import { chooseColumns, type ColumnFields } from '#http/core/csv/columns.ts'
-import { openTable, type Table } from '#http/core/csv/open.ts'
+import type { ColumnFields } from '#http/core/csv/columns.ts'
+import type { Table } from '#http/core/csv/open.ts'
 import { type Columns, formatHeader, formatRows } from '#http/core/csv/report.ts'
-import type { FileChoice } from '#http/core/csv/small-table.ts'
+import { type FileChoice, openFields } from '#http/core/csv/small-table.ts'
 import { checkRow, unreadable } from '#http/core/csv/table.ts'
 import type { ExportPart } from '#http/core/routes/responses.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -96,10 +96,8 @@ const hintTitles = ['Place', 'Earlier original', 'Earlier or built-in translatio
  * Reads the header of a translator's file, with the columns that staff have chosen.
  * @throws `invalid-request`, `too-large`
  */
-export async function openTranslations(bytes: Buffer, choice: FileChoice): Promise<Table> {
-  const titles = [...Object.values(translationFields).flatMap((field) => field.titles), ...hintTitles]
-  const table = await openTable(bytes, { ...choice, titles })
-  return { ...table, header: chooseColumns(table.header, translationFields, choice.columns) }
+export function openTranslations(bytes: Buffer, choice: FileChoice): Promise<Table> {
+  return openFields(bytes, translationFields, { ...choice, titles: hintTitles })
 }
 
 /**

@@ -24,7 +24,7 @@ import type { Handle } from '#util/ids.ts'
 import { filterKeys, fromKeys } from '#util/objects.ts'
 
 /** The parts of the sample that live in settings. Their items are recognized by a hash of their content. */
-export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates', 'currencies'] as const
+const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates', 'currencies'] as const
 /** The parts of the sample. */
 export const sampleParts = ['products', 'discounts', 'collections', ...settingParts, 'languages'] as const
 /** A part of the sample. */

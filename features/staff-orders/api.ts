@@ -174,11 +174,7 @@ async function preview(shop: AppContext, draft: Draft): Promise<JsonResult> {
   const { lines, quote, current, shippingOptions, credited, balance, rejection, conversion } =
     await staffOrdersOf(shop).preview(draft)
   if (rejection !== null)
-    throw new SoukError(
-      'conflict',
-      rejection.problem,
-      toErrorData({ ...omitUndefined(rejection) }, 'pending'),
-    )
+    throw new SoukError('conflict', rejection.problem, toErrorData(omitUndefined(rejection), 'pending'))
   const currency = conversion ?? shop.node.currency.own()
   return new JsonResult(
     {

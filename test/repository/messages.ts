@@ -34,7 +34,9 @@ function findMessage(node: SyntaxNode): SyntaxNode | null | undefined {
   if (node.type === 'Property' && messageNames.has(getName(node, 'key'))) return getChild(node, 'value')
   if (node.type === 'VariableDeclarator' && messageNames.has(getName(node, 'id')))
     return getChild(node, 'init')
-  const position = messageArguments.get(getName(node, 'callee'))
+  const callee = getChild(node, 'callee')
+  const isOfRow = callee && getName(callee, 'property') === 'toError'
+  const position = isOfRow ? 0 : messageArguments.get(getName(node, 'callee'))
   return position === undefined ? null : (node['arguments'] as SyntaxNode[])[position]
 }
 

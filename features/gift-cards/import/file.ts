@@ -7,9 +7,14 @@ import { batchMax } from '#features/gift-cards/node/gift-card.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
-import { chooseColumns } from '#http/core/csv/columns.ts'
-import { openTable, type Table } from '#http/core/csv/open.ts'
-import { dropZeroDecimals, listIgnored, readAllRows, type FileChoice } from '#http/core/csv/small-table.ts'
+import type { Table } from '#http/core/csv/open.ts'
+import {
+  dropZeroDecimals,
+  type FileChoice,
+  listIgnored,
+  openFields,
+  readAllRows,
+} from '#http/core/csv/small-table.ts'
 import {
   checkErrorValues,
   checkRow,
@@ -55,10 +60,8 @@ type FileCard = Omit<NewCard, 'code'> & { readonly code: string | undefined; rea
  * Opens a file of cards.
  * @throws `invalid-request`, `too-large`
  */
-export async function openCardFile(bytes: Buffer, choice: FileChoice): Promise<Table> {
-  const titles = Object.values(cardFields).flatMap((field) => field.titles)
-  const table = await openTable(bytes, { ...choice, titles })
-  return { ...table, header: chooseColumns(table.header, cardFields, choice.columns) }
+export function openCardFile(bytes: Buffer, choice: FileChoice): Promise<Table> {
+  return openFields(bytes, cardFields, choice)
 }
 
 /** Returns the shop's currencies that fit what a row states, as codes or signs. By default it is the own. */

@@ -3,7 +3,9 @@
 import { stringList } from '#http/core/routes/field-schemas.ts'
 import { formatMessage, withValues } from '#util/message.ts'
 import type { TableChoice } from './choices.ts'
-import { listNotices, type Table } from './open.ts'
+import { chooseColumns, type ColumnFields } from './columns.ts'
+import { listNotices, openTable, type Table } from './open.ts'
+import type { ReadOptions } from './records.ts'
 import { describeMissingResult, missingResult, unreadable, type Header, type Row } from './table.ts'
 
 /** What staff have chosen for a file. `columns` has the syntax of `chooseColumns`. */
@@ -51,4 +53,18 @@ export const readingFields = {
 /** Returns the values of `readingFields`. */
 export function formatReading(table: Table, ignoredColumns: string[]) {
   return { ignoredColumns, notices: listNotices(table, true).map((notice) => formatMessage(notice)) }
+}
+
+/**
+ * Opens a table that has the given fields, and applies the choice of their columns.
+ * @param options `titles` are those of further columns, which help to find the header.
+ */
+export async function openFields(
+  bytes: Buffer,
+  fields: ColumnFields,
+  options: FileChoice & Partial<ReadOptions>,
+): Promise<Table> {
+  const titles = [...Object.values(fields).flatMap((field) => field.titles), ...(options.titles ?? [])]
+  const table = await openTable(bytes, { ...options, titles })
+  return { ...table, header: chooseColumns(table.header, fields, options.columns) }
 }

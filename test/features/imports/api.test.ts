@@ -6,9 +6,9 @@ import { importBatchProductsMax, importBatchesInFlightMax, ImportTally } from '#
 import { Spool, readLines } from '#features/imports/spool.ts'
 import { readCsv } from '#http/core/csv/records.ts'
 import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '#test/fixtures/shop.ts'
-import { remove } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
 import { SoukError } from '#util/errors.ts'
+import { parseHandle } from '#util/ids.ts'
 
 async function shop(nodes = 1) {
   const made = await startShop({ nodes })
@@ -82,7 +82,10 @@ describe('a dry run', () => {
 
 test('a product rejected for a conflict is retried if its batch committed ahead of an earlier batch', () => {
   const tally = new ImportTally(0)
-  const items = ['a', 'b'].map((name, line) => ({ line, change: remove(name) }))
+  const items = ['a', 'b'].map((name, line) => ({
+    line,
+    change: { op: 'merge', handle: parseHandle(name), fields: {} } as const,
+  }))
   const rejected = { outcome: 'rejected', code: 'conflict', reason: 'SKU x belongs to product y' } as const
   const outcomes = [{ handle: 'a', ...rejected }, { handle: 'b', outcome: 'updated' } as const]
   expect(tally.add(items, { version: 7, outcomes })).toEqual([])

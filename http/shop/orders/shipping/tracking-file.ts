@@ -6,9 +6,15 @@
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import { parseCode } from '#http/core/csv/cells.ts'
-import { chooseColumns, type ColumnFields } from '#http/core/csv/columns.ts'
-import { openTable, type Table } from '#http/core/csv/open.ts'
-import { dropZeroDecimals, listIgnored, readAllRows, type FileChoice } from '#http/core/csv/small-table.ts'
+import type { ColumnFields } from '#http/core/csv/columns.ts'
+import type { Table } from '#http/core/csv/open.ts'
+import {
+  dropZeroDecimals,
+  type FileChoice,
+  listIgnored,
+  openFields,
+  readAllRows,
+} from '#http/core/csv/small-table.ts'
 import { unreadable, type Column, type Row } from '#http/core/csv/table.ts'
 import { isErrorValue } from '#http/core/csv/values-in-text.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
@@ -117,10 +123,8 @@ type Options = {
  * Reads the header of a file, with the columns that staff have chosen.
  * @throws `invalid-request`, `too-large`
  */
-export async function openTrackingFile(bytes: Buffer, choice: FileChoice): Promise<Table> {
-  const known = Object.values(trackingFileFields).flatMap((field) => field.titles)
-  const table = await openTable(bytes, { ...choice, titles: known, allowsQuotes: true })
-  return { ...table, header: chooseColumns(table.header, trackingFileFields, choice.columns) }
+export function openTrackingFile(bytes: Buffer, choice: FileChoice): Promise<Table> {
+  return openFields(bytes, trackingFileFields, { ...choice, allowsQuotes: true })
 }
 
 /**

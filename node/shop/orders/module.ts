@@ -204,13 +204,13 @@ export const ordersModule = defineModule({
     },
     invoicedTrigger,
   ],
-  rows: ({ connection, meta }, { timelines, events }) => ({
-    orders: new OrderTable(connection, meta, timelines, events.createAppender(orderEventTypes)),
-    deadlines: new DeadlineTable(connection),
-    unpaid: new UnpaidTable(connection),
+  rows: (database, { timelines, events }) => ({
+    orders: new OrderTable(database, timelines, events.createAppender(orderEventTypes)),
+    deadlines: new DeadlineTable(database),
+    unpaid: new UnpaidTable(database),
   }),
   observe: observeOwnLocale,
-  localRows: ({ connection }) => ({ outbox: new OutboxTable(connection) }),
+  localRows: (database) => ({ outbox: new OutboxTable(database) }),
   rpcs: [orderPlaceRpc, pendingOrdersRpc],
   changes: [orderOutcomeChanges],
   commands: [...orderCommands, indexOrders],

@@ -1,8 +1,8 @@
 import type { TimelineTable } from '#node/core/cluster/timelines/timelines-table.ts'
 import type { Core } from '#node/core/core.ts'
+import type { Database } from '#node/core/module.ts'
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { Meta } from '#node/core/sqlite/meta.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
 import type { SalesTable } from '#node/shop/carts/sales-table.ts'
 import type { DiscountRows } from '#node/shop/discounts/discounts-table.ts'
@@ -134,7 +134,7 @@ type OrdersState = { readonly count: number; readonly digest: Digest }
 const noOrders: OrdersState = { count: 0, digest: emptyDigest }
 
 /** Tables `orders`, `order_contacts`, `sold`, `order_hours` and `order_balances`. */
-export class OrderTable {
+export class OrderTable extends Table {
   readonly review: ReviewTable
   readonly index: OrderIndex
   /** The module of gift cards sets this. A program without that module has no order that needs it. */
@@ -149,29 +149,24 @@ export class OrderTable {
     atMs: number,
     replacements?: OrderRecord['lines'],
   ) => void
-  readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof orderEventTypes>
-  readonly #meta: Meta
   readonly #timelines: TimelineTable
-  readonly #newest: CachedMax
+  readonly #newest = new CachedMax(this.connection, 'SELECT max(changed_index) FROM orders')
 
   constructor(
-    connection: Connection,
-    meta: Meta,
+    database: Database,
     timelines: TimelineTable,
     appendEvent: AppendEvent<typeof orderEventTypes>,
   ) {
-    this.review = new ReviewTable(connection, meta)
-    this.index = new OrderIndex(connection)
-    this.#connection = connection
+    super(database)
+    this.review = new ReviewTable(database)
+    this.index = new OrderIndex(database)
     this.#appendEvent = appendEvent
-    this.#meta = meta
     this.#timelines = timelines
-    this.#newest = new CachedMax(connection, 'SELECT max(changed_index) FROM orders')
   }
 
   state(): OrdersState {
-    return this.#meta.get('orders_digest', noOrders)
+    return this.meta.get('orders_digest', noOrders)
   }
 
   /**
@@ -182,9 +177,9 @@ export class OrderTable {
     const before = this.state()
     const digest = new RunningDigest(before.digest)
     digest[sign === 1 ? 'add' : 'remove'](json)
-    this.#meta.set('orders_digest', { count: before.count + sign, digest: digest.toDigest() })
-    addToHour(this.#connection, order, sign)
-    if (sign === 1) putBalance(this.#connection, order)
+    this.meta.set('orders_digest', { count: before.count + sign, digest: digest.toDigest() })
+    addToHour(this.connection, order, sign)
+    if (sign === 1) putBalance(this.connection, order)
   }
 
   nextNumber(): string {
@@ -197,10 +192,10 @@ export class OrderTable {
    * Records that the shop's own language was `locale` until the log entry `endIndex`, if an order needs that.
    */
   endLocale(locale: string, endIndex: LogIndex): void {
-    const earlier = this.#meta.get<{ locale: string; endIndex: LogIndex }[]>('former_locales', [])
+    const earlier = this.meta.get<{ locale: string; endIndex: LogIndex }[]>('former_locales', [])
     const sql = 'SELECT 1 FROM orders WHERE log_index > ? LIMIT 1'
-    if (this.#connection.exists(sql, earlier.at(-1)?.endIndex ?? 0))
-      this.#meta.set('former_locales', [...earlier, { locale, endIndex }])
+    if (this.connection.exists(sql, earlier.at(-1)?.endIndex ?? 0))
+      this.meta.set('former_locales', [...earlier, { locale, endIndex }])
   }
 
   /** Returns the latest order number, or null if no order was placed. */
@@ -211,12 +206,12 @@ export class OrderTable {
 
   /** Returns how many order numbers were assigned or skipped. */
   numberCount(): number {
-    return this.#meta.get('order_number', 0)
+    return this.meta.get('order_number', 0)
   }
 
   /** Sets the counter, so that the next order gets number `count + 1`. */
   skipTo(count: number): void {
-    this.#meta.set('order_number', count)
+    this.meta.set('order_number', count)
   }
 
   /**
@@ -224,7 +219,7 @@ export class OrderTable {
    * since the restore is returned with the hold `restored`, even if it is not on the review's list.
    */
   get(id: OrderId): OrderRecord | null {
-    const row = this.#connection.one<OrderRow & { changed_index: LogIndex }>(
+    const row = this.connection.one<OrderRow & { changed_index: LogIndex }>(
       `${selectOrder} WHERE o.id = ?`,
       id,
     )
@@ -236,7 +231,7 @@ export class OrderTable {
 
   insert(order: OrderRecord, index: LogIndex, tags: readonly Tag[]): void {
     const json = JSON.stringify(omitPersonalData(order))
-    this.#connection.run(
+    this.connection.run(
       `INSERT INTO orders (log_index, id, user, status, changed_index, tags, json)
         VALUES (?, ?, ?, ?, ?, ?, ?)`,
       index,
@@ -251,7 +246,7 @@ export class OrderTable {
     this.#newest.invalidate()
     this.appendEvent(order, order.number === null ? order.status : 'placed')
     if (Object.keys(pickPersonalData(order)).length === 0 && !hasOffer(order)) return
-    this.#connection.run(
+    this.connection.run(
       `INSERT INTO order_contacts (log_index, contact, note, metadata, is_erasure_pending)
         VALUES (?, ?, ?, ?, ?)`,
       index,
@@ -266,7 +261,7 @@ export class OrderTable {
     const sql = `INSERT INTO order_contacts (log_index, tracking)
       SELECT log_index, ? FROM orders WHERE id = ?
       ON CONFLICT (log_index) DO UPDATE SET tracking = excluded.tracking`
-    this.#connection.run(sql, tracking === undefined ? null : JSON.stringify(tracking), id)
+    this.connection.run(sql, tracking === undefined ? null : JSON.stringify(tracking), id)
     this.index.refresh(id)
   }
 
@@ -274,7 +269,7 @@ export class OrderTable {
     const sql = `INSERT INTO order_contacts (log_index, contact)
       SELECT log_index, ? FROM orders WHERE id = ?
       ON CONFLICT (log_index) DO UPDATE SET contact = excluded.contact`
-    this.#connection.run(sql, JSON.stringify(contact), id)
+    this.connection.run(sql, JSON.stringify(contact), id)
     this.index.refresh(id)
   }
 
@@ -284,7 +279,7 @@ export class OrderTable {
    */
   addContactRow(id: OrderId): void {
     const sql = 'INSERT OR IGNORE INTO order_contacts (log_index) SELECT log_index FROM orders WHERE id = ?'
-    this.#connection.run(sql, id)
+    this.connection.run(sql, id)
   }
 
   /**
@@ -295,13 +290,13 @@ export class OrderTable {
     const { id, staffMetadata } = order
     const metadata = encodeMetadata(order)
     if (metadata !== null) this.addContactRow(id)
-    this.#connection.run(`UPDATE order_contacts SET metadata = ? WHERE ${ofOrder}`, metadata, id)
+    this.connection.run(`UPDATE order_contacts SET metadata = ? WHERE ${ofOrder}`, metadata, id)
     this.rewrite({ ...this.#readStored(id)!, staffMetadata }, null)
   }
 
   /** Returns an order without its personal data. */
   #readStored(id: OrderId): OrderRecord | null {
-    return this.#connection.oneJson('SELECT json FROM orders WHERE id = ?', id)
+    return this.connection.oneJson('SELECT json FROM orders WHERE id = ?', id)
   }
 
   /** Stores a changed order, and appends its event. */
@@ -315,7 +310,7 @@ export class OrderTable {
    * other nodes don't see the order as changed.
    */
   rewrite(order: OrderRecord, index: LogIndex | null): void {
-    const stored = this.#connection.oneValue<string>('SELECT json FROM orders WHERE id = ?', order.id)
+    const stored = this.connection.oneValue<string>('SELECT json FROM orders WHERE id = ?', order.id)
     assert(stored !== null, 'only a stored order changes')
     const before = parseOrder(stored)
     // An "offer" is a shipping rate or a tax exemption that an extension has supplied. Its texts may be
@@ -327,7 +322,7 @@ export class OrderTable {
     this.#tally(order, json, 1)
     const sql =
       'UPDATE orders SET status = ?, changed_index = ifnull(?, changed_index), json = ? WHERE id = ?'
-    this.#connection.run(sql, order.status, index, json, order.id)
+    this.connection.run(sql, order.status, index, json, order.id)
     this.index.refresh(order.id)
     this.#newest.invalidate()
   }
@@ -342,7 +337,7 @@ export class OrderTable {
   }
 
   erasePersonalData(id: OrderId): void {
-    this.#connection.run(`DELETE FROM order_contacts WHERE ${ofOrder}`, id)
+    this.connection.run(`DELETE FROM order_contacts WHERE ${ofOrder}`, id)
     const stored = this.#readStored(id)
     if (stored && hasOffer(stored)) this.rewrite(stored, null)
     else this.index.refresh(id)
@@ -350,12 +345,12 @@ export class OrderTable {
 
   /** Returns whether an order has a row in `order_contacts`. An erasure deletes that row. */
   hasContactRow(id: OrderId): boolean {
-    return this.#connection.exists(`SELECT 1 FROM order_contacts WHERE ${ofOrder}`, id)
+    return this.connection.exists(`SELECT 1 FROM order_contacts WHERE ${ofOrder}`, id)
   }
 
   /** Marks an open order for erasure of its personal data when it closes. */
   markErasurePending(id: OrderId): void {
-    this.#connection.run(`UPDATE order_contacts SET is_erasure_pending = 1 WHERE ${ofOrder}`, id)
+    this.connection.run(`UPDATE order_contacts SET is_erasure_pending = 1 WHERE ${ofOrder}`, id)
     this.index.refresh(id)
   }
 
@@ -364,21 +359,21 @@ export class OrderTable {
     const sql = `SELECT id FROM order_contacts INDEXED BY order_contacts_by_email
       CROSS JOIN orders USING (log_index)
       WHERE ${contactEmail} = lower(?) AND ${hasNoAccount} LIMIT ?`
-    return this.#connection.column<OrderId>(sql, email, limit)
+    return this.connection.column<OrderId>(sql, email, limit)
   }
 
   /** Returns the open orders that may have a pre-ordered download. */
   listPreordered(): OrderId[] {
     const sql = `SELECT id FROM orders INDEXED BY open_preorders WHERE status IN ('placed', 'paid')
       AND instr(json, '"releaseDate"') AND instr(json, '"requiresShipping":false')`
-    return this.#connection.column<OrderId>(sql)
+    return this.connection.column<OrderId>(sql)
   }
 
   /** Returns an order that is known to exist, such as the original order of an exchange. */
   readonly read = (id: OrderId): OrderRecord => this.get(id)!
 
   getHead(id: OrderId): OrderHead | null {
-    const row = this.#connection.one<HeadRow>(`${selectHead} WHERE id = ?`, id)
+    const row = this.connection.one<HeadRow>(`${selectHead} WHERE id = ?`, id)
     return row === undefined ? null : toHead(row)
   }
 
@@ -389,7 +384,7 @@ export class OrderTable {
   headsAfter(user: UserId, afterIndex: LogIndex, limit: number): OrderHead[] {
     const sql = `${selectHead} INDEXED BY orders_by_user WHERE user = ? AND log_index > ?
       ORDER BY log_index LIMIT ?`
-    return this.#connection.all<HeadRow>(sql, user, afterIndex, limit).map(toHead)
+    return this.connection.all<HeadRow>(sql, user, afterIndex, limit).map(toHead)
   }
 
   /**
@@ -398,29 +393,29 @@ export class OrderTable {
    */
   soldTo(tag: Tag): OrderId | null {
     const sql = 'SELECT o.id FROM sold JOIN orders o USING (log_index) WHERE tag = ?'
-    return this.#connection.oneValue<OrderId>(sql, tag)
+    return this.connection.oneValue<OrderId>(sql, tag)
   }
 
   /** Returns the tags of the cart entries that an order bought. */
   getSoldTags(id: OrderId): Tag[] {
-    return this.#connection.oneJson<Tag[]>('SELECT tags AS json FROM orders WHERE id = ?', id) ?? []
+    return this.connection.oneJson<Tag[]>('SELECT tags AS json FROM orders WHERE id = ?', id) ?? []
   }
 
   /** Marks the cart entry with id `tag` as sold to the order created at log index `index`. */
   insertSold(tag: Tag, index: LogIndex): void {
-    this.#connection.run('INSERT INTO sold (tag, log_index) VALUES (?, ?)', tag, index)
+    this.connection.run('INSERT INTO sold (tag, log_index) VALUES (?, ?)', tag, index)
   }
 
   /** Returns the matches among the next 1,000 orders, so the page may be short and still have a `next`. */
   page(query: OrderPageQuery): CommittedPage {
-    return readFirstSlice(this.#connection, { ...query, timeline: this.#timelines.current() })
+    return readFirstSlice(this.connection, { ...query, timeline: this.#timelines.current() })
   }
 
   updatesSince(afterIndex: LogIndex, limit: number): OrderUpdate[] {
     const sql = `SELECT changed_index AS "index", user, id AS "order", status, tags,
       iif(status = 'refused', ${valueOf('reason')}, NULL) AS reason
       FROM orders WHERE changed_index > ? ORDER BY changed_index LIMIT ?`
-    const rows = this.#connection.all<UpdateRow>(sql, afterIndex, limit)
+    const rows = this.connection.all<UpdateRow>(sql, afterIndex, limit)
     return rows.map((row) => ({ ...row, tags: JSON.parse(row.tags) as Tag[] }))
   }
 

@@ -1,5 +1,5 @@
 import type { OrderIntent } from '#crdt/types.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { Table } from '#node/core/state/table.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
 
 /** A durable order intent that is not known to be committed. */
@@ -14,34 +14,28 @@ function toOutboxRow(row: Row): OutboxRow {
 }
 
 /** Table `outbox`: order intents that are waiting to be committed. */
-export class OutboxTable {
-  readonly #connection: Connection
-
-  constructor(connection: Connection) {
-    this.#connection = connection
-  }
-
+export class OutboxTable extends Table {
   all(): OutboxRow[] {
-    return this.#connection.all<Row>(`${select} ORDER BY created_at_ms, "order"`).map(toOutboxRow)
+    return this.connection.all<Row>(`${select} ORDER BY created_at_ms, "order"`).map(toOutboxRow)
   }
 
   /** Returns the number of rows and the creation time of the oldest (null if there are none). */
   summary(): { count: number; oldestAtMs: number | null } {
     const sql = 'SELECT count(*) AS count, min(created_at_ms) AS oldestAtMs FROM outbox'
-    return this.#connection.one(sql) ?? { count: 0, oldestAtMs: null }
+    return this.connection.one(sql) ?? { count: 0, oldestAtMs: null }
   }
 
   get(order: OrderId): OutboxRow | null {
-    const row = this.#connection.one<Row>(`${select} WHERE "order" = ?`, order)
+    const row = this.connection.one<Row>(`${select} WHERE "order" = ?`, order)
     return row === undefined ? null : toOutboxRow(row)
   }
 
   put(row: OutboxRow): void {
     const sql = 'INSERT OR REPLACE INTO outbox ("order", user, intent, created_at_ms) VALUES (?, ?, ?, ?)'
-    this.#connection.run(sql, row.order, row.user, JSON.stringify(row.intent), row.createdAtMs)
+    this.connection.run(sql, row.order, row.user, JSON.stringify(row.intent), row.createdAtMs)
   }
 
   delete(order: OrderId): void {
-    this.#connection.run('DELETE FROM outbox WHERE "order" = ?', order)
+    this.connection.run('DELETE FROM outbox WHERE "order" = ?', order)
   }
 }

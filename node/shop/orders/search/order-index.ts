@@ -4,7 +4,7 @@
  */
 
 import type { Trigger } from '#node/core/sqlite/changesets.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
+import { Table } from '#node/core/state/table.ts'
 import { lacksInvoice } from '#node/shop/orders/stored-order.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { computeEntry, listTail, type IndexEntry } from './order-texts.ts'
@@ -30,16 +30,10 @@ export const invoicedTrigger: Trigger = {
 }
 
 /** The tables `order_texts`, `order_keys` and `uninvoiced_orders`. */
-export class OrderIndex {
-  readonly #connection: Connection
-
-  constructor(connection: Connection) {
-    this.#connection = connection
-  }
-
+export class OrderIndex extends Table {
   /** Returns whether enough orders are waiting to be indexed to fill a batch. */
   isDue(): boolean {
-    return listTail(this.#connection, batchLengthMin).length === batchLengthMin
+    return listTail(this.connection, batchLengthMin).length === batchLengthMin
   }
 
   /** Indexes a batch of the oldest orders that are not indexed yet. */
@@ -47,9 +41,9 @@ export class OrderIndex {
     const sql = 'INSERT INTO order_texts (log_index, contact, details, goods) VALUES (?, ?, ?, ?)'
     const added: LogIndex[] = []
     let length = 0
-    for (const index of listTail(this.#connection, batchLengthMax)) {
-      const { contact, details, goods, keys } = computeEntry(this.#connection, index)
-      this.#connection.run(sql, index, contact, details, goods)
+    for (const index of listTail(this.connection, batchLengthMax)) {
+      const { contact, details, goods, keys } = computeEntry(this.connection, index)
+      this.connection.run(sql, index, contact, details, goods)
       this.#addKeys(index, keys)
       added.push(index)
       length += contact.length + details.length + goods.length
@@ -60,7 +54,7 @@ export class OrderIndex {
 
   /** Updates an indexed order's rows. Call it after each write to the order or its personal data. */
   refresh(id: OrderId): void {
-    const connection = this.#connection
+    const connection = this.connection
     const indexSql = 'SELECT log_index FROM orders CROSS JOIN order_texts USING (log_index) WHERE id = ?'
     const [index] = connection.numbers(indexSql, id)
     if (index === undefined) return
@@ -83,13 +77,13 @@ export class OrderIndex {
 
   #addKeys(index: LogIndex, keys: IndexEntry['keys']): void {
     const sql = 'INSERT OR IGNORE INTO order_keys (log_index, word, is_mention) VALUES (?, ?, ?)'
-    for (const [word, isMention] of keys) this.#connection.run(sql, index, word, Number(isMention))
+    for (const [word, isMention] of keys) this.connection.run(sql, index, word, Number(isMention))
   }
 
   #addUninvoiced(first: LogIndex, last: LogIndex): void {
     const sql = `INSERT OR IGNORE INTO uninvoiced_orders (log_index)
       SELECT log_index FROM orders INDEXED BY orders_by_status
       WHERE log_index BETWEEN ? AND ? AND ${lacksInvoice}`
-    this.#connection.run(sql, first, last)
+    this.connection.run(sql, first, last)
   }
 }

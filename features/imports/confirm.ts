@@ -59,8 +59,12 @@ async function toRetry(shop: AppContext, item: LineChange): Promise<LineChange |
 /**
  * Reports the variants whose stock was skipped, and returns the outcome with a reason that names the product.
  */
-function nameSkipped({ node }: AppContext, item: LineChange, outcome: ProductOutcome, tally: ImportTally) {
-  const { change, line, stockLines } = item
+function nameSkipped(
+  { node }: AppContext,
+  { change, line, stockLines }: LineChange,
+  outcome: ProductOutcome,
+  tally: ImportTally,
+) {
   for (const at of outcome.stockSkipped ?? []) {
     const patch = change.fields.variants?.[at] ?? {}
     const label = patch.id && node.catalog.variantLabel(patch.id)

@@ -130,9 +130,8 @@ async function* readJsonLines(
  */
 function readStocks(
   { node: { catalog } }: AppContext,
-  line: z.output<typeof productLine>,
+  { handle, previousHandle = handle, variants = [] }: z.output<typeof productLine>,
 ): LineChange['stock'] {
-  const { handle, previousHandle = handle, variants = [] } = line
   const findMatches = () =>
     matchVariants(
       variants.map(({ id, sku, title, options }) => ({ id, sku, title, options })),

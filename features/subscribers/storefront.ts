@@ -122,7 +122,7 @@ async function linkView(visit: Visit, kind: keyof typeof linkPaths): Promise<Vie
   if (kind === 'confirm' && found.request === null) return resultView(shop, 'confirmed')
   if (kind === 'unsubscribe' && hasLeft(found)) return resultView(shop, 'left')
   const content = html`<p><strong>${formatEmail(found.email)}</strong></p>
-    ${kind === 'confirm' ? html`<p>${found.request?.wording}</p>` : ''} ${hidden({ token })}`
+    ${kind === 'confirm' && html`<p>${found.request?.wording}</p>`} ${hidden({ token })}`
   const form = buttonForm(linkPaths[kind], shop.i18n.t(`subscribe.${kind}`), '', content)
   return narrowView(shop.i18n.t('subscribe.title'), form)
 }

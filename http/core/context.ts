@@ -207,7 +207,7 @@ function createAuthServices(
     (user) => node.getHomeAddress(user)?.node ?? null,
   )
   const { apiKeys, people } = node
-  const credentials = { tokens, apiKeys, people, staffTokens: new StaffTokens(node, signer, people) }
+  const credentials = { tokens, apiKeys, people, staffTokens: new StaffTokens(node, signer) }
   const cookies = new Cookies(clientIps)
   const origin = { clientIps, publicUrl, hosts, cookies }
   const auth = new Authenticator({ node, signer, logger, ...origin, ...credentials }, adminToken)

@@ -203,7 +203,7 @@ function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   return postForm(
     importHref(id),
     html`<button>${label}</button> ${caution}
-      ${rejectedLines === 0 ? '' : smallText(t('Lines with errors will be skipped.'))}
+      ${rejectedLines !== 0 && smallText(t('Lines with errors will be skipped.'))}
       ${textLink(path, t('Choose another file'))}`,
     'confirm-form row',
   )
@@ -229,13 +229,13 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
   const progress = html`<progress aria-label="${title}" ${amount}></progress>
     <p>${describeProgress(job)}</p>
     ${refreshLink(href)}`
-  const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
+  const body = html`<section id="import" data-state="${state}" ${endedAt === null && raw(polling)}>
     <h1>${title}</h1>
-    ${message} ${endedAt === null ? progress : ''}
+    ${message} ${endedAt === null && progress}
     ${alert(problem === null || asksForSheet(job) ? null : toSentence(problem.message))}
     ${job.dryRun && state === 'failed' ? '' : countsHtml(job)} ${nextStepHtml(shop, job)}
     ${choiceForms(job, href)} ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
-    ${answer === null ? '' : reportHtml(shop, answer, job.dryRun)}
+    ${answer !== null && reportHtml(shop, answer, job.dryRun)}
     <p>${textLink('/admin/products', t('Products'))} · ${textLink(path, t('All imports'))}</p>
   </section>`
   return { title, body }

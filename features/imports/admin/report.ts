@@ -3,7 +3,7 @@ import type { ImportReport, Subjects } from '#features/imports/schemas.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { type Cells, paragraph, table, warningNotice, withDetail } from '#http/core/ui/components.ts'
 import { disclosure } from '#http/core/ui/forms/fields.ts'
-import { getAdminLanguage, linkTo, t, tHtml } from '#http/core/ui/i18n/admin.ts'
+import { getAdminLanguage, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { changeHtml } from '#http/shop/catalog/admin/changes.ts'
@@ -78,9 +78,9 @@ function untaxedHtml({ variantsUntaxed: count }: ImportReport, isDryRun: boolean
   const effect = isDryRun
     ? t('This file makes {count, plural, one {# variant} other {# variants}} untaxed.', { count })
     : t('This file made {count, plural, one {# variant} other {# variants}} untaxed.', { count })
-  const advice = tHtml(
+  const advice = tLink(
     'To change that later, choose <strong>Charge tax</strong> for the <a>products with untaxed variants</a>.',
-    { a: linkTo('/admin/products?untaxed=true') },
+    '/admin/products?untaxed=true',
   )
   return warningNotice(html`${effect} ${advice}`)
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { NodeApi, People } from '#node/api.ts'
+import type { NodeApi } from '#node/api.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
 /** What a staff token is for. A token signed for one purpose is rejected for any other. */
@@ -19,16 +19,18 @@ const envelopeSchema = z.object({
 export class StaffTokens {
   readonly #node: NodeApi
   readonly #signer: TokenSigner
-  readonly #people: People
 
-  constructor(node: NodeApi, signer: TokenSigner, people: People) {
+  constructor(node: NodeApi, signer: TokenSigner) {
     this.#node = node
     this.#signer = signer
-    this.#people = people
   }
 
   sign(purpose: Purpose, data: object): string {
-    const envelope = { for: purpose, cluster: this.#node.users.cluster(), revision: this.#people.revision() }
+    const envelope = {
+      for: purpose,
+      cluster: this.#node.users.cluster(),
+      revision: this.#node.people.revision(),
+    }
     return signToken(this.#signer, 'staff', { ...envelope, data })
   }
 
@@ -46,7 +48,7 @@ export class StaffTokens {
    */
   async catchUp(token: string): Promise<void> {
     const revision = this.#open(token)?.revision ?? 0
-    if (revision > this.#people.revision()) await this.#node.records.waitForRevision(revision)
+    if (revision > this.#node.people.revision()) await this.#node.records.waitForRevision(revision)
   }
 
   #open(token: string): z.infer<typeof envelopeSchema> | null {

@@ -12,6 +12,7 @@
 import { hash } from 'node:crypto'
 import type { Context } from 'hono'
 import type { z } from 'zod'
+import { withCookies } from '#http/core/auth/cookies.ts'
 import { signToken, tokenLengthMax, verifyToken } from '#http/core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -77,8 +78,7 @@ function redirect(request: AppRequest, token: string): Response {
     Location: url.pathname + url.search,
     'Cache-Control': 'no-store',
   })
-  for (const cookie of storeToken(request, token)) response.headers.append('Set-Cookie', cookie)
-  return response
+  return withCookies(response, storeToken(request, token))
 }
 
 /** Wraps the handler of a route with the option `hasLinkToken`. */

@@ -94,7 +94,7 @@ export async function resetPassword(request: AppRequest, { token, password }: z.
   const isLoggedIn = isKnownTo(request, user)
   const reset = (guest?: UserId) =>
     node.users.resetPassword(omitUndefined({ user, since, isLoggedIn, password, guest }))
-  return await limitingGuesses({ ...request, user: claims.user }, () => replacingGuest(request, reset))
+  return await limitingGuesses({ ...request, user }, () => replacingGuest(request, reset))
 }
 
 /**

@@ -19,6 +19,7 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { isCountry } from '#util/countries.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { fromKeys } from '#util/objects.ts'
 import type { Address } from '#util/postal-address.ts'
 import { countryName, countryOptions, defaultCountry } from './countries.ts'
 import { formatLabel } from './label.ts'
@@ -70,9 +71,7 @@ const billingPrefix = 'billing.'
 
 /** Returns the form values whose names start with `billing.`, without that prefix. */
 function pickBilling(typed: FormValues): FormValues {
-  return Object.fromEntries(
-    listChecked(typed, billingPrefix).map((name) => [name, typed[billingPrefix + name]!]),
-  )
+  return fromKeys(listChecked(typed, billingPrefix), (name) => typed[billingPrefix + name]!)
 }
 
 function isLocalLanguage({ locale }: I18n, { language }: AddressRules): boolean {

@@ -132,7 +132,7 @@ export function cardsHtml(
           </button>
         </small>
       </dt>
-      <dd>${card.amount === 0 ? '' : `−${i18n.money(card.amount, currency)}`}</dd>
+      <dd>${card.amount !== 0 && `−${i18n.money(card.amount, currency)}`}</dd>
     </div>`
   }
   return html`<dl class="totals">${cards.map(row)}</dl>

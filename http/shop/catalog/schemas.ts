@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { queryTextLengthMax } from '#http/core/limits.ts'
+import { trimmedString, boundedString } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { priceBody } from '#http/core/routes/money.ts'
 import { pageQuery, flagSchema, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -55,9 +56,9 @@ function priceQuery(description: string) {
 }
 
 /** The text of a search. */
-export const filterText = z.string().max(queryTextLengthMax).optional()
+export const filterText = boundedString(queryTextLengthMax).optional()
 /** The category, tag or vendor to filter by. */
-export const filterName = z.string().max(nameLengthMax).optional()
+export const filterName = boundedString(nameLengthMax).optional()
 /** Returns the `option` parameter that selects a value. Filters ignore the colons of a name. */
 export function formatOptionFilter({ name, value }: OptionValue): string {
   return `${name.replaceAll(':', ' ').trim()}:${value}`
@@ -152,7 +153,7 @@ export const variantPatchBody = z.strictObject({
     .optional()
     .describe('Without it, the variant is recognized by its options or its SKU, or else gets a new id'),
   sku: skuField.nullish(),
-  title: z.string().max(500).optional().describe('Default: the option values'),
+  title: boundedString(500).optional().describe('Default: the option values'),
   options: z.record(name, name).optional(),
   price: priceBody.optional(),
   compareAtPrice: priceBody.nullish().describe('The former price'),
@@ -165,7 +166,7 @@ export const variantPatchBody = z.strictObject({
     .describe('A sale that begins later. Null cancels it. Without this field, it stays'),
   cost: priceBody.nullish().describe('Without tax. Null removes it. Without this field, it stays'),
   priorPrice: readOnlyField,
-  image: z.string().trim().min(1).max(2_000).nullish().describe('The URL of its own image'),
+  image: trimmedString(2_000).nullish().describe('The URL of its own image'),
   barcode: name.nullish(),
   weightGrams: variantShape.weightGrams.optional(),
   taxable: variantShape.taxable.optional(),
@@ -186,8 +187,8 @@ const tagsField = z.array(name.regex(/^[^,]*$/, 'a tag has no comma')).max(250)
 const imagesField = z
   .array(
     z.strictObject({
-      src: z.string().trim().min(1).max(2_000),
-      alt: z.string().max(500).default(''),
+      src: trimmedString(2_000),
+      alt: boundedString(500).default(''),
       focalPoint: focalPointSchema.optional(),
     }),
   )

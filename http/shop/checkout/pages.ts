@@ -9,6 +9,7 @@ import { z } from 'zod'
 import { pickAddress, type Contact } from '#crdt/order-details.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { withCurrency } from '#http/core/currencies.ts'
+import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { check, parseJson } from '#http/core/routes/input.ts'
 import { bestEffort, loadProfile, readForm, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
@@ -68,7 +69,7 @@ const controlFields = z.object({
     .string()
     .regex(/^(update|apply|remove(-\w+)?|login|enter)$/)
     .optional(),
-  adjust: z.string().optional(),
+  adjust: optionalString,
 })
 const quantitiesSchema = z.array(z.tuple([variantIdSchema, nonNegativeInt])).max(orderLinesMax)
 
@@ -411,6 +412,6 @@ async function show({ shop, context, shopper }: Visit): Promise<View | Response>
 
 /** The routes that show the checkout form and handle its submission. */
 export const checkoutPages = [
-  visitors.get('/checkout', { cost: costs.remote }, show),
-  visitors.post('/checkout', { cost: costs.order }, submit),
+  visitors.get('/checkout', costs.remote, show),
+  visitors.post('/checkout', costs.order, submit),
 ]

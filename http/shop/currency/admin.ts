@@ -7,7 +7,7 @@ import { listLanguages } from '#http/core/languages.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
 import { readForm } from '#http/core/routes/page.ts'
-import { addLink, listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import { addLink, listTable, headedView } from '#http/core/ui/admin-lists.ts'
 import { paragraph, smallText, textLink } from '#http/core/ui/components.ts'
 import { editPages, toRecordPaths, type Edit } from '#http/core/ui/forms/editor.ts'
 import { pair, section } from '#http/core/ui/forms/fields.ts'
@@ -58,10 +58,11 @@ function listView(visit: AdminVisit): View {
     node.currency.get(),
   )
   const heads = [t('Currency'), t('Rate for prices'), t('Rate for the books')]
-  const body = html`${pageHead(title, addLink(`${path}/new`, t('Add {noun}', { noun: t('currency') })))}
-  ${doneNotice(visit, 'Currency')} ${paragraph(intro)}
-  ${listTable('list', heads, rows, t('Nothing here yet.'))}`
-  return { title, body }
+  return headedView(
+    title,
+    [doneNotice(visit, 'Currency'), paragraph(intro), listTable('list', heads, rows, t('Nothing here yet.'))],
+    addLink(`${path}/new`, t('Add {noun}', { noun: t('currency') })),
+  )
 }
 
 function createInputs(input: InputTypes, { shop, staff, stored }: Edit<{ value: FurtherCurrency } | null>) {

@@ -7,7 +7,7 @@ import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { unmatchedRevision } from '#http/core/routes/versions.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
-import { searchForm, searchInput, pageHead, listTable } from '#http/core/ui/admin-lists.ts'
+import { searchForm, searchInput, listTable, headedView } from '#http/core/ui/admin-lists.ts'
 import {
   badge,
   buttonLink,
@@ -108,11 +108,16 @@ async function listView(visit: AdminVisit): Promise<View> {
     ${buttonLink(`${path}/new`, t('Add code'), 'secondary outline')}
     ${buttonLink(`${path}/new?automatic=on`, t('Add promotion'))}
   </div>`
-  const body = html`${pageHead(t('Discounts'), actions)} ${doneNotice(visit, msg('Discount'))}
-  ${(rows.length > 20 || isFiltered) && search}
-  ${listTable('list amounts discounts', [t('Code'), t('Discount'), t('Status'), t('Uses')], rows, empty)}
-  ${nextPageLink(path, { q }, next)}`
-  return { title: t('Discounts'), body }
+  return headedView(
+    t('Discounts'),
+    [
+      doneNotice(visit, msg('Discount')),
+      (rows.length > 20 || isFiltered) && search,
+      listTable('list amounts discounts', [t('Code'), t('Discount'), t('Status'), t('Uses')], rows, empty),
+      nextPageLink(path, { q }, next),
+    ],
+    actions,
+  )
 }
 
 function linkHtml({ shopUrl }: AppContext, { code, isAutomatic }: Discount): Html | '' {

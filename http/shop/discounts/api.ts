@@ -3,6 +3,7 @@ import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
 import { administrator, JsonResult } from '#http/core/routes/endpoint.ts'
+import { optionalString, stringList, nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { requireSameAsPath } from '#http/core/routes/input.ts'
 import {
   optionalMoneyBody,
@@ -32,7 +33,7 @@ import { listMethodNames } from '#node/shop/quotes/shipping.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { omitUndefined, positiveInt, variantIdSchema } from '#util/id-schemas.ts'
+import { omitUndefined, positiveInt, variantIdSchema, optionalInt, nullableInt } from '#util/id-schemas.ts'
 import { unique } from '#util/lists.ts'
 import { requireDiscount, pathCode } from './actions.ts'
 import { findObstacle, type Obstacle, obstacleTexts } from './dependencies.ts'
@@ -56,8 +57,7 @@ const discountBody = z.strictObject({
     z
       .strictObject({
         type: z.literal('free-shipping'),
-        methods: z
-          .array(z.string())
+        methods: stringList
           .max(freeShippingMethodsMax)
           .optional()
           .describe('The names of the methods that it pays for'),
@@ -72,19 +72,14 @@ const discountBody = z.strictObject({
       .describe('Only for a promotion. One free unit of the variant, while its stock lasts'),
   ]),
   title: z.string().trim().nullable().default(null).describe('Only for a promotion. What shoppers read'),
-  quantityMin: z
-    .int()
-    .nullable()
-    .default(null)
-    .describe('Only for a promotion. The fewest units that it covers'),
+  quantityMin: nullableInt.default(null).describe('Only for a promotion. The fewest units that it covers'),
   enabled: z.boolean().default(true),
   subtotalMin: optionalMoneyBody.describe('The smallest subtotal, before the discount'),
   startsAt: instantField,
   endsAt: instantField.describe('The first instant at which the code is no longer valid'),
   usesMax: positiveInt.nullable().default(null),
   oncePerCustomer: z.boolean().default(false).describe('By account, guest session and e-mail address'),
-  collections: z
-    .array(z.string())
+  collections: stringList
     .min(1)
     .max(discountCollectionsMax)
     .nullable()
@@ -98,9 +93,9 @@ const discountBody = z.strictObject({
       'Whether it is a promotion, which applies without being entered. It then has no `usesMax` or ' +
         '`oncePerCustomer`, and a new percentage needs `subtotalMin` or `quantityMin`',
     ),
-  uses: z.int().optional().describe('Ignored, so that a response can be sent back'),
-  status: z.string().optional().describe('Ignored'),
-  obstacle: z.string().optional().describe('Ignored'),
+  uses: optionalInt.describe('Ignored, so that a response can be sent back'),
+  status: optionalString.describe('Ignored'),
+  obstacle: optionalString.describe('Ignored'),
 })
 
 /** The response schema of a discount. */
@@ -111,21 +106,21 @@ const discountResponse = responseObject('Discount', {
     z.object({ type: z.literal('amount'), amount: moneyResponse }),
     z.object({
       type: z.literal('free-shipping'),
-      methods: z.array(z.string()).optional(),
+      methods: stringList.optional(),
       priceMax: moneyResponse.optional(),
     }),
     z.object({ type: z.literal('multi-buy'), buy: z.int(), pay: z.int() }),
     z.object({ type: z.literal('gift'), variant: z.string() }),
   ]),
-  title: z.string().optional(),
-  quantityMin: z.int().optional(),
+  title: optionalString,
+  quantityMin: optionalInt,
   enabled: z.boolean(),
   subtotalMin: optionalMoneyResponse,
   startsAt: timeField.nullable(),
   endsAt: timeField.nullable(),
-  usesMax: z.int().nullable(),
+  usesMax: nullableInt,
   oncePerCustomer: z.boolean(),
-  collections: z.array(z.string()).nullable(),
+  collections: stringList.nullable(),
   excludesReduced: z.boolean(),
   automatic: z.boolean(),
   uses: z
@@ -213,7 +208,7 @@ const listPath = '/api/admin/discounts'
 export const discountRoutes = [
   administrator('discounts:read').get(listPath, {
     summary: 'List the discount codes and promotions, by code',
-    query: pageQuery.extend({ cursor: z.string().min(1).max(discountCodeLengthMax).optional() }),
+    query: pageQuery.extend({ cursor: nonEmptyString(discountCodeLengthMax).optional() }),
     response: createListSchema(discountResponse),
     problems: ['no-primary'],
     handler: async ({ shop, query: { cursor = '', limit } }) =>

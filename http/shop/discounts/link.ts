@@ -88,7 +88,7 @@ function codeView(shop: AppContext, code: string, refusal: DiscountRefusal | nul
  * the code is usable, it redirects at once. Otherwise it shows a separate page that says whether the code is
  * valid. Catalog pages can't show that message, because they are identical for all shoppers.
  */
-export const discountLink = visitors.get('/discount/:code', { cost: costs.remote }, async (visit) => {
+export const discountLink = visitors.get('/discount/:code', costs.remote, async (visit) => {
   const { shop, context } = visit
   const link = new URL(context.req.url)
   const code = pathCode(context)

@@ -4,6 +4,7 @@
  */
 
 import { z } from '@hono/zod-openapi'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { replaceSpec } from '#http/core/routes/versions.ts'
@@ -27,7 +28,7 @@ function normalizePrefix(typed: string): string {
     .replace(/[a-z]/g, (letter) => letter.toUpperCase())
 }
 
-const prefixField = z.string().max(100).overwrite(normalizePrefix).pipe(prefixSchema)
+const prefixField = boundedString(100).overwrite(normalizePrefix).pipe(prefixSchema)
 const seriesBody = z.strictObject({
   prefix: prefixField.describe(`Up to ${prefixLengthMax} letters, digits and hyphens, such as \`RE-2027\``),
   firstNumber: positiveInt.max(firstNumberMax).default(1).describe('Of a prefix that has no document yet'),

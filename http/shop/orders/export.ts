@@ -25,7 +25,7 @@ import { restate } from '#node/shop/quotes/credits.ts'
 import { allocateTaxes, getAdjustment, sumGross, sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
-import { sumOf } from '#util/lists.ts'
+import { sumOf, unique } from '#util/lists.ts'
 import type { Address } from '#util/postal-address.ts'
 import { toOrderQuery } from './filters.ts'
 import { type orderExportQuery } from './schemas.ts'
@@ -118,8 +118,7 @@ const orderedColumns: Columns<Row> = {
   'Contact country': ({ contact }) => contact.country,
   'Contact phone': ({ contact }) => contact.phone,
   Note: ({ order }) => order.note,
-  Carrier: ({ order }) =>
-    [...new Set(listShipments(order).flatMap(({ carrier }) => carrier ?? []))].join(', '),
+  Carrier: ({ order }) => unique(listShipments(order).flatMap(({ carrier }) => carrier ?? [])).join(', '),
   'Tracking number': ({ order }) => listShipments(order).flatMap(listTrackingNumbers).join(', '),
   Payment: ({ order }) => order.payment,
   'Paid at': ({ order, time }) => time(findSteps(order, 'paid')[0]?.at),

@@ -1,6 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { contactSchema, orderDetailsSchema } from '#crdt/order-details.ts'
+import {
+  optionalString,
+  nullableString,
+  stringList,
+  nonEmptyString,
+  trimmedString,
+} from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { moneyResponse, optionalMoneyResponse, moneyBody } from '#http/core/routes/money.ts'
 import { exportQuery, pageQuery, requestObject, changeHeaders } from '#http/core/routes/request-schemas.ts'
@@ -30,7 +37,7 @@ import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { trackingLengthMax, trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
 import { lowQuantityMax } from '#node/shop/stock/stock.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
-import { optionalTrue } from '#util/id-schemas.ts'
+import { optionalTrue, optionalBoolean, optionalInt, nullableInt } from '#util/id-schemas.ts'
 import { parseOrderId, type OrderId } from '#util/ids.ts'
 import { fitsTracking, parseLink } from './carriers.ts'
 import { orderFilterQuery } from './filters.ts'
@@ -43,10 +50,10 @@ export const cardSharesResponse = z
   .array(
     z.object({
       id: z.string(),
-      last4: z.string().optional(),
+      last4: optionalString,
       amount: moneyResponse,
-      isStoreCredit: z.literal(true).optional(),
-      replaces: z.string().optional().describe('The closed card whose share this store credit is'),
+      isStoreCredit: optionalTrue,
+      replaces: optionalString.describe('The closed card whose share this store credit is'),
     }),
   )
   .optional()
@@ -68,11 +75,9 @@ const contactBody = requestObject('Contact', {
 
 /** The body that places an order. */
 export const orderBody = requestObject('NewOrder', {
-  hash: z
-    .string()
-    .min(1)
-    .max(shownCartLengthMax)
-    .describe('The `hash` of the cart or quote that the shopper agreed to, or `*` for any'),
+  hash: nonEmptyString(shownCartLengthMax).describe(
+    'The `hash` of the cart or quote that the shopper agreed to, or `*` for any',
+  ),
   ...orderDetailsSchema.shape,
   metadata: newMetadataField.describe('For integrations. It is erased with the contact'),
   contact: contactBody
@@ -100,13 +105,13 @@ export type OrderBody = Omit<z.output<typeof orderBody>, 'giftCards'> & {
 }
 
 /** The reference of a payment, refund or other change. */
-export const referenceBody = z.string().trim().min(1).max(referenceLengthMax)
+export const referenceBody = trimmedString(referenceLengthMax)
 
-const trackingText = z.string().trim().min(1).max(trackingLengthMax)
+const trackingText = trimmedString(trackingLengthMax)
 const trackingNumber = trackingText.refine(fitsTracking, 'a tracking number has at most 100 characters')
 /** The carrier and tracking number of a shipment. */
 export const shipmentFields = requestObject('Shipment', {
-  carrier: z.string().trim().min(1).max(100).optional(),
+  carrier: trimmedString(100).optional(),
   tracking: trackingNumber.optional().describe('A number, or a link'),
   url: trackingText
     .refine((text) => parseLink(text) !== null, 'must be a link that begins with https://')
@@ -120,10 +125,10 @@ export const shipmentFields = requestObject('Shipment', {
 })
 
 const trackingResponse = z.object({
-  carrier: z.string().optional(),
-  tracking: z.string().optional(),
-  additionalTracking: z.array(z.string()).optional(),
-  url: z.string().optional().describe('The link that was given, or else that of a known carrier'),
+  carrier: optionalString,
+  tracking: optionalString,
+  additionalTracking: stringList.optional(),
+  url: optionalString.describe('The link that was given, or else that of a known carrier'),
 })
 const unitsResponse = z.array(
   z.object({ line: z.int().describe('An index into the order’s `lines`'), quantity: z.int() }),
@@ -194,18 +199,15 @@ const overshippedField = unitsResponse
   .describe('Further units in the shipment, which were credited or had shipped already')
 
 /** The request field that records a parcel which has already left, whatever the state of its order. */
-export const hasLeftField = z
-  .boolean()
-  .optional()
-  .describe(
-    'The parcel has left, so record it whatever the order’s state. ' +
-      'A canceled order is reopened. Units that are not to ship become `overshipped`',
-  )
+export const hasLeftField = optionalBoolean.describe(
+  'The parcel has left, so record it whatever the order’s state. ' +
+    'A canceled order is reopened. Units that are not to ship become `overshipped`',
+)
 
 /** The response schema of an order. */
 export const orderResponse = responseObject('Order', {
   id: z.string(),
-  number: z.string().nullable(),
+  number: nullableString,
   user: z.string(),
   status: orderStatusSchema,
   reason: refusalReasonSchema.optional(),
@@ -237,12 +239,9 @@ export const orderResponse = responseObject('Order', {
     z.object({
       ...variantFields,
       title: z.string(),
-      customerTitle: z
-        .string()
-        .optional()
-        .describe(
-          'Only for staff: the title that the customer reads, if the order has a `locale` and stores it',
-        ),
+      customerTitle: optionalString.describe(
+        'Only for staff: the title that the customer reads, if the order has a `locale` and stores it',
+      ),
       metadata: metadataResponse,
       quantity: z.int(),
       unitPrice: moneyResponse,
@@ -254,10 +253,9 @@ export const orderResponse = responseObject('Order', {
       shipped: z.int().describe('Units in shipments that are not canceled'),
       unshipped: z.int().describe('Units that are left to ship'),
       requiresShipping: z.literal(false).optional().describe('The line goes into no parcel'),
-      backordered: z
-        .int()
-        .optional()
-        .describe('Units that were not in stock when ordered, and ship later. Absent if there were none'),
+      backordered: optionalInt.describe(
+        'Units that were not in stock when ordered, and ship later. Absent if there were none',
+      ),
       isGift: isGiftField,
       releaseDate: z.iso.date().optional().describe('For a pre-order: the day that was promised'),
     }),
@@ -277,7 +275,7 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('Refunds that are pending at a gateway. They are still in `balance`; do not send them again'),
   credited: moneyResponse.describe('What cancellation, returns and goodwill have taken off the total'),
-  exemptionProof: z.string().optional().describe('How the buyer of a tax-free order was checked. For staff'),
+  exemptionProof: optionalString.describe('How the buyer of a tax-free order was checked. For staff'),
   writtenOff: moneyResponse.optional().describe('What the shop has given up. Absent if nothing'),
   balance: moneyResponse.describe(
     'total − credited − paid + refunded − writtenOff. Below 0, a refund is due',
@@ -300,28 +298,22 @@ export const orderResponse = responseObject('Order', {
       'When it was first on a pick list, a packing slip or a carrier’s file. ' +
         'Its shopper can then only ask to cancel it',
     ),
-  isCancellationRequested: z
-    .literal(true)
-    .optional()
-    .describe('The shopper has asked to cancel it, and staff have yet to decide'),
-  isPaymentProcessing: z
-    .literal(true)
-    .optional()
-    .describe('A delayed payment, such as a direct debit, is under way. The order does not expire meanwhile'),
-  isShopperActionNeeded: z
-    .literal(true)
-    .optional()
-    .describe(
-      'That payment waits for the shopper, as with a voucher. `paymentUrl` leads to its instructions',
-    ),
+  isCancellationRequested: optionalTrue.describe(
+    'The shopper has asked to cancel it, and staff have yet to decide',
+  ),
+  isPaymentProcessing: optionalTrue.describe(
+    'A delayed payment, such as a direct debit, is under way. The order does not expire meanwhile',
+  ),
+  isShopperActionNeeded: optionalTrue.describe(
+    'That payment waits for the shopper, as with a voucher. `paymentUrl` leads to its instructions',
+  ),
   holds: z
     .array(holdSchema)
     .optional()
     .describe('Why the order must not ship. Absent if there is no reason. Staff only'),
-  locale: z
-    .string()
-    .optional()
-    .describe('The language of the order’s pages, e-mails and documents. Absent for the shop’s own'),
+  locale: optionalString.describe(
+    'The language of the order’s pages, e-mails and documents. Absent for the shop’s own',
+  ),
   exchangeFor: orderReferenceField.describe('The order whose returned items this one replaces'),
   awaitedReturns: z
     .array(
@@ -334,12 +326,9 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('Credited units that the customer has yet to send back. Absent if there are none'),
   awaitsPickup: optionalTrue.describe('Goods are ready for pickup, and were not collected'),
-  isMatchedByEmail: z
-    .literal(true)
-    .optional()
-    .describe(
-      'The account has not placed the order, which only names its email. Never fill in a form from it',
-    ),
+  isMatchedByEmail: optionalTrue.describe(
+    'The account has not placed the order, which only names its email. Never fill in a form from it',
+  ),
   catalogVersion: z.int(),
   createdAt: timeField,
   placedAt: timeField.optional(),
@@ -348,20 +337,16 @@ export const orderResponse = responseObject('Order', {
     .describe(
       'Absent while nothing is paid. On `refund-due`, refund the negative `balance`, and report that',
     ),
-  paymentUrl: z
-    .string()
-    .optional()
-    .describe('The payment link, valid for 30 days. Only on a single order that awaits an online payment'),
+  paymentUrl: optionalString.describe(
+    'The payment link, valid for 30 days. Only on a single order that awaits an online payment',
+  ),
   paymentInstructions: z
     .object({
       amount: moneyResponse,
       reference: z.string(),
       text: z.string(),
       account: bankAccountSchema.optional().describe('Where a transfer goes. Without it, `text` says so'),
-      qrCode: z
-        .string()
-        .optional()
-        .describe('For euros: the text of the EPC QR code. Encode it at the level M'),
+      qrCode: optionalString.describe('For euros: the text of the EPC QR code. Encode it at the level M'),
     })
     .optional()
     .describe(
@@ -372,8 +357,8 @@ export const orderResponse = responseObject('Order', {
       status: z.string(),
       at: timeField,
       by: z.enum(['system', 'user', 'admin']),
-      name: z.string().optional().describe('Who made the change. Staff only'),
-      reference: z.string().optional().describe('The payment or refund id. Staff only'),
+      name: optionalString.describe('Who made the change. Staff only'),
+      reference: optionalString.describe('The payment or refund id. Staff only'),
       amount: moneyResponse
         .optional()
         .describe(
@@ -384,7 +369,7 @@ export const orderResponse = responseObject('Order', {
       ),
       isChargeback: optionalTrue.describe('A bank took the money back, or has reversed that'),
       credit: creditResponse.optional(),
-      voids: z.int().optional().describe('The index of the entry whose credit or write-off no longer counts'),
+      voids: optionalInt.describe('The index of the entry whose credit or write-off no longer counts'),
       exchange: orderReferenceField.describe(
         'The other order of an exchange. `amount` is offset between the two, and no money moved',
       ),
@@ -394,33 +379,25 @@ export const orderResponse = responseObject('Order', {
         .describe(
           'For `edited`: the order until then. Without `keepsLines`, the edit has replaced these lines',
         ),
-      keepsLines: z
-        .literal(true)
-        .optional()
-        .describe(
-          'For `edited`: the lines and earlier credits stay. It added what came, and `credit` has what went',
-        ),
+      keepsLines: optionalTrue.describe(
+        'For `edited`: the lines and earlier credits stay. It added what came, and `credit` has what went',
+      ),
       voidsReturn: optionalTrue.describe('The customer of a canceled exchange keeps the items'),
       paymentMethod: paymentMethodSchema.optional().describe('For `changed`: the new method'),
-      isPaymentFailure: z
-        .literal(true)
-        .optional()
-        .describe('For `changed`: a delayed payment, such as a direct debit, has failed'),
+      isPaymentFailure: optionalTrue.describe(
+        'For `changed`: a delayed payment, such as a direct debit, has failed',
+      ),
       isCollected: optionalTrue.describe('For `changed`: the customer has collected a pickup'),
-      restock: z.boolean().optional().describe('If the change named it. Staff only'),
-      isReturn: z
-        .literal(true)
-        .optional()
-        .describe('The credited units came back while others had yet to ship'),
+      restock: optionalBoolean.describe('If the change named it. Staff only'),
+      isReturn: optionalTrue.describe('The credited units came back while others had yet to ship'),
       awaited: unitsResponse.optional().describe('The credited units that had yet to come back'),
       returned: unitsResponse.optional().describe('For `return-received` and `return-waived`: the units'),
-      returnOf: z.int().optional().describe('The index of the entry that awaited those units'),
+      returnOf: optionalInt.describe('The index of the entry that awaited those units'),
       lines: unitsResponse.optional().describe('The units in a shipment'),
       overshipped: overshippedField,
-      shipment: z
-        .int()
-        .optional()
-        .describe('The number of the shipment that was canceled, or whose tracking was changed'),
+      shipment: optionalInt.describe(
+        'The number of the shipment that was canceled, or whose tracking was changed',
+      ),
     }),
   ),
 })
@@ -434,7 +411,7 @@ export const orderListResponse = createListSchema(orderResponse, { stale: staleF
 /** What the endpoints that change an order have in common. */
 export const orderChangeSpec = {
   headers: changeHeaders.omit({ 'Idempotency-Key': true }).extend({
-    'If-Match': z.string().optional().describe('The `ETag` of the order that you read'),
+    'If-Match': optionalString.describe('The `ETag` of the order that you read'),
   }),
   response: orderResponse,
   problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
@@ -457,19 +434,16 @@ export const orderProblemFields = {
     .union([z.string(), orderResponse])
     .optional()
     .describe('already-sold: the id of the order with these items; conflict: the order'),
-  max: z
-    .int()
-    .optional()
-    .describe(
-      'conflict: the limit of the field in `errors`, in units or minor units; ' +
-        'unpaid-limit: the value of `limit`',
-    ),
+  max: optionalInt.describe(
+    'conflict: the limit of the field in `errors`, in units or minor units; ' +
+      'unpaid-limit: the value of `limit`',
+  ),
   shortages: z
     .array(
       z.object({
         ...variantFields,
         requested: z.int(),
-        available: z.int().nullable().describe(`Null if more than ${lowQuantityMax} are left`),
+        available: nullableInt.describe(`Null if more than ${lowQuantityMax} are left`),
       }),
     )
     .optional()

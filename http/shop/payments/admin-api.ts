@@ -1,6 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
+import {
+  optionalString,
+  nullableString,
+  stringList,
+  trimmedString,
+  boundedString,
+} from '#http/core/routes/field-schemas.ts'
 import { moneyResponse, encode } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
@@ -19,6 +26,7 @@ import {
 } from '#node/shop/payments/payment.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
 import { countryCodes } from '#util/countries.ts'
+import { optionalBoolean } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { sumOf } from '#util/lists.ts'
 import { preparePaymentSettings } from './settings.ts'
@@ -26,7 +34,7 @@ import { preparePaymentSettings } from './settings.ts'
 const source = { gateway: z.string(), provider: z.string().describe('The name of the gateway’s provider') }
 const wait = {
   turn: turnSchema.optional().describe('Who must act next, if the provider says so'),
-  reason: z.string().optional().describe('As the provider gives it'),
+  reason: optionalString.describe('As the provider gives it'),
 }
 const orderField = z.object({
   ...source,
@@ -77,7 +85,7 @@ const stripeStatusResponse = responseObject('StripeStatus', {
         mode: connectionSchema.shape.mode.nullable(),
         hasWebhookSecret: z.boolean(),
         ...connectionSchema.pick({ lastWebhookAt: true, problems: true }).shape,
-        unmatchedPayments: z.array(z.string()).describe('The ids in `backlog.unmatchedPayments`'),
+        unmatchedPayments: stringList.describe('The ids in `backlog.unmatchedPayments`'),
       }),
     )
     .describe('The nodes that responded'),
@@ -92,17 +100,17 @@ const recordFields = {
       amount: moneyResponse,
       isLive: z.boolean(),
       status: z.enum(['open', 'processing', 'paid', 'failed', 'expired']),
-      payment: z.string().nullable().describe('The provider’s id of the payment'),
+      payment: nullableString.describe('The provider’s id of the payment'),
       ...wait,
     }),
   ),
   refunds: z.array(
     z.object({
-      id: z.string().nullable().describe('Null until the provider has created the refund'),
+      id: nullableString.describe('Null until the provider has created the refund'),
       payment: z.string(),
       amount: moneyResponse,
       status: z.enum(['requested', 'pending', 'succeeded', 'failed']),
-      failure: z.string().nullable(),
+      failure: nullableString,
       ...wait,
       isRecorded: z.boolean().describe('Whether the order’s history has it'),
     }),
@@ -118,7 +126,7 @@ const recordFields = {
       reason: z.string(),
       chargedBack: moneyResponse.describe('What it has taken, without holds, fees and refunds'),
       turn: wait.turn,
-      isRefundable: z.boolean().optional().describe('Whether the provider allows a refund while it is open'),
+      isRefundable: optionalBoolean.describe('Whether the provider allows a refund while it is open'),
     }),
   ),
 }
@@ -235,13 +243,12 @@ const methodFields = {
     ),
 }
 const accountBody = z.strictObject({
-  holder: z.string().trim().min(1).max(70),
-  iban: z.string().max(50).describe('Spaces are ignored'),
-  bic: z.string().max(20).default(''),
+  holder: trimmedString(70),
+  iban: boundedString(50).describe('Spaces are ignored'),
+  bic: boundedString(20).default(''),
   bank: z.string().trim().max(100).default(''),
 })
-const countriesField = z
-  .array(z.string())
+const countriesField = stringList
   .min(1)
   .max(countryCodes.length)
   .optional()

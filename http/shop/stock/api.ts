@@ -23,7 +23,7 @@ import {
 } from '#node/shop/stock/stock.ts'
 import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { omitUndefined } from '#util/id-schemas.ts'
+import { omitUndefined, optionalBoolean, nullableInt } from '#util/id-schemas.ts'
 import { parseSku, type Sku, type VariantId } from '#util/ids.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
@@ -34,10 +34,9 @@ const stockResponse = responseObject('Stock', {
   handle: z.string(),
   title: z.string().describe('The titles of the product and the variant'),
   tracked: z.boolean().describe('A variant that is not tracked always sells'),
-  quantity: z
-    .int()
-    .nullable()
-    .describe('The units that can still be ordered. Negative if oversold, null if not tracked'),
+  quantity: nullableInt.describe(
+    'The units that can still be ordered. Negative if oversold, null if not tracked',
+  ),
   allowsOversell: z.boolean().describe('Whether it still sells when nothing is left'),
   available: z.boolean().describe('False if it is sold out'),
 })
@@ -63,11 +62,10 @@ const changeFields = z.strictObject({
   delta: stockQuantitySchema
     .optional()
     .describe('Is added to the quantity of a tracked variant. Requires an Idempotency-Key'),
-  tracked: z
-    .boolean()
-    .optional()
-    .describe('`true` starts tracking with a quantity of 0. `false` discards the quantity'),
-  allowsOversell: z.boolean().optional(),
+  tracked: optionalBoolean.describe(
+    '`true` starts tracking with a quantity of 0. `false` discards the quantity',
+  ),
+  allowsOversell: optionalBoolean,
 })
 type ChangeFields = z.output<typeof changeFields>
 
@@ -280,7 +278,7 @@ export const stockEvents: EventFormat = {
 /** The extra fields that error responses about stock may have. */
 export const stockProblemFields = {
   conflicts: z
-    .array(z.object({ ...variantFields, quantity: z.int().nullable() }))
+    .array(z.object({ ...variantFields, quantity: nullableInt }))
     .optional()
     .describe('precondition-failed: the current stock of the variants whose expectation failed'),
 }

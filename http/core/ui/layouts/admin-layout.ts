@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import { isReadOnly, type Staff, type Permission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { coreAssets } from '#http/core/ui/assets/sources.ts'
-import { smallText, textLink, postForm } from '#http/core/ui/components.ts'
+import { smallText, textLink, postForm, hidden } from '#http/core/ui/components.ts'
 import { adminLanguages, getAdminLanguage, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { figtreeFiles } from '#http/core/ui/theme/fonts.ts'
 import { listMenuItems, menuHtml } from './admin-menu.ts'
@@ -22,7 +22,7 @@ function languageForm(next: string): Html {
     ([language, name]) =>
       html`<button class="link" name="language" value="${language}" lang="${language}">${name}</button>`,
   )
-  return postForm('/admin/language', html`<input type="hidden" name="next" value="${next}" /> ${buttons}`)
+  return postForm('/admin/language', html`${hidden({ next })} ${buttons}`)
 }
 
 function nameHtml({ kind, name }: Staff): Html {

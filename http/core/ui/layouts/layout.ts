@@ -1,4 +1,5 @@
 import { html } from 'hono/html'
+import { withCookies } from '#http/core/auth/cookies.ts'
 import type { AppRequest, SharedContext } from '#http/core/context.ts'
 import { getServedRoute, type ServedRoute } from '#http/core/routes/options.ts'
 import { type AssetSource, coreAssets } from '#http/core/ui/assets/sources.ts'
@@ -64,8 +65,7 @@ const htmxConfig = JSON.stringify({
   morphIgnore: ['data-htmx-powered', 'open'],
 })
 
-function head(shop: SharedContext, view: View, layout: Layout): Html {
-  const { assets } = shop
+function head({ assets }: SharedContext, view: View, layout: Layout): Html {
   // Load scripts as modules, so that their top-level names cannot collide.
   const own = (script: AssetSource): Html => html`<script src="${assets.url(script)}" type="module"></script>`
   const { title, seoTitle, scripts = [], styles = [] } = view
@@ -177,7 +177,5 @@ export async function render(request: AppRequest, view: View, layout: Layout): P
     layout,
     reloadAttribute(request, view, layout),
   )
-  const response = shop.responses.html(text.toString(), view.status, view.headers)
-  for (const cookie of view.cookies ?? []) response.headers.append('Set-Cookie', cookie)
-  return response
+  return withCookies(shop.responses.html(text.toString(), view.status, view.headers), view.cookies)
 }

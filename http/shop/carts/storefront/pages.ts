@@ -7,6 +7,7 @@ import { z } from 'zod'
 import { toLineId, withMetadata } from '#crdt/lines.ts'
 import type { Shopper } from '#http/core/auth/auth.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import {
   renderStorefront,
@@ -27,6 +28,7 @@ import {
   smallText,
   textLink,
   titledView,
+  postForm,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -102,8 +104,8 @@ const changeForm = addForm.safeExtend({
   /**
    * The cart item's `title` and previous quantity (`was`), for the status message and for undoing a removal.
    */
-  title: z.string().max(1_100).default(''),
-  was: z.string().max(9).default(''),
+  title: boundedString(1_100).default(''),
+  was: boundedString(9).default(''),
 })
 
 /** Wraps `content` in a form that updates the cart in place with htmx. */
@@ -213,7 +215,7 @@ function notices(shop: AppContext, cart: CartView): Html {
 
 /** An incomplete cart may only look empty, so the page does not call it empty. */
 function emptyCart(i18n: I18n, isComplete = true): Html {
-  return html`${isComplete ? paragraph(i18n.t('cart.empty')) : ''}
+  return html`${isComplete && paragraph(i18n.t('cart.empty'))}
   ${paragraph(buttonLink('/', i18n.t('cart.look')))}`
 }
 
@@ -243,7 +245,7 @@ function cartList(shop: AppContext, cart: CartView, estimate: Estimate, { codeEr
       </form>
       ${isMixed && quietNotice(i18n.t('giftCard.first'))}
       ${estimateHtml(shop, cart, quoted, estimate.country)} ${noTaxNote(shop)}
-      ${cards && html`<form method="post" action="/cart/code">${cards}</form>`}
+      ${cards && postForm('/cart/code', cards)}
       ${
         cart.items.every((item) => isAvailable(shop, item))
           ? html`<a role="button" id="checkout" href="/checkout">${i18n.t('cart.checkout')}</a>`
@@ -306,7 +308,7 @@ function cartForm<Form extends z.ZodType>(
   run: (request: CartFormRequest<z.output<Form>>) => Promise<CartFormResult>,
   errorFragment?: ErrorFragment,
 ): Page {
-  return visitors.post(path, { cost: costs.cartChange }, async ({ shop, context, shopper: known }) => {
+  return visitors.post(path, costs.cartChange, async ({ shop, context, shopper: known }) => {
     const chosen = resolveVariant(shop, await readForm(context))
     if ('page' in chosen) return seeOther(shop, chosen.page)
     const form = check(schema, { ...chosen.fields, metadata: readMetadataFields(chosen.fields) }, 'form')
@@ -486,7 +488,7 @@ async function changeCode(visit: Visit): Promise<View | Response> {
 
 /** The `/cart` page and the routes of its forms. */
 export const cartPages = [
-  visitors.get('/cart', { cost: costs.remote }, async ({ shop, context, shopper }) => {
+  visitors.get('/cart', costs.remote, async ({ shop, context, shopper }) => {
     const { i18n } = shop
     if (shopper === null) return titledView(i18n.t('cart.title'), emptyCart(i18n))
     const cart = await readCart(shop, shopper.claims.user)
@@ -498,5 +500,5 @@ export const cartPages = [
   }),
   cartForm('/cart/items', addForm, add, (shop, text) => noticeFragment(shop, paragraph(text, 'error'))),
   cartForm('/cart/change', changeForm, change),
-  visitors.post('/cart/code', { cost: costs.remote }, changeCode),
+  visitors.post('/cart/code', costs.remote, changeCode),
 ]

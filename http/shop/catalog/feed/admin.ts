@@ -4,6 +4,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { nameCurrency, withCurrency } from '#http/core/currencies.ts'
 import { listLanguages } from '#http/core/languages.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
+import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { readQuery } from '#http/core/routes/input.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { itemList, paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
@@ -33,7 +34,7 @@ function warningsHtml({ publicUrl, node }: AppContext): Html {
   return html`${publicUrl === null && warningNotice(urlWarning)}${isTaxWrong && warningNotice(taxWarning)}`
 }
 
-const querySchema = z.object({ after: z.string().max(255).default('') })
+const querySchema = z.object({ after: boundedString(255).default('') })
 
 /** Renders a page of the products that Google will refuse, with the reasons. */
 async function refusedSection({ shop, context }: AdminVisit): Promise<{ content: Html }> {

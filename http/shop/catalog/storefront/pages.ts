@@ -120,7 +120,7 @@ function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, quer
     >${i18n.t(isLong ? 'catalog.next' : 'catalog.more')}</a
   >`
   return html`<nav class="pages show-more">
-    ${first} ${cursor === undefined ? html`<span>${count}</span>` : ''} ${next === null ? '' : link}
+    ${first} ${cursor === undefined && html`<span>${count}</span>`} ${next !== null && link}
   </nav>`
 }
 
@@ -148,8 +148,8 @@ function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filte
   const clearFilters = paragraph(buttonLink(`${path}${toQueryString({ q })}`, everywhere))
   const categories = search.categories()
   return html`<div class="empty-state">
-    ${paragraph(isTooNarrow ? i18n.t('catalog.noneFiltered') : message)} ${isTooNarrow ? clearFilters : ''}
-    ${categories.length === 0 ? '' : [paragraph(i18n.t('catalog.tips')), categoryLinks(i18n, categories)]}
+    ${paragraph(isTooNarrow ? i18n.t('catalog.noneFiltered') : message)} ${isTooNarrow && clearFilters}
+    ${categories.length > 0 && [paragraph(i18n.t('catalog.tips')), categoryLinks(i18n, categories)]}
   </div>`
 }
 
@@ -251,18 +251,18 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
       <div class="chips">${options} ${facetPanel(panel, search.facets(wanted))}</div>
     </section>
     ${activeFilters(panel, [...activeOptionFilters(panel, query), ...pathFilters])}
-    ${correction === '' ? '' : notice(correction)} ${problems.length > 0 ? alert(problems.join(' ')) : ''}
+    ${correction !== '' && notice(correction)} ${problems.length > 0 && alert(problems.join(' '))}
     <div class="results-bar spread">
       <span class="nowrap" id="result-count" aria-live="polite"
         >${i18n.t('catalog.count', { count: found.total })}</span
       >
-      ${found.total === 0 ? '' : sortForm(panel, wanted.sort, collection?.sort === 'manual')}
+      ${found.total !== 0 && sortForm(panel, wanted.sort, collection?.sort === 'manual')}
     </div>
-    ${isEmpty ? noResults(shop, wanted, { ...panel, path: listPath }) : ''}
+    ${isEmpty && noResults(shop, wanted, { ...panel, path: listPath })}
     <ul class="product-grid plain-list">
       ${cards}
     </ul>
-    ${found.total === 0 ? '' : [pagination(panel, found, wanted), listShippingLink(shop)]}`
+    ${found.total !== 0 && [pagination(panel, found, wanted), listShippingLink(shop)]}`
   // Only whole lists and categories are indexed by search engines, not searches or other filters.
   const isWhole =
     Object.keys(filter).every((name) => name === 'category' && collection === null) && path === listPath

@@ -25,6 +25,7 @@ import {
   submitButton,
   table,
   textLink,
+  postForm,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { type FormValues, section } from '#http/core/ui/forms/fields.ts'
@@ -155,10 +156,11 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
   })
   const more =
     found.next && textLink(`${pageHref(collection, { ...place, cursor: found.next })}#add`, t('More results'))
-  const results = html`<form method="post" action="${pageHref(collection, place)}">
-    ${table('list members', [], rows)}
-    <div class="actions">${submitButton(t('Add selected'))} ${more}</div>
-  </form>`
+  const results = postForm(
+    pageHref(collection, place),
+    html`${table('list members', [], rows)}
+      <div class="actions">${submitButton(t('Add selected'))} ${more}</div>`,
+  )
   const input = searchInput(q, { placeholder: t('Search products'), lengthMax: queryTextLengthMax })
   const search = searchForm(`${pageHref(collection)}#add`, t('Find products'), [hidden({ page }), input])
   const content = html`${search} ${rows.length === 0 ? emptyState(t('No products found.')) : results}`

@@ -75,11 +75,11 @@ function listExtensionTexts(shop: AppContext): ByName<string> {
 
 /** Returns the storefront texts, such as button labels, that this staff member's role may override. */
 function listTexts({ shop, staff }: AdminVisit): Text[] {
-  const own: ByName<string | undefined> = shop.node.themes.readBrand().value.texts ?? {}
+  const own = shop.node.themes.readBrand().value.texts
   return Object.entries({ ...getBuiltInMessages(shop.branding.brand.locale), ...listExtensionTexts(shop) })
     .filter(([key]) => !isLimited(staff) || isCatalogText(key))
     .filter(([key]) => hasPermission(staff, 'system') || !isPaymentText(key))
-    .map(([key, builtIn]) => ({ key, builtIn, own: own[key] }))
+    .map(([key, builtIn]) => ({ key, builtIn, own: own?.[key] }))
 }
 
 function readQuery({ context }: AdminVisit): { q?: string; group?: TextGroup } {

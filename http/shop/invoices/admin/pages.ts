@@ -16,6 +16,7 @@ import {
   secondaryButton,
   smallText,
   table,
+  postForm,
 } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -70,10 +71,12 @@ function withheldNotesForm(order: OrderRecord): Html | '' {
     '{count, plural, one {# credit note} other {# credit notes}} may have been issued before the restore, and lost in it.',
     { count: withheldDocuments.length },
   )
-  return html`<form method="post" action="${orderHref(id)}/release" class="needs-write">
-    ${paragraph(text)}
-    <button class="secondary" name="issueDocuments" value="true">${t('Issue anyway')}</button>
-  </form>`
+  return postForm(
+    `${orderHref(id)}/release`,
+    html`${paragraph(text)}
+      <button class="secondary" name="issueDocuments" value="true">${t('Issue anyway')}</button>`,
+    'needs-write',
+  )
 }
 
 async function issueForm(shop: AppContext, order: OrderRecord) {

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { finePrint, quietNotice, secondaryButton } from '#http/core/ui/components.ts'
+import { finePrint, quietNotice, secondaryButton, postForm } from '#http/core/ui/components.ts'
 import { disclosure } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -36,9 +36,10 @@ export async function reissueForm(shop: AppContext, order: OrderRecord, number: 
     'A credit note withdraws {number}, and a new invoice names the current buyer and seller. The customer gets both. No money and no stock move. This can’t be undone.',
     { number },
   )
-  const form = html`<form method="post" action="/admin/invoices/${number}/reissue">
-    ${finePrint(explanation)} ${secondaryButton(t('Withdraw and issue anew'))}
-  </form>`
+  const form = postForm(
+    `/admin/invoices/${number}/reissue`,
+    html`${finePrint(explanation)} ${secondaryButton(t('Withdraw and issue anew'))}`,
+  )
   const content = (await isOutdated(shop, order, number))
     ? html`${quietNotice(t('{number} has the name and address from before your correction.', { number }))}
       ${form}`

@@ -21,6 +21,7 @@ import {
   table,
   textLink,
   withDetail,
+  postForm,
 } from '#http/core/ui/components.ts'
 import { type Content, flagBox, section, toChecked } from '#http/core/ui/forms/fields.ts'
 import {
@@ -167,11 +168,13 @@ async function previewView({ shop, staff }: AdminVisit, file: Table, preview: Ta
   const explanation = t(
     'Each order ships with all that is left of it, and its customer gets an email. The emails can’t be taken back.',
   )
-  const form = html`<form method="post" action="${carrierPath}/confirm" class="tracking-import">
-    ${hidden({ rows: JSON.stringify(rows), hasLeft: String(hasLeft), ...Object.fromEntries(revisions) })}
+  const form = postForm(
+    `${carrierPath}/confirm`,
+    html`${hidden({ rows: JSON.stringify(rows), hasLeft: String(hasLeft), ...Object.fromEntries(revisions) })}
     ${paragraph(explanation)}
-    ${paragraph(submitButton(t('{count, plural, one {Update # order} other {Update # orders}}', { count })))}
-  </form>`
+    ${paragraph(submitButton(t('{count, plural, one {Update # order} other {Update # orders}}', { count })))}`,
+    'tracking-import',
+  )
   const lacksCarrier = rows.some((row) => row.carrier + row.url === '')
   return ordersSubpage(
     t('Preview of tracking numbers'),

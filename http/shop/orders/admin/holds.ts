@@ -15,6 +15,7 @@ import {
   smallText,
   submitButton,
   warningNotice,
+  postForm,
 } from '#http/core/ui/components.ts'
 import { flagBox, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -68,9 +69,10 @@ function reviewCard(order: OrderRecord, isWriter: boolean): Html {
           'This order is from before <a>a restore</a>, so it may be out of date. Record the payments, shipments and refunds that it lacks. Until you release it, it does not expire, and gets no email, invoice or refund.',
           link,
         )
-  const form = html`<form method="post" action="${orderHref(order.id)}/release">
-    ${releaseCheckboxes()} ${submitButton(t('Release order'))}
-  </form>`
+  const form = postForm(
+    `${orderHref(order.id)}/release`,
+    html`${releaseCheckboxes()} ${submitButton(t('Release order'))}`,
+  )
   return section(t('In review'), [paragraph(text), isWriter ? form : ''])
 }
 

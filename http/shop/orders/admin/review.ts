@@ -19,6 +19,7 @@ import {
   table,
   textLink,
   toolbar,
+  postForm,
 } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -135,11 +136,12 @@ function paymentsHtml(
     i18n.money(amount, currency),
     !hasPermission(staff, 'payments:write')
       ? ''
-      : html`<form method="post" action="${reviewPath}/payments/${payment}">
-          <button class="secondary outline" aria-label="${t('Mark as settled: {payment}', { payment })}">
+      : postForm(
+          `${reviewPath}/payments/${payment}`,
+          html`<button class="secondary outline" aria-label="${t('Mark as settled: {payment}', { payment })}">
             ${t('Mark as settled')}
-          </button>
-        </form>`,
+          </button>`,
+        ),
   ])
   const intro = t(
     'The provider has each order’s number, and your copy of the order by email has its items and address. Refund the payment there or send the goods, unless you have already, and then mark it as settled.',

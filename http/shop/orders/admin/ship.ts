@@ -16,7 +16,7 @@ import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { descending } from '#util/lists.ts'
 import {
   addressHtml,
@@ -127,8 +127,7 @@ async function ship({ shop, staff, form }: OrderSelection, order: OrderRecord): 
   const obstacle = t('{reason}. To ship it anyway, open the order.', {
     reason: isEarly ? t('Pre-order') : (explainNotPacked(order) ?? t('Not paid yet')),
   })
-  if (isEarly || (isOpenStatus(order.status) && !isReadyToShip(shop, order)))
-    throw new SoukError('conflict', obstacle)
+  if (isEarly || (isOpenStatus(order.status) && !isReadyToShip(shop, order))) throw conflict(obstacle)
   const shipment = parseTracking(form['carrier'], form[`tracking.${id}`])
   const command = computeCommandId('ship', [form['key'] ?? '', id, shipment])
   // Check the revision only if the order is placed, paid or shipped (`isSale`). For a canceled or refunded

@@ -6,6 +6,7 @@ import { tableChoiceSchema, workbookType } from '#http/core/csv/choices.ts'
 import { createColumnsSchema } from '#http/core/csv/columns.ts'
 import { formatReading, readingFields } from '#http/core/csv/small-table.ts'
 import { administrator, type AdminRequest, textResponse } from '#http/core/routes/endpoint.ts'
+import { optionalString, nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { pathId, readUpload, requireType } from '#http/core/routes/input.ts'
 import { dryRunQuery, flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -31,7 +32,7 @@ import {
 } from '#http/shop/orders/shipping/tracking-file.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { conflict } from '#util/errors.ts'
-import { nonNegativeInt, omitUndefined, positiveInt } from '#util/id-schemas.ts'
+import { nonNegativeInt, omitUndefined, positiveInt, optionalBoolean } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { commit, commitBody, readAuthorship } from './changes.ts'
 
@@ -56,10 +57,9 @@ const shipmentBody = requestObject('NewShipment', {
   reference: referenceBody.describe('Your id for this shipment. It makes retries idempotent'),
   lines: unitsField.describe('Default: all that is left to ship'),
   ...shipmentFields.shape,
-  ignoreHolds: z
-    .boolean()
-    .optional()
-    .describe('Record it although the order has `holds`, except `unverified-buyer`'),
+  ignoreHolds: optionalBoolean.describe(
+    'Record it although the order has `holds`, except `unverified-buyer`',
+  ),
   hasLeft: hasLeftField,
 })
 
@@ -76,13 +76,13 @@ const pickListResponse = responseObject('PickList', {
     z.object({
       ...unitFields,
       backordered: z.int().describe('Units that were not in stock when ordered'),
-      pickup: z.string().optional().describe('The shipping method of pickups. Their units are listed apart'),
+      pickup: optionalString.describe('The shipping method of pickups. Their units are listed apart'),
       releaseDate: z.iso.date().optional().describe('Its release date, if that is still to come'),
       orders: z.record(z.string(), z.int()).describe('The units for each order, by its number'),
     }),
   ),
   orders: z.int(),
-  leftOut: z.array(z.string()).describe('The ids of the selected orders that are not ready to ship'),
+  leftOut: stringList.describe('The ids of the selected orders that are not ready to ship'),
   isComplete: z.boolean().describe('False if it has only the oldest 2,000 orders'),
 })
 
@@ -90,7 +90,7 @@ const trackingResponse = responseObject('TrackingImport', {
   rows: z.array(
     z.object({
       ...trackingRowSchema.shape,
-      order: z.string().nullable().describe('The order’s id'),
+      order: nullableString.describe('The order’s id'),
       outcome: z
         .enum(Object.keys(trackingOutcomes))
         .describe('Only `shipped`, `recorded` and `added` change the order'),

@@ -15,7 +15,6 @@ import {
   notice,
   paragraph,
   secondaryButton,
-  smallText,
   strongText,
   table,
   textLink,
@@ -380,7 +379,7 @@ async function showOrder(visit: Visit): Promise<View | Response> {
 /** The storefront pages for the order lookup and the shopper's orders. */
 export const orderPages = [
   ...lookupPages,
-  visitors.get('/orders', { cost: costs.orderList }, async (visit) =>
+  visitors.get('/orders', costs.orderList, async (visit) =>
     visit.shopper === null ? anonymousView(visit) : await ordersView(visit, visit.shopper),
   ),
   visitors.get('/orders/:id', { cost: costs.remote, hasLinkToken: true }, showOrder),

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { finePrint, secondaryButton, smallText, warningNotice } from '#http/core/ui/components.ts'
+import { finePrint, secondaryButton, smallText, warningNotice, postForm } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
@@ -196,10 +196,12 @@ export function gatewayCard({ shop }: AdminVisit, { order, paymentRecord: record
     )
   })
   const action = `${orderHref(order.id)}/refunds/withdraw`
-  const withdrawal = html`<form method="post" action="${action}" class="needs-write">
-    ${finePrint(t('If you withdraw a queued refund, its credit stays, and the money is due again.'))}
-    ${secondaryButton(t('Withdraw queued refund'))}
-  </form>`
+  const withdrawal = postForm(
+    action,
+    html`${finePrint(t('If you withdraw a queued refund, its credit stays, and the money is due again.'))}
+    ${secondaryButton(t('Withdraw queued refund'))}`,
+    'needs-write',
+  )
   if (sessions.length === 0) return ''
   const card = html`<ol class="history ledger">
       ${[...sessions, ...refunds, ...disputes].toReversed()}

@@ -122,6 +122,18 @@ export class GiftCardTable extends Table {
     return this.connection.exists(sql, currency)
   }
 
+  /** Yields, in pages, the lines with a recipient in the orders that have no cards, such as unpaid orders. */
+  *scanOrdered(): Generator<{ order: OrderId; line: number; email: string }[]> {
+    const pageSql = `SELECT log_index FROM order_contacts
+      WHERE instr(metadata, '"giftCard.to"') AND log_index > ? ORDER BY log_index LIMIT 1000`
+    const sql = `SELECT orders.id AS "order", key AS line, value ->> '$."giftCard.to"' AS email
+      FROM orders JOIN order_contacts USING (log_index), json_each(metadata, '$.lineMetadata')
+      WHERE log_index = ? AND email > ''
+        AND NOT EXISTS (SELECT 1 FROM gift_cards WHERE json ->> '$.order' = orders.id || '')`
+    for (let page = [0]; (page = this.connection.numbers(pageSql, page.at(-1)!)).length > 0;)
+      yield page.flatMap((index) => this.connection.all(sql, index))
+  }
+
   /** Returns a sorted page of the ids of the cards with a recipient. */
   listIdsByEmail(emailKey: string, afterId: string, limit: number): OrderId[] {
     const sql = `SELECT id FROM gift_cards WHERE json ->> '$.emailKey' = ? AND id > ? ORDER BY id LIMIT ?`

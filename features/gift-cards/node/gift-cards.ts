@@ -24,9 +24,8 @@ import {
   type MoveBody,
   type ReplaceBody,
 } from './commands.ts'
-import { cardsOfPerson } from './erasure.ts'
+import { cardsOfPerson, findHolders } from './erasure.ts'
 import {
-  batchMax,
   cardQuerySchema,
   giftCardSchema,
   movementQuerySchema,
@@ -106,7 +105,7 @@ export function createGiftCardService(context: Core<GiftCardRows>) {
   log.handleQuery(previewQuery, ({ cards }) => cards.map((card) => checkNew(shop, card)))
   log.handleQuery(refundQuery, ({ order, amount }) => planRefund(shop, shop.orders.read(order), amount))
   log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) =>
-    giftCards.listIdsByEmail(emailKey, afterId, batchMax),
+    findHolders(giftCards, context.clock, emailKey, afterId),
   )
   return {
     start: (): void => attendCards(context),

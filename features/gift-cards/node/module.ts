@@ -30,6 +30,7 @@ export const giftCardsModule = defineModule({
       CREATE INDEX gift_cards_by_last4 ON gift_cards (json ->> '$.last4');
       CREATE INDEX gift_cards_by_email ON gift_cards (json ->> '$.emailKey');
       CREATE INDEX gift_cards_of_person ON gift_cards (json ->> '$.emailKey', id);
+      CREATE INDEX orders_with_recipients ON order_contacts (log_index) WHERE instr(metadata, '"giftCard.to"');
       CREATE TABLE gift_card_codes (
         hash TEXT PRIMARY KEY, card TEXT NOT NULL, is_replaced INTEGER NOT NULL DEFAULT 0
       ) WITHOUT ROWID;

@@ -34,5 +34,5 @@ export const personalData: PersonalData<Pick<SubscriberRows, 'subscribers'>, Ord
     return found === null ? [] : [found.id]
   },
   erase: (log, [id]) => log.submit(eraseSubscriber, { id: id! }),
-  eraseRestored: ({ subscribers }, id) => subscribers.delete(id, null),
+  eraseRestored: ({ subscribers }, ids) => ids.forEach((id) => subscribers.delete(id, null)),
 }

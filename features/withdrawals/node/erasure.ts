@@ -37,5 +37,5 @@ export const personalData: PersonalData<Pick<WithdrawalRows, 'withdrawals'>, Ord
   isErasedWithAccount: false,
   findIds: (log, emailKey, afterId) => log.query(withdrawalsOfPerson, { emailKey, afterId }),
   erase: (log, ids) => log.submit(eraseWithdrawals, { ids }),
-  eraseRestored: ({ withdrawals }, id) => withdrawals.erase(id),
+  eraseRestored: ({ withdrawals }, ids) => ids.forEach((id) => withdrawals.erase(id)),
 }

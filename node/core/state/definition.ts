@@ -87,10 +87,10 @@ export type PersonalData<Rows = unknown, Id extends string = string> = {
    */
   erase(log: LogClient, ids: Id[]): Promise<unknown>
   /**
-   * Repeats the erasure of a row after an older backup was restored. It is also called with other modules'
+   * Repeats the erasure of rows after an older backup was restored. It is also called with other modules'
    * ids, and must ignore them.
    */
-  eraseRestored(rows: Rows, id: Id): void
+  eraseRestored(rows: Rows, ids: readonly Id[]): void
 }
 
 /**

@@ -180,7 +180,7 @@ export function eraseRestored(
   for (let job = tables.erasures.nextJob(); job !== null; job = tables.erasures.nextJob())
     advanceJob(tables, job)
   for (const order of orders.flatMap((id) => tables.orders.getHead(id) ?? [])) eraseOrder(tables, order)
-  for (const { personalData } of modules) for (const id of orders) personalData?.eraseRestored(tables, id)
+  for (const { personalData } of modules) personalData?.eraseRestored(tables, orders)
   for (const id of orders) tables.records.erase(id, index)
   if (users.length + orders.length > 0) tables.erasures.append({ index })
 }

@@ -2,11 +2,13 @@
 
 import { describe, expect, test } from 'vitest'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
+import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { setBrand } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, guest, type TestNode, followLink } from '#test/fixtures/shop.ts'
 import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
+import type { OrderId } from '#util/ids.ts'
 import {
   callAdmin,
   contact,
@@ -291,21 +293,32 @@ test('a gift card, which has no tax, needs no tax rate for every country', async
   expect(app.node.quotes.sellsWithoutShipping()).toBe(false)
 })
 
-test('erasing a recipient also removes the address and the message from the buyer’s order', async () => {
-  const { app } = await startCardShop()
-  const { token } = await guest(app)
-  for (const name of ['bo', 'cy']) {
-    const metadata = { 'giftCard.to': `${name}@example.org`, 'giftCard.message': `Enjoy, ${name}` }
-    await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'CARD', quantity: 1, metadata } })
-  }
-  const request = { token, headers: { 'idempotency-key': 'key' }, json: { hash: '*', contact } }
-  const id = String((await fetchFrom(app, '/api/orders', request)).json['id'])
-  await pay(app, id, 10_000)
-  await app.node.erasures.erase('bo@example.org')
-  const { text } = await callAdmin(app, `orders/${id}`)
-  expect(text).not.toMatch(/bo@example.org|Enjoy, bo/)
-  for (const kept of ['cy@example.org', 'Enjoy, cy', contact.email]) expect(text).toContain(kept)
-})
+test.for(['paid', 'unpaid'])(
+  'erasing a recipient removes the address and the message from the buyer’s %s order, also after a restore',
+  async (state) => {
+    const { app } = await startCardShop()
+    const { token } = await guest(app)
+    for (const name of ['bo', 'cy']) {
+      const metadata = { 'giftCard.to': `${name}@example.org`, 'giftCard.message': `Enjoy, ${name}` }
+      await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'CARD', quantity: 1, metadata } })
+    }
+    const request = { token, headers: { 'idempotency-key': 'key' }, json: { hash: '*', contact } }
+    const id = String((await fetchFrom(app, '/api/orders', request)).json['id'])
+    const backup = await takeBackup(app.host)
+    if (state === 'paid') await pay(app, id, 10_000)
+    await app.node.erasures.erase('Bo@example.org')
+    const { text } = await callAdmin(app, `orders/${id}`)
+    expect(text).not.toMatch(/bo@example.org|Enjoy, bo/)
+    for (const kept of ['cy@example.org', 'Enjoy, cy', contact.email]) expect(text).toContain(kept)
+    const erased = app.host.stores.shop.erasures.since(0, 10).flatMap(({ orders }) => orders)
+    const { primary } = await restoredCluster(backup, { nodes: 1, erased })
+    expect(
+      primary!.stores.shop.orders
+        .get(id as OrderId)!
+        .lineMetadata!.flatMap((one) => one?.['giftCard.to'] ?? []),
+    ).toEqual(['cy@example.org'])
+  },
+)
 
 describe('imports', () => {
   const send = (app: TestNode, path: string, body: string) =>

@@ -90,7 +90,8 @@ export class SoukError extends Error {
 /** Returns a `not-found` error. */
 export const notFound = (message: Message): SoukError => new SoukError('not-found', message)
 /** Returns a `conflict` error. */
-export const conflict = (message: Message): SoukError => new SoukError('conflict', message)
+export const conflict = (message: Message, data?: ErrorData): SoukError =>
+  new SoukError('conflict', message, data)
 /** Returns a `forbidden` error. */
 export const forbidden = (message: Message): SoukError => new SoukError('forbidden', message)
 

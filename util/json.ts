@@ -21,6 +21,11 @@ export function isSameJson(one: unknown, other: unknown): boolean {
   return unique([...left.keys(), ...right.keys()]).every((key) => isSameJson(left.get(key), right.get(key)))
 }
 
+/** Returns whether two values are written as the same JSON text, so the order of their keys counts. */
+export function isIdenticalJson(one: unknown, other: unknown): boolean {
+  return JSON.stringify(one) === JSON.stringify(other)
+}
+
 /**
  * Returns the path of the first field of a JSON value that its copy lacks, such as `lines.0.note`, or null if
  * the copy has them all.

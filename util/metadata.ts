@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { boundedText, nonEmptyText, text } from './id-schemas.ts'
 import { ascending } from './lists.ts'
 import { toIssue, withValues } from './message.ts'
-import type { ByName } from './objects.ts'
+import { hasFields, type ByName } from './objects.ts'
 
 /** The most keys of one object's metadata. */
 export const metadataKeysMax = 50
@@ -63,7 +63,7 @@ function createSchema<Value extends string | null>(value: z.ZodType<Value, Value
 
 /** Validates `Metadata`, and puts its keys in canonical order. It is never empty. */
 export const metadataSchema: z.ZodType<Metadata> = createSchema(valueSchema.min(1), metadataKeysMax).refine(
-  (metadata) => Object.keys(metadata).length > 0,
+  hasFields,
   'empty',
 )
 /**

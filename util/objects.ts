@@ -26,3 +26,8 @@ export function fromKeys<Key extends string, Value>(
 ): Record<string, Value> {
   return Object.fromEntries(Array.from(keys, (key) => [key, toValue(key)]))
 }
+
+/** Returns whether an object has any field. */
+export function hasFields(object: object): boolean {
+  return Object.keys(object).length > 0
+}

@@ -275,9 +275,9 @@ export function noPrimary(why: string): SoukError {
   return new SoukError('no-primary', why, {}, { retryAfterSeconds: 1 })
 }
 
-/** Creates an `overloaded` error: the request had no effect, and can be retried in a second. */
-export function overloaded(why: string): SoukError {
-  return new SoukError('overloaded', why, {}, { retryAfterSeconds: 1 })
+/** Creates an `overloaded` error: the request had no effect, and can be retried later. */
+export function overloaded(why: string, retryAfterSeconds = 1): SoukError {
+  return new SoukError('overloaded', why, {}, { retryAfterSeconds })
 }
 
 /**

@@ -8,7 +8,7 @@ import { UsageError } from '#server/flags/command-line.ts'
 import { isHostSpecific, isShared, listSyncedVariables, toPortable } from '#server/hosts/host-settings.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
 import { getErrorMessage } from '#util/errors.ts'
-import { filterKeys } from '#util/objects.ts'
+import { filterKeys, hasFields } from '#util/objects.ts'
 import { changeHost } from './change.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, Host, type Changes } from './host.ts'
@@ -145,7 +145,7 @@ export async function configure(machine: Machine, call: ConfigureCall): Promise<
   const readCode = (): string | null => readRecoveryCode(host.stored['SOUK_RECOVERY_FILE'] ?? null)
   const code = readCode()
   const changes = toChanges(call.variables)
-  const isForAll = flags.sync || (!flags.local && Object.keys(selectShared(changes)).length > 0)
+  const isForAll = flags.sync || (!flags.local && hasFields(selectShared(changes)))
   const plan = isForAll ? await planOthers(host, changes, flags.yes) : null
   if (plan === null) await changeHost(host, changes, flags)
   else {

@@ -41,6 +41,7 @@ import { numberCell, statusBadge } from '#http/shop/orders/admin/components.ts'
 import { customerPaths } from '#http/shop/orders/slots.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { hasFields } from '#util/objects.ts'
 import { customersQuery } from './api.ts'
 import { examinedOrdersMax, type Customer } from './node/customer.ts'
 import { notesCard } from './notes.ts'
@@ -184,7 +185,7 @@ export const customerPages = [
  */
 export const customerOfOrder = customerPaths.fill({
   find: ({ shop, staff }, { id, contact = {}, number, erasure }) =>
-    (contact.email || (Object.keys(contact).length > 0 && shop.node.supports({ level: 4 }))) &&
+    (contact.email || (hasFields(contact) && shop.node.supports({ level: 4 }))) &&
     number !== null &&
     !erasure &&
     hasPermission(staff, 'customers:read')

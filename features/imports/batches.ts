@@ -12,6 +12,7 @@ import { omitUndefined } from '#util/id-schemas.ts'
 import { parseCommandId, type Handle } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
+import { addTo } from '#util/numbers.ts'
 import type { IgnoredColumn, ImportReport } from './schemas.ts'
 import {
   alreadyCountedWarning,
@@ -178,7 +179,7 @@ export class ImportTally {
     const columns = [...counts].sort(ascending(([column]) => column))
     for (const [column, count] of columns.slice(0, ignoredColumnsMax)) {
       const title = header.describe(column)
-      this.ignoredValues.set(title, (this.ignoredValues.get(title) ?? 0) + count)
+      addTo(this.ignoredValues, title, count)
     }
     if (columns.length > ignoredColumnsMax)
       this.warnings.add(

@@ -46,7 +46,7 @@ import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { nonNegativeInt, omitUndefined, positiveInt } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
@@ -173,8 +173,7 @@ function readBase({ shop, context }: AdminRequest) {
 async function preview(shop: AppContext, draft: Draft): Promise<JsonResult> {
   const { lines, quote, current, shippingOptions, credited, balance, rejection, conversion } =
     await staffOrdersOf(shop).preview(draft)
-  if (rejection !== null)
-    throw new SoukError('conflict', rejection.problem, toErrorData(omitUndefined(rejection), 'pending'))
+  if (rejection !== null) throw conflict(rejection.problem, toErrorData(omitUndefined(rejection), 'pending'))
   const currency = conversion ?? shop.node.currency.own()
   return new JsonResult(
     {

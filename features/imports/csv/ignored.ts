@@ -4,6 +4,7 @@ import type { IgnoredColumn } from '#features/imports/schemas.ts'
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import type { Column, Header, Row } from '#http/core/csv/table.ts'
 import { ascending } from '#util/lists.ts'
+import { addTo } from '#util/numbers.ts'
 
 /** The most distinct values that are listed for one column. All further values are counted together. */
 const valuesMax = 10
@@ -35,7 +36,7 @@ export class IgnoredValues {
   readonly add = (row: Row, column: Column): void => {
     const text = row.text(column)?.slice(0, valueLengthMax).toWellFormed()
     if (column === undefined || !text) return
-    this.cellCounts.set(column, (this.cellCounts.get(column) ?? 0) + 1)
+    addTo(this.cellCounts, column, 1)
     const values = this.#values.getOrInsertComputed(column, () => new Map())
     const value = values.size < valuesMax || values.has(text) ? text : null
     const entry = values.getOrInsert(value, { value, count: 0, products: [] })

@@ -18,6 +18,7 @@ import {
   type Variant,
   type VariantPatch,
 } from '#node/shop/catalog/variant.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { ascending, indexBy, unique } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 
@@ -202,8 +203,7 @@ function chooseOptions(
 ): ProductPatch['options'] {
   const all = variants.map(({ patch }, index) => ({ options: patch.options ?? matches[index]?.options }))
   const isSame = all.every(
-    ({ options }, index) =>
-      known[index] !== undefined && JSON.stringify(options) === JSON.stringify(known[index].options),
+    ({ options }, index) => known[index] !== undefined && isIdenticalJson(options, known[index].options),
   )
   if (isSame || variants.every(({ patch }) => patch.options === undefined)) return undefined
   return deriveOptions(all).sort(ascending(({ name }) => optionNames.indexOf(name)))

@@ -26,6 +26,7 @@ import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
 import { nested, withValues } from '#util/message.ts'
+import { addTo } from '#util/numbers.ts'
 import { createCurrencyCheck } from './currencies.ts'
 import { IgnoredValues } from './ignored.ts'
 import { keepVariantOrder, toPatch } from './patch.ts'
@@ -106,10 +107,10 @@ class CsvImport {
       dates.observe(row, dateColumns)
       const owner = this.#orReject(() => identify(row))
       if (owner === null) continue
-      if (typeof owner === 'string') counts.set(owner, (counts.get(owner) ?? 0) + 1)
+      if (typeof owner === 'string') addTo(counts, owner, 1)
       else {
         const key = JSON.stringify(owner)
-        references.set(key, (references.get(key) ?? 0) + 1)
+        addTo(references, key, 1)
       }
       if (Math.max(counts.size, references.size) > importProductsMax)
         throw new SoukError(
@@ -121,7 +122,7 @@ class CsvImport {
     let resolved = 0
     for (const [reference, count] of references) {
       const handle = this.#resolve(JSON.parse(reference) as ParentReference)
-      if (handle !== undefined) counts.set(handle, (counts.get(handle) ?? 0) + count)
+      if (handle !== undefined) addTo(counts, handle, count)
       resolved += 1
       if (resolved % referencesPerTick === 0) await setImmediate()
     }

@@ -18,6 +18,7 @@ import { tryParseJson } from '#util/json.ts'
 import { ascending } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
+import { hasFields } from '#util/objects.ts'
 import type { CsvFormat, FileProduct, Rows } from './format.ts'
 import { readMetafields, toFeedMetadata, toWords } from './metafields.ts'
 import { checkOptionNames, readCategoryPath } from './names.ts'
@@ -139,7 +140,7 @@ function readMetadata(reading: Reading, head: Row): FileProduct['fields']['metad
     if (value) meanings[toPropertyKey(field)] = value
   }
   const metadata = readJson(reading, head, 'metadata', metadataPatchSchema)
-  return Object.keys(meanings).length === 0 ? metadata : { ...meanings, ...metadata }
+  return !hasFields(meanings) ? metadata : { ...meanings, ...metadata }
 }
 
 function readFields(reading: Reading, head: Row, before: ProductFields | null): FileProduct['fields'] {

@@ -27,7 +27,7 @@ import { forbidden } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
-import { mapValues } from '#util/objects.ts'
+import { hasFields, mapValues } from '#util/objects.ts'
 import { addressSchema, type Address } from '#util/postal-address.ts'
 import { truncate } from '#util/unicode.ts'
 import type { ListReader, RowNotes } from './list.ts'
@@ -141,7 +141,7 @@ function readAddress(
     country === undefined ? { address: given, problems: { country: 'missing' } } : checkAddress(given)
   const { data } = addressSchema.safeParse(address)
   if (data === undefined) warn('unreadable-value', 'Addresses that are too long were not kept.')
-  else if (Object.keys(problems).length > 0)
+  else if (hasFields(problems))
     warn(
       'unreadable-value',
       'Addresses are incomplete, or have an invalid part that was not kept. The checkout asks for it.',

@@ -16,6 +16,7 @@ import { checkErrorValues, checkRow, LineError, Row, type Column } from '#http/c
 import { SoukError } from '#util/errors.ts'
 import { parseCommandId, type CommandId } from '#util/ids.ts'
 import { withValues, type Message } from '#util/message.ts'
+import { addTo } from '#util/numbers.ts'
 
 /** An item and its line. */
 type Numbered<Item> = readonly [line: number, item: Item]
@@ -77,7 +78,7 @@ async function spoolItems<Item>(
   const { header } = file
   const ignored = new Map<number, number>()
   const ignore = (column: Column): void => {
-    if (column !== undefined) ignored.set(column, (ignored.get(column) ?? 0) + 1)
+    if (column !== undefined) addTo(ignored, column, 1)
   }
   const lines = new Map<string, number>()
   const add = async (row: Row): Promise<void> => {

@@ -43,6 +43,7 @@ import { toCustomer } from '#node/shop/orders/placing/pricing.ts'
 import { withAwaited } from '#node/shop/orders/shipments/returns.ts'
 import { boundedText, omitUndefined, orderIdSchema } from '#util/id-schemas.ts'
 import { createGuestId, type LogIndex, type OrderId } from '#util/ids.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { draftSchema, type Draft, type Subject } from './draft.ts'
 import { planDraft, type DraftPlan } from './plan.ts'
 import { toStoredItems } from './pricing.ts'
@@ -269,11 +270,7 @@ function applyEdit(
   const lineMetadata = toLineMetadata(subject, plan)
   const { credit } = plan
   const isRestated = hasOtherItems(before, plan.items)
-  if (
-    !isRestated &&
-    credit === undefined &&
-    JSON.stringify(lineMetadata) === JSON.stringify(before.lineMetadata)
-  )
+  if (!isRestated && credit === undefined && isIdenticalJson(lineMetadata, before.lineMetadata))
     return succeeded(omitPersonalData(before))
   if (before.packedAt !== undefined && !draft.ignorePacking)
     return reject({ problem: packedProblem, path: 'ignorePacking' }, before)

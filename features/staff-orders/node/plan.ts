@@ -29,6 +29,7 @@ import type { OrderId, VariantId } from '#util/ids.ts'
 import { sum, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { orderTotalMax } from '#util/money.ts'
+import { addTo } from '#util/numbers.ts'
 import { findInheritedCode, isCovered } from './discount.ts'
 import type { Draft, Preview, Subject } from './draft.ts'
 import { withMovedGifts } from './gifts.ts'
@@ -325,8 +326,7 @@ function countUnits({ lines }: Draft, edited: OrderRecord | null): Map<VariantId
   const kept = edited === null ? [] : getRemainder(edited).quantities
   const released = edited?.lines.map(({ variant }, line) => ({ variant, quantity: -kept[line]! })) ?? []
   const units = new Map<VariantId, number>()
-  for (const { variant, quantity } of [...lines, ...released])
-    units.set(variant, (units.get(variant) ?? 0) + quantity)
+  for (const { variant, quantity } of [...lines, ...released]) addTo(units, variant, quantity)
   return units
 }
 

@@ -6,6 +6,7 @@ import { getLatest, listEvents } from '#node/shop/orders/ledger/events.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { named } from '#util/audit.ts'
 import { boundedText, orderIdSchema } from '#util/id-schemas.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { ascending, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { limitReceipt, periodDaysSchema } from './commands.ts'
@@ -124,7 +125,6 @@ export function settleReturns(
       return { ...item, credits }
     })
     const resolvedAt = listUnsettled(items).length === 0 ? formatInstant(atMs) : null
-    if (JSON.stringify(items) !== JSON.stringify(one.return!.items))
-      table.update({ ...one, return: { items }, resolvedAt })
+    if (!isIdenticalJson(items, one.return!.items)) table.update({ ...one, return: { items }, resolvedAt })
   }
 }

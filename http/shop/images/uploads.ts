@@ -9,6 +9,7 @@ import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { findTypeMismatch } from '#util/image-types.ts'
 import { formatImageUrl, type ImageSize } from '#util/image.ts'
+import { overloaded } from '#util/timing.ts'
 import { resizeImage } from './resize.ts'
 
 /** The media types accepted for upload. SVG is excluded because it can contain scripts. */
@@ -54,8 +55,7 @@ class ImageUploader {
     declared: { type: string; name?: string },
     read: () => Promise<Uint8Array>,
   ): Promise<UploadedImage> {
-    if (this.#count >= uploadsMax)
-      throw new SoukError('overloaded', 'too many concurrent uploads', {}, { retryAfterSeconds: 2 })
+    if (this.#count >= uploadsMax) throw overloaded('too many concurrent uploads', 2)
     this.#count += 1
     try {
       const bytes = await read()

@@ -7,7 +7,7 @@ import type { CartDocument } from '#crdt/cart.ts'
 import { toLineId, type LineKey } from '#crdt/lines.ts'
 import type { CartEdit, RequestKey } from '#crdt/types.ts'
 import type { VariantTable } from '#node/shop/catalog/variants-table.ts'
-import { SoukError, requireFound } from '#util/errors.ts'
+import { conflict, requireFound } from '#util/errors.ts'
 import type { Sku, VariantId } from '#util/ids.ts'
 import { unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
@@ -25,7 +25,7 @@ type Scope = { readonly variants: VariantTable; readonly document: CartDocument 
 function requireUnambiguous(sku: Sku, candidates: readonly VariantId[]): VariantId | undefined {
   if (candidates.length <= 1) return candidates[0]
   const message = `several variants have the SKU ${sku}; name one of them by its id`
-  throw new SoukError('conflict', message, { variants: candidates })
+  throw conflict(message, { variants: candidates })
 }
 
 function findLines({ variants, document }: Scope, sku: Sku): VariantId[] {
@@ -82,7 +82,7 @@ function findLine(scope: Scope, item: string, isRemoval: boolean): LineKey {
   const own = lines.filter((line) => line.variant === variant)
   if (own.length === 0 || own.some(({ metadata }) => metadata === undefined)) return { variant }
   const message = `the lines of ${item} have metadata; name one of them by its id`
-  throw new SoukError('conflict', message, { lines: own.slice(0, candidatesMax).map(toLineId) })
+  throw conflict(message, { lines: own.slice(0, candidatesMax).map(toLineId) })
 }
 
 /** Returns every variant that the SKU may have referred to when a retried request was first sent. */

@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod'
+import { isIdenticalJson } from '#util/json.ts'
 import { fromKeys } from '#util/objects.ts'
 import { selectFields, type FieldValues } from './fields.ts'
 import {
@@ -54,7 +55,7 @@ function createEncoder(schema: z.core.$ZodType): (value: unknown) => unknown {
     for (const { name, encode, omitted } of fields) {
       const value = (object as FieldValues)[name]
       // Compare a default such as `[]` by its content.
-      const isOmitted = value === omitted || (omitted && JSON.stringify(value) === JSON.stringify(omitted))
+      const isOmitted = value === omitted || (omitted && isIdenticalJson(value, omitted))
       if (!isOmitted) copy[name] = encode(value)
     }
     return copy

@@ -1,5 +1,6 @@
 import { fieldChange, limitChanges, fieldChangesMax, type FieldChange } from '#util/audit.ts'
 import type { VariantId } from '#util/ids.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { indexBy } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { isMoney } from '#util/money.ts'
@@ -89,7 +90,7 @@ function* variantChanges(before: ProductFields, after: ProductFields): Generator
       yield fieldChange(`variants.${getName(id)}`, null, formatVariant(variant))
       continue
     }
-    if (JSON.stringify(earlier) !== JSON.stringify(variant))
+    if (!isIdenticalJson(earlier, variant))
       yield* fieldChanges(variantRules, `variants.${getName(id)}.`, earlier, variant)
   }
   const orderBefore = [...old.keys()].filter((id) => now.has(id))

@@ -5,6 +5,7 @@ import type { VariantId } from '#util/ids.ts'
 import { indexBy, unique } from '#util/lists.ts'
 import { nested, withValues, type MessageValue } from '#util/message.ts'
 import { mergeMetadata } from '#util/metadata.ts'
+import { hasFields } from '#util/objects.ts'
 import { selectFields } from './fields.ts'
 import { productDefaults, productFieldsSchema, type ProductChange, type ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
@@ -81,7 +82,7 @@ function describeOptions(names: string): MessageValue {
 function checkFits(patch: VariantPatch, match: Variant | undefined, other: Variant): Rejection | null {
   if (patch.options === undefined && match !== undefined) return null
   const name = findVariantName(patch) ?? nested('without a name')
-  if (patch.options === undefined && Object.keys(other.options).length > 0)
+  if (patch.options === undefined && hasFields(other.options))
     return invalid(
       withValues("variant {name} does not identify one of the product's variants; give its option values", {
         name,

@@ -1,4 +1,5 @@
 import { indexBy } from '#util/lists.ts'
+import { hasFields } from '#util/objects.ts'
 import type { Variant, VariantPatch } from './variant.ts'
 
 /** Returns the text by which a rule compares variants, or null if the rule does not apply to this one. */
@@ -9,7 +10,7 @@ function getOptionsKey({ options = {} }: VariantPatch): string {
 }
 
 function hasOptions({ options = {} }: VariantPatch): boolean {
-  return Object.keys(options).length > 0
+  return hasFields(options)
 }
 
 function getWholeKey(variant: VariantPatch): string {

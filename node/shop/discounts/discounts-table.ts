@@ -8,6 +8,7 @@ import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { SettingRows } from '#node/shop/settings/settings-table.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { ascending } from '#util/lists.ts'
 import {
   automaticDiscountsMax,
@@ -93,8 +94,7 @@ export class DiscountTable extends Table {
     const changedAt = formatInstant(this.#rows.calendarMs())
     if (discount?.isAutomatic) after.push({ ...discount, uses: 0, changedAt })
     after.sort(ascending(({ code }) => code))
-    if (JSON.stringify(after) !== JSON.stringify(before))
-      this.#rows.settings.put(automaticSetting, after, index)
+    if (!isIdenticalJson(after, before)) this.#rows.settings.put(automaticSetting, after, index)
     // Clear the cache explicitly. It is keyed by log index, which stays the same if one log entry changes
     // several codes.
     this.#automatic = null

@@ -3,6 +3,7 @@ import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { watch } from '#util/audit.ts'
 import type { FieldError } from '#util/field-errors.ts'
 import { nonNegativeInt } from '#util/id-schemas.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { withValues } from '#util/message.ts'
 import type { InvoiceRows, InvoiceTable } from './invoices-table.ts'
 import { formatNumber, numberingSchema, type Numbering } from './numbering.ts'
@@ -44,8 +45,7 @@ export const setNumbering = command('invoices.set-numbering', {
   body: z.object({ numbering: numberingSchema, revision: nonNegativeInt.optional() }),
   apply({ invoices }: InvoiceRows, { numbering, revision }, { index }) {
     const before = invoices.numbering()
-    if (JSON.stringify(numbering) === JSON.stringify(before.value))
-      return succeeded(invoices.numberingState())
+    if (isIdenticalJson(numbering, before.value)) return succeeded(invoices.numberingState())
     if (revision !== undefined && before.revision !== revision) return staleRevision(before.revision)
     const error = findError(invoices, before.value, numbering)
     if (error !== null) return failed('conflict', error.message, { errors: [error] })

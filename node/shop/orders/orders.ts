@@ -6,7 +6,7 @@ import type { CartService } from '#node/shop/carts/carts.ts'
 import type { QuoteService } from '#node/shop/quotes/quotes.ts'
 import { chunks } from '#util/batches.ts'
 import { Emitter } from '#util/emitter.ts'
-import { SoukError, ignoreExpected, rethrowAfterSideEffect, notFound, requireFound } from '#util/errors.ts'
+import { conflict, ignoreExpected, rethrowAfterSideEffect, notFound, requireFound } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId, VariantId } from '#util/ids.ts'
 import { indexBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
@@ -302,7 +302,7 @@ export class OrderService {
     // without proposing the command. The log would store the refusal under the fixed command id below, and
     // repeat it even after the review.
     if (isInReview(before) && isOpenStatus(before.status))
-      throw new SoukError('conflict', inReviewProblem, { status: before.status })
+      throw conflict(inReviewProblem, { status: before.status })
     // Derive the command id from the order, so that the log deduplicates retries. Include the number of
     // reopenings and canceled shipments, because after either the shopper may cancel again, and must not get
     // the earlier result.

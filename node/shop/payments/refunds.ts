@@ -7,7 +7,7 @@ import { toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderService } from '#node/shop/orders/orders.ts'
 import { withContact } from '#node/shop/orders/placing/checkout.ts'
-import { ignoreExpected, SoukError } from '#util/errors.ts'
+import { conflict, ignoreExpected } from '#util/errors.ts'
 import type { CommandId, OrderId } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
 import { pause } from '#util/timing.ts'
@@ -73,13 +73,13 @@ export class RefundService {
         'order {number} paid for this one; credit or cancel the items here and refund that order, or record a manual refund',
         { number: String(current.exchangeFor?.number) },
       )
-      throw new SoukError('conflict', problem, toErrorData({ problem, path: 'manual' }, current.status))
+      throw conflict(problem, toErrorData({ problem, path: 'manual' }, current.status))
     }
     const isProviderId = ({ gateway, status }: Session): boolean =>
       status === 'paid' && reference.search(this.#gateways.get(gateway)?.refundIdPattern ?? /(?!)/) >= 0
     if (state.record.sessions.some(isProviderId)) {
       const problem = 'a refund that was made at the provider is recorded automatically'
-      throw new SoukError('conflict', problem, toErrorData({ problem, path: 'reference' }, current.status))
+      throw conflict(problem, toErrorData({ problem, path: 'reference' }, current.status))
     }
     if (isManual && !has('refund-requested')) return await recordOnly()
     const body = { ...fields, order: id, reference }

@@ -3,6 +3,7 @@ import { toComparableEmail } from '#util/email.ts'
 import { assert, SoukError, staleRevisionMessage, conflict } from '#util/errors.ts'
 import { invalidField, requireValid, toFieldErrors } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { withValues } from '#util/message.ts'
 import { isStoredSince } from '#util/revisions.ts'
 import { requireFits } from '#util/stored-size.ts'
@@ -54,8 +55,6 @@ type Pending<Value = unknown> = Pick<Change, 'id' | 'previousId' | 'position'> &
   readonly after: Value | undefined
 }
 
-const isEqual = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other)
-
 function stale(revision: number): SoukError {
   return new SoukError('precondition-failed', staleRevisionMessage, { revision })
 }
@@ -102,7 +101,7 @@ export class Batch {
     const current = replica.read(id)
     const previous = replica.read(previousId)
     const isRenamed = previousId !== id && previous.revision > 0
-    const isInEffect = !isRenamed && isEqual(current.value, value)
+    const isInEffect = !isRenamed && isIdenticalJson(current.value, value)
     const isTaken =
       newSince === undefined
         ? !isInEffect && previousId !== id
@@ -125,7 +124,7 @@ export class Batch {
   set<Value>(codec: Codec<Value>, id: string, given: Value, revision: number | null = null): void {
     const after = validate(codec, given)
     const current = this.#context.getReplica(codec).read(id)
-    if (revision !== null && revision !== current.revision && !isEqual(current.value, after))
+    if (revision !== null && revision !== current.revision && !isIdenticalJson(current.value, after))
       throw stale(current.revision)
     this.#add({ codec, id, before: current.value, after })
   }
@@ -225,7 +224,12 @@ export class Batch {
     const { codec, id, before, after, previousId, position } = change
     const key = `${codec.kind}/${id}`
     assert(this.#pending.get(key)?.previousId === undefined, 'a batch changes a renamed record only once')
-    if (after !== undefined && position === undefined && previousId === undefined && isEqual(before, after))
+    if (
+      after !== undefined &&
+      position === undefined &&
+      previousId === undefined &&
+      isIdenticalJson(before, after)
+    )
       this.#pending.delete(key)
     else this.#pending.set(key, change)
   }

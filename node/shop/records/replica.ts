@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import type { z } from 'zod'
 import type { Logger } from '#util/clock.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { ascending } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
@@ -174,7 +175,7 @@ export class Replica<Value> {
     const { value, revision } = this.#decode(id, row)
     // Reuse the cached object if its content is unchanged, as it is when an unrelated product was renamed.
     // Other caches are keyed by that object's identity, and so stay valid.
-    const isSame = known !== undefined && JSON.stringify(known.entry.value) === JSON.stringify(value)
+    const isSame = known !== undefined && isIdenticalJson(known.entry.value, value)
     const entry = { value: isSame ? known.entry.value : value, revision, rowRevision, idsRevision }
     this.#entries.set(id, { entry, version }, 1_000 + row.json.length + row.details.length)
     return entry

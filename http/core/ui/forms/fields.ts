@@ -5,7 +5,7 @@ import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import type { ByName } from '#util/objects.ts'
+import { hasFields, type ByName } from '#util/objects.ts'
 
 /** What a template can render: markup, text, or a list of them. */
 export type Content = Html | string | readonly Content[]
@@ -276,5 +276,5 @@ export function toChecked(values: readonly string[], prefix: string): FormValues
 
 /** Returns whether any field has an error. */
 export function hasErrors(errors: Errors): boolean {
-  return Object.keys(errors).length > 0
+  return hasFields(errors)
 }

@@ -9,6 +9,7 @@ import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { NodeApi } from '#node/api.ts'
 import { omitUndefined, idSchema, positiveInt, optionalBoolean } from '#util/id-schemas.ts'
 import { parseNodeName } from '#util/ids.ts'
+import { hasFields } from '#util/objects.ts'
 import { clusterEvents } from './events.ts'
 import {
   logLevelBody,
@@ -33,7 +34,7 @@ const memberBody = z
       'Let the next node that joins under this name replace the member. Only while it is down',
     ),
   })
-  .refine((patch) => Object.keys(patch).length > 0, 'eligible, draining, capacity or replaceable')
+  .refine(hasFields, 'eligible, draining, capacity or replaceable')
   .openapi('MemberPatch')
 
 const memberChangeSpec = {

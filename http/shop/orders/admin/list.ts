@@ -46,7 +46,7 @@ import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/l
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
 import type { OrderPage, OrderPageQuery } from '#node/shop/orders/requests.ts'
-import { filterKeys } from '#util/objects.ts'
+import { filterKeys, hasFields } from '#util/objects.ts'
 import { carrierPath } from './carrier-files.ts'
 import {
   actionMenu,
@@ -302,7 +302,7 @@ function headActions({ shop, staff }: AdminVisit, filter: FormValues): Html {
 function emptyText({ next }: OrderPage, filter: FormValues): Html | string {
   if (next !== null) return t('No orders found so far. The next page searches further.')
   const { open, sort: _sort, ...others } = filter
-  if (open !== 'to-ship' || Object.keys(others).length > 0) return t('No orders found.')
+  if (open !== 'to-ship' || hasFields(others)) return t('No orders found.')
   return tLink(
     'Nothing to ship. <a>View orders that await payment</a>',
     listHref(filter, { open: 'awaiting-payment' }),
@@ -362,7 +362,7 @@ function toListQuery(shop: AppContext, staff: Staff, given: FormValues): OrderPa
 
 async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const { shop, context, staff } = visit
-  if (Object.keys(context.req.query()).length === 0)
+  if (!hasFields(context.req.query()))
     return seeOther(shop, listHref(restoreFilter(shop.cookies.read(context, filterCookie))))
   const given = filterKeys(nonEmptyQuery(context), (name) => !Object.hasOwn(doneMessages, name))
   const [found, counts] = await Promise.all([

@@ -32,11 +32,12 @@ import {
 import { describeImpossibleChange, type OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { orderStatusSchema, orderStepSchema, type OrderStep } from '#node/shop/orders/order.ts'
-import { SoukError, notFound } from '#util/errors.ts'
+import { conflict, notFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined, optionalBoolean } from '#util/id-schemas.ts'
 import { parseUserId, type OrderId } from '#util/ids.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
+import { hasFields } from '#util/objects.ts'
 
 /**
  * The body that changes an order's status. The order state machine rejects invalid transitions with
@@ -71,7 +72,7 @@ const orderStatusBody = z
     path: ['status'],
     message: 'missing',
   })
-  .refine(({ metadata, ...others }) => metadata === undefined || Object.keys(others).length === 0, {
+  .refine(({ metadata, ...others }) => metadata === undefined || !hasFields(others), {
     path: ['metadata'],
     message: 'send it in a request of its own',
   })
@@ -175,7 +176,7 @@ export const adminOrderRoutes = [
       requireChange(staff, step.data ?? 'cancelled')
       if (!step.success) {
         const { status } = (await orders.get(id)).order
-        throw new SoukError('conflict', describeImpossibleChange(status, String(body.status)), { status })
+        throw conflict(describeImpossibleChange(status, String(body.status)), { status })
       }
       const matched = parseRevision(shop, readIfMatch(context))
       const wanted = toOrderChange(step.data, body)

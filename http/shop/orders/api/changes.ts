@@ -33,7 +33,7 @@ import { namesGoods, planTransition, toErrorData } from '#node/shop/orders/ledge
 import { releasableHoldSchema } from '#node/shop/orders/order.ts'
 import { planGatewayRefund } from '#node/shop/payments/rounding.ts'
 import type { Currency } from '#util/currencies.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { conflict, isSoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { nonNegativeInt, omitUndefined, positiveInt, optionalBoolean } from '#util/id-schemas.ts'
 
@@ -280,7 +280,7 @@ export const orderChangeRoutes = [
         body.manual || body.isStoreCredit
           ? planTransition(change, order)
           : planGatewayRefund(change, order, currency)
-      if ('problem' in plan) throw new SoukError('conflict', plan.problem, toErrorData(plan, order.status))
+      if ('problem' in plan) throw conflict(plan.problem, toErrorData(plan, order.status))
       const { paid, refunded } = getExpectedLedger(order)
       const amounts = { amount: plan.amount ?? 0, credit: plan.credit ?? null, refundable: paid - refunded }
       const shares = await previewCardRefund(shop, order, amounts.amount)

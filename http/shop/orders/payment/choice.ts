@@ -6,7 +6,7 @@ import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import { choiceProblem, maySwitchTo, type OtherMethod } from '#node/shop/payments/choice.ts'
-import { SoukError } from '#util/errors.ts'
+import { conflict } from '#util/errors.ts'
 
 /**
  * Returns the methods to which an order's shopper can switch: those that the checkout would offer for the
@@ -34,7 +34,6 @@ export function listOtherMethods({ node }: AppContext, order: OrderRecord): Othe
  */
 export async function chooseMethod(shop: AppContext, order: OrderRecord, method: OtherMethod): Promise<void> {
   if (order.paymentMethod === method) return
-  if (!listOtherMethods(shop, order).includes(method))
-    throw new SoukError('conflict', choiceProblem, { status: order.status })
+  if (!listOtherMethods(shop, order).includes(method)) throw conflict(choiceProblem, { status: order.status })
   await shop.node.gateways.chooseMethod(order.id, method)
 }

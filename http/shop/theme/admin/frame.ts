@@ -27,7 +27,7 @@ import {
 import { themeBody, type ThemeField } from '#node/shop/theme/schema/theme.ts'
 import { SoukError } from '#util/errors.ts'
 import { unique } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
+import { hasFields, type ByName } from '#util/objects.ts'
 import { toPreviewHref } from './preview.ts'
 
 /** The script that adds and reorders rows, and saves the draft. */
@@ -221,7 +221,7 @@ export async function saveDraft(
   const path = await save()
   if (seen === undefined) return `${path}?done=saved`
   const publish = async (): Promise<string> => {
-    if (seen !== String(before.revision) && Object.keys(before.changes).length > 0)
+    if (seen !== String(before.revision) && hasFields(before.changes))
       throw new SoukError('precondition-failed', 'the draft has changed since you saw it')
     await publishDraft(submit, readDraft(submit.shop).revision)
     return `${path}?done=published`

@@ -4,6 +4,7 @@ import type { Environment } from '#util/environment.ts'
 import { SoukError, notFound } from '#util/errors.ts'
 import type { CatalogVersion, LogIndex, MemberId } from '#util/ids.ts'
 import { clamp } from '#util/numbers.ts'
+import { overloaded } from '#util/timing.ts'
 import type { CopyKind } from './copy.ts'
 import type { SnapshotSource } from './source.ts'
 
@@ -232,5 +233,5 @@ export class SnapshotStore {
 }
 
 function tooMany(): SoukError {
-  return new SoukError('overloaded', 'too many snapshots are being read here', {}, { retryAfterSeconds: 2 })
+  return overloaded('too many snapshots are being read here', 2)
 }

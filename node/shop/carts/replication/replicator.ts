@@ -9,7 +9,7 @@ import type { CartStore, Change } from '#node/shop/carts/store.ts'
 import { logFailure } from '#util/clock.ts'
 import { Semaphore } from '#util/concurrency.ts'
 import { Emitter } from '#util/emitter.ts'
-import { SoukError, forbidden, rethrowUnexpected } from '#util/errors.ts'
+import { conflict, forbidden, rethrowUnexpected } from '#util/errors.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
 import { yieldToEventLoop } from '#util/timing.ts'
 import type { CartBacklog } from './backlog.ts'
@@ -266,7 +266,7 @@ export class CartReplicator {
       homes.serverSet(user).includes(from) || homes.assignment(user)?.home === from
     if (!isAllowed()) await members.learn(membersVersion, from)
     const own = { membersVersion: members.version() }
-    if (!isAllowed()) throw new SoukError('conflict', 'the caller is not in the user’s server set', own)
+    if (!isAllowed()) throw conflict('the caller is not in the user’s server set', own)
     // If this node is the home server, adopt the caller's newer assignment, so that it stops serving the cart
     // before the caller starts to. Don't wait for the disk: after a restart, this node would learn the
     // assignment from its quorum read anyway.

@@ -4,6 +4,7 @@ import { matchesTypeFilter, type FeedEvent } from '#node/shop/events/event.ts'
 import type { EventRow, FeedRows } from '#node/shop/events/events-table.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { sumOf } from '#util/lists.ts'
 import { CoalescedTask, noPrimary, overloaded } from '#util/timing.ts'
 import type { Checkpoint, Delivery, Progress, ReaderState, ReceiverResponse, Run } from './delivery.ts'
@@ -452,7 +453,10 @@ export class Dispatcher<Result extends ReceiverResponse> {
     })
     const hasChanged =
       readers.some(({ deferred, removed }) => deferred.length + removed.length > 0) ||
-      JSON.stringify(readers.map(({ progress }) => progress)) !== JSON.stringify(table.get().progress)
+      !isIdenticalJson(
+        readers.map(({ progress }) => progress),
+        table.get().progress,
+      )
     if (!hasChanged && table.findEndedQueue() === null) return
     const revision = this.#revision
     const isSaved = await this.#channel.saveCheckpoint({ revision, writer: this.#writer, readers })

@@ -9,7 +9,7 @@ import { getOrderAtRevision, getOrdered } from '#node/shop/orders/ledger/state-m
 import { countOutcomes } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { VariantId } from '#util/ids.ts'
-import { clamp } from '#util/numbers.ts'
+import { addTo, clamp } from '#util/numbers.ts'
 import { countUnshipped, listUnshippedLines } from './fulfillment.ts'
 import { toLineUnits, type LineUnits } from './shipments.ts'
 
@@ -41,7 +41,7 @@ export function listSurplusGifts(
   if (!hasMoved) return []
   const surplus = new Map<VariantId, number>()
   const add = ({ variant, isGift }: OrderRecord['lines'][number], units: number): void => {
-    if (isGift) surplus.set(variant, (surplus.get(variant) ?? 0) + units)
+    if (isGift) addTo(surplus, variant, units)
   }
   for (const line of getOrdered(related[0]!).lines) add(line, -line.quantity)
   for (const order of related)

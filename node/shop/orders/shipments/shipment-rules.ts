@@ -18,6 +18,7 @@ import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { withValues } from '#util/message.ts'
+import { hasFields } from '#util/objects.ts'
 import { countUnshipped, hasParcel } from './fulfillment.ts'
 import {
   countOvershipped,
@@ -165,8 +166,8 @@ export function withTracking(order: OrderRecord, given: Tracking = {}): OrderRec
   if (!('shipment' in event)) return order
   const number = event.shipment
   const { tracking: { [number]: _before, ...others } = {}, ...rest } = order
-  const tracking = Object.keys(given).length === 0 ? others : { ...others, [number]: given }
-  return Object.keys(tracking).length === 0 ? rest : { ...rest, tracking }
+  const tracking = !hasFields(given) ? others : { ...others, [number]: given }
+  return !hasFields(tracking) ? rest : { ...rest, tracking }
 }
 
 /** Rejects a return of more units than have shipped and not been returned yet. Returns null otherwise. */

@@ -33,7 +33,7 @@ import {
 import { stockQuantityMax, type ImportedStock } from '#node/shop/stock/stock.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
-import { isSameJson } from '#util/json.ts'
+import { isIdenticalJson, isSameJson } from '#util/json.ts'
 import { indexBy } from '#util/lists.ts'
 import { getIssueMessage } from '#util/message.ts'
 import type { Metadata } from '#util/metadata.ts'
@@ -97,7 +97,7 @@ function convertTexts({ draft: { texts, images }, stored, errors }: Conversion):
   const values = { ...given, description, tags, images, isGiftCard: texts.isGiftCard === 'true' }
   const edited = Object.entries(values).filter(([name]) =>
     name === 'images'
-      ? JSON.stringify(images) !== JSON.stringify(stored?.images)
+      ? !isIdenticalJson(images, stored?.images)
       : given[name as keyof typeof given] !== stored?.texts[name as keyof typeof given],
   )
   const parsed = productPatchBody.safeParse(Object.fromEntries(edited))
@@ -219,7 +219,7 @@ function convertVariant(conversion: Conversion, row: Row): VariantPatch {
   if (variant.id !== null) patch.id = variant.id
   const entries = toOptionValues(draft, variant)
   const earlier = stored === null || before === undefined ? null : toOptionValues(stored, before)
-  if (variant.name === before?.name && JSON.stringify(entries) === JSON.stringify(earlier)) return patch
+  if (variant.name === before?.name && isIdenticalJson(entries, earlier)) return patch
   for (const [column, value] of variant.values.entries())
     if (value !== null && value.length > optionLengthMax)
       errors[`value.${index}.${column}`] = describeExcess(optionLengthMax)

@@ -137,6 +137,7 @@ describe('without scripts, Back after a successful form', needs(chromium), () =>
   async function open(path: string): Promise<Page> {
     const { page } = await shop.visit({ javaScriptEnabled: false, viewport: { width: 375, height: 700 } })
     await page.goto(path)
+    await page.context().addCookies([{ name: 'visited', value: '1', url: page.url() }])
     return page
   }
 
@@ -164,6 +165,16 @@ describe('without scripts, Back after a successful form', needs(chromium), () =>
     await page.goto('/forgot')
     await fillIn(page, 'main form', { email })
     await expectBackToShow(page, 'main form button', email)
+  })
+
+  test('keeps the result for a browser that may refuse cookies', async () => {
+    const page = await open('/forgot')
+    await page.context().clearCookies()
+    await fillIn(page, 'main form', { email })
+    await page.click('main form button')
+    await page.waitForSelector(`main:has-text("${email}")`)
+    expect(await page.locator('meta[http-equiv=refresh]').count()).toBe(0)
+    expect(page.url()).toMatch(/\/forgot$/)
   })
 
   test('shows the steps of a subscription', async () => {

@@ -158,12 +158,13 @@ function reloadAttribute({ shop, context }: AppRequest, { reloadHref }: View, { 
 
 /**
  * Lets a browser without scripts replace a successful form's response with the view's own URL, so that Back
- * does not ask to send the form again. A redirect would also lose the result in browsers that run scripts but
- * refuse cookies.
+ * does not ask to send the form again. That URL needs a cookie, so a browser that has sent none keeps the
+ * response. It may refuse cookies, and would then lose the result.
  */
 function withRefresh({ shop, context }: AppRequest, view: View): View {
   const { reloadHref, status = 200 } = view
-  if (context.req.method !== 'POST' || !reloadHref || status !== 200) return view
+  if (context.req.method !== 'POST' || !reloadHref || status !== 200 || !context.req.header('cookie'))
+    return view
   const refresh = html`<meta http-equiv="refresh" content="0; url=${shop.i18n.toPath(reloadHref)}" />`
   return { ...view, head: html`${view.head}<noscript>${refresh}</noscript>` }
 }

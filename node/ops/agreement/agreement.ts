@@ -89,83 +89,77 @@ function findDifferences(members: readonly Member[]): Trouble[] {
 }
 
 /** Compares this node's shared settings with those of the live members. See README.md. */
-export class AgreementMonitor {
-  readonly #core: Core
-  readonly #ports: AgreementPorts
-  #own: { readonly settings: SharedSettings; readonly fingerprints: Fingerprints } | null = null
-  #peers = new Map<MemberId, Fingerprints>()
-  #issues: readonly Trouble[] = []
-  /** The members and digests from which `#issues` was computed. */
-  #comparedKey = ''
+export function createAgreementMonitor(core: Core, ports: AgreementPorts) {
+  const { failureDetector, fields, members, nodeConfig, rpc, selfId } = core
+  let signed: { readonly settings: SharedSettings; readonly fingerprints: Fingerprints } | null = null
+  let peers = new Map<MemberId, Fingerprints>()
+  let issues: readonly Trouble[] = []
+  /** The members and digests from which `issues` was computed. */
+  let comparedKey = ''
 
-  constructor(core: Core, ports: AgreementPorts) {
-    this.#core = core
-    this.#ports = ports
-    ports.signer.changed.on(() => (this.#own = null))
-    core.rpc.handle(fingerprintsRpc, async () => this.#readOwn())
-    core.fields.provide(settingsHeartbeat, () =>
-      ports.readSharedSettings === undefined ? {} : { settingsDigest: this.#readOwn().digest },
-    )
-  }
+  ports.signer.changed.on(() => (signed = null))
+  rpc.handle(fingerprintsRpc, async () => readOwn())
+  fields.provide(settingsHeartbeat, () =>
+    ports.readSharedSettings === undefined ? {} : { settingsDigest: readOwn().digest },
+  )
 
-  start(): void {
-    if (this.#ports.readSharedSettings === undefined) return
-    repeatingTask(this.#core, pollIntervalMs, () => this.#fetchChanged(), 'could not compare the settings')
-  }
-
-  /**
-   * Returns the settings that differ among this node and the live members. A member is left out until its
-   * current fingerprints have been fetched.
-   */
-  listIssues(): readonly Trouble[] {
-    if (this.#peers.size === 0) return []
-    const { members, nodeConfig, selfId } = this.#core
-    const own = this.#readOwn()
-    const all = [{ node: members.get(selfId)?.node ?? nodeConfig.node, fingerprints: own }]
-    for (const [id, fingerprints] of this.#peers) {
-      const node = members.get(id)?.node
-      const isCurrent = fingerprints.digest === this.#readDigest(id)
-      if (node !== undefined && isCurrent && intersects(own.keys, fingerprints.keys))
-        all.push({ node, fingerprints })
-    }
-    const key = all.map(({ node, fingerprints }) => `${node} ${fingerprints.digest}`).join()
-    if (key !== this.#comparedKey) this.#issues = findDifferences(all)
-    this.#comparedKey = key
-    return this.#issues
-  }
-
-  #readDigest(id: MemberId): string | undefined {
-    const { failureDetector } = this.#core
+  function readDigest(id: MemberId): string | undefined {
     const heartbeat = failureDetector.alive(id) ? failureDetector.lastHeartbeat(id) : null
     return settingsHeartbeat.read(heartbeat ?? {}).settingsDigest
   }
 
-  #readOwn(): Fingerprints {
-    const settings = this.#ports.readSharedSettings?.() ?? {}
-    if (this.#own?.settings === settings) return this.#own.fingerprints
+  function readOwn(): Fingerprints {
+    const settings = ports.readSharedSettings?.() ?? {}
+    if (signed?.settings === settings) return signed.fingerprints
     const sign = (payload: unknown): string[] =>
-      this.#ports.signer.sign('settings', JSON.stringify(payload)).map((one) => one.slice(0, signatureLength))
+      ports.signer.sign('settings', JSON.stringify(payload)).map((one) => one.slice(0, signatureLength))
     const keys = sign('')
     const flags = Object.entries(settings).map(([name, forms]) => ({
       name,
       signatures: forms.flatMap((form) => sign([name, form])),
     }))
-    this.#own = { settings, fingerprints: { digest: sign([keys, flags])[0]!, keys, flags } }
-    return this.#own.fingerprints
+    signed = { settings, fingerprints: { digest: sign([keys, flags])[0]!, keys, flags } }
+    return signed.fingerprints
   }
 
-  async #fetchChanged(): Promise<void> {
-    const { failureDetector, rpc } = this.#core
+  async function fetchChanged(): Promise<void> {
     const entries = await Promise.all(
       failureDetector.livePeers().map(async (id) => {
-        const digest = this.#readDigest(id)
+        const digest = readDigest(id)
         if (digest === undefined) return []
         const fingerprints =
-          [this.#readOwn(), this.#peers.get(id)].find((known) => known?.digest === digest) ??
+          [readOwn(), peers.get(id)].find((known) => known?.digest === digest) ??
           (await rpc.tryRequest(id, fingerprintsRpc, {}, { timeoutMs: requestTimeoutMs }))
         return fingerprints === null ? [] : [[id, fingerprints] as const]
       }),
     )
-    this.#peers = new Map(entries.flat())
+    peers = new Map(entries.flat())
+  }
+
+  return {
+    start(): void {
+      if (ports.readSharedSettings === undefined) return
+      repeatingTask(core, pollIntervalMs, fetchChanged, 'could not compare the settings')
+    },
+
+    /**
+     * Returns the settings that differ among this node and the live members. A member is left out until its
+     * current fingerprints have been fetched.
+     */
+    listIssues(): readonly Trouble[] {
+      if (peers.size === 0) return []
+      const own = readOwn()
+      const all = [{ node: members.get(selfId)?.node ?? nodeConfig.node, fingerprints: own }]
+      for (const [id, fingerprints] of peers) {
+        const node = members.get(id)?.node
+        const isCurrent = fingerprints.digest === readDigest(id)
+        if (node !== undefined && isCurrent && intersects(own.keys, fingerprints.keys))
+          all.push({ node, fingerprints })
+      }
+      const key = all.map(({ node, fingerprints }) => `${node} ${fingerprints.digest}`).join()
+      if (key !== comparedKey) issues = findDifferences(all)
+      comparedKey = key
+      return issues
+    },
   }
 }

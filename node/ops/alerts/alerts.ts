@@ -9,7 +9,7 @@ import { omitUndefined } from '#util/id-schemas.ts'
 import { every } from '#util/timing.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 import { readReport } from './duty.ts'
-import { HeartbeatSender } from './heartbeat.ts'
+import { createHeartbeatSender, type HeartbeatSender } from './heartbeat.ts'
 import { alertsHeartbeat, recipientsMax } from './messages.ts'
 import { Notifier, type NotifierContext } from './notifier.ts'
 import { alertSetting, alertTestSetting } from './settings.ts'
@@ -43,7 +43,7 @@ export class AlertService {
     this.#tickMs = Math.min(tickMsMax, context.alertAfterMs / ticksPerAlertMin)
     const listRecipients = (): string[] => this.#listRecipients()
     this.#notifier = new Notifier({ ...context, listRecipients, tickMs: this.#tickMs })
-    this.#heartbeat = new HeartbeatSender(context)
+    this.#heartbeat = createHeartbeatSender(context)
     context.fields.provide(alertsHeartbeat, () => ({
       alerts: {
         ...this.#notifier.report(),

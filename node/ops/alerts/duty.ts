@@ -26,77 +26,76 @@ type DutyOptions = {
  * first live member in the member list that is configured for the job does it. If that member fails at the
  * job, it keeps retrying, and the next member tries too.
  */
-export class Duty {
-  readonly #core: Core
-  readonly #options: DutyOptions
-  #report: DutyReport = { failures: 0 }
-  #retryAtMs = -Infinity
-  #isRunning = false
-
-  constructor(core: Core, options: DutyOptions) {
-    this.#core = core
-    this.#options = options
-  }
+export function createDuty(core: Core, options: DutyOptions) {
+  const { clock, logger, members, random, selfId } = core
+  let ownReport: DutyReport = { failures: 0 }
+  let retryAtMs = -Infinity
+  let isRunning = false
 
   /**
    * Returns this node's report for the cluster heartbeat, or undefined if this node isn't configured for the
    * job.
    */
-  report(): DutyReport | undefined {
-    return this.#options.isAble() ? this.#report : undefined
+  function getReport(): DutyReport | undefined {
+    return options.isAble() ? ownReport : undefined
   }
 
   /**
    * Returns the reports of the live members that are configured for the job, in the order in which they take
    * it on.
    */
-  listReports(): (DutyReport & { readonly id: MemberId; readonly node: string })[] {
-    const { members, selfId } = this.#core
+  function listReports(): (DutyReport & { readonly id: MemberId; readonly node: string })[] {
     return members.list().flatMap(({ id, node }) => {
-      const report = id === selfId ? this.report() : readReport(this.#core, id)?.[this.#options.name]
+      const report = id === selfId ? getReport() : readReport(core, id)?.[options.name]
       return report === undefined ? [] : { ...report, id, node }
     })
   }
 
-  /**
-   * Returns an error text if every member that is configured for the job has failed at least `failuresMin`
-   * times in a row. Otherwise returns null.
-   */
-  findError(failuresMin: number): string | null {
-    const reports = this.listReports()
-    return reports.every(({ failures }) => failures >= failuresMin) ? (reports[0]?.error ?? null) : null
-  }
-
-  /**
-   * Starts `work` if `isNeeded` is true, it is this node's turn, and no retry delay is pending. `work`
-   * resolves to an error text, or to null on success.
-   */
-  poll(isNeeded: boolean, work: () => Promise<string | null>): void {
-    const { clock, selfId } = this.#core
-    if (this.#isRunning) return
-    const first = this.listReports().find(({ id, failures }) => id === selfId || failures === 0)
-    if (!isNeeded || first?.id !== selfId) return this.#record(null)
-    if (clock.monotonicMs() < this.#retryAtMs) return
-    this.#isRunning = true
-    void work()
-      .catch(String)
-      .then((error) => {
-        this.#isRunning = false
-        if (!clock.isStopped) this.#record(error)
-      })
-  }
-
-  #record(error: string | null): void {
-    const { clock, logger, random } = this.#core
-    const { retryDelays, failureMessage } = this.#options
+  function record(error: string | null): void {
+    const { retryDelays, failureMessage } = options
     if (error === null) {
-      this.#report = { failures: 0 }
-      this.#retryAtMs = -Infinity
+      ownReport = { failures: 0 }
+      retryAtMs = -Infinity
       return
     }
     const reason = sanitizeResponse(error)
-    if (reason !== this.#report.error) logger.warn({ reason }, failureMessage)
-    this.#report = { failures: this.#report.failures + 1, error: reason }
-    this.#retryAtMs = clock.monotonicMs() + backoffMs(this.#report.failures, random.next(), retryDelays)
+    if (reason !== ownReport.error) logger.warn({ reason }, failureMessage)
+    ownReport = { failures: ownReport.failures + 1, error: reason }
+    retryAtMs = clock.monotonicMs() + backoffMs(ownReport.failures, random.next(), retryDelays)
+  }
+
+  return {
+    listReports,
+    report: getReport,
+
+    /**
+     * Returns an error text if every member that is configured for the job has failed at least `failuresMin`
+     * times in a row. Otherwise returns null.
+     */
+    findError(failuresMin: number): string | null {
+      const reports = listReports()
+      return reports.every(({ failures }) => failures >= failuresMin) ? (reports[0]?.error ?? null) : null
+    },
+
+    /**
+     * Starts `work` if `isNeeded` is true, it is this node's turn, and no retry delay is pending. `work`
+     * resolves to an error text, or to null on success.
+     */
+    poll(isNeeded: boolean, work: () => Promise<string | null>): void {
+      if (isRunning) return
+      const first = listReports().find(({ id, failures }) => id === selfId || failures === 0)
+      if (!isNeeded || first?.id !== selfId) return record(null)
+      if (clock.monotonicMs() < retryAtMs) return
+      isRunning = true
+      void work()
+        .catch(String)
+        .then((error) => {
+          isRunning = false
+          if (!clock.isStopped) record(error)
+        })
+    },
   }
 }
+
+/** The object that `createDuty` returns. */
+export type Duty = ReturnType<typeof createDuty>

@@ -1,47 +1,28 @@
 import type { Core } from '#node/core/core.ts'
 import { minuteMs } from '#util/durations.ts'
-import { Duty } from './duty.ts'
+import { createDuty } from './duty.ts'
 import type { AlertPorts } from './port.ts'
 
 /**
  * Requests the operator's `--heartbeat-url` every minute, so that a monitor elsewhere notices when that
  * stops.
  */
-export class HeartbeatSender {
-  readonly duty: Duty
-  readonly #context: Core & AlertPorts
-  readonly #intervalMs: number
-  #sentAtMs = -Infinity
-
-  constructor(context: Core & AlertPorts) {
-    this.#context = context
-    this.#intervalMs = Math.min(minuteMs, context.alertAfterMs)
-    this.duty = new Duty(context, {
-      name: 'ping',
-      isAble: () => context.heartbeatUrl() !== null,
-      retryDelays: { minMs: this.#intervalMs / 4, maxMs: this.#intervalMs },
-      failureMessage: 'the request to --heartbeat-url failed; retrying',
-    })
-  }
-
-  /** Sends a heartbeat if one is due from this node and `isWithheld` is false. */
-  poll(isWithheld: boolean): void {
-    const { clock } = this.#context
-    this.duty.poll(!isWithheld, async () => {
-      const nowMs = clock.monotonicMs()
-      if (nowMs - this.#sentAtMs < this.#intervalMs) return null
-      const error = await this.send()
-      if (error === null) this.#sentAtMs = nowMs
-      return error
-    })
-  }
+export function createHeartbeatSender(context: Core & AlertPorts) {
+  const { alertAfterMs, clock, heartbeatUrl, metrics, post } = context
+  let sentAtMs = -Infinity
+  const intervalMs = Math.min(minuteMs, alertAfterMs)
+  const duty = createDuty(context, {
+    name: 'ping',
+    isAble: () => heartbeatUrl() !== null,
+    retryDelays: { minMs: intervalMs / 4, maxMs: intervalMs },
+    failureMessage: 'the request to --heartbeat-url failed; retrying',
+  })
 
   /**
    * Sends one heartbeat. Returns null on success, or else an error text that contains no part of the secret
    * URL.
    */
-  async send(): Promise<string | null> {
-    const { heartbeatUrl, metrics, post } = this.#context
+  async function send(): Promise<string | null> {
     const url = heartbeatUrl()
     if (url === null) return 'this node has no --heartbeat-url'
     const { status, text } = await post({ url, headers: { 'user-agent': 'Souk' }, body: '' })
@@ -52,4 +33,23 @@ export class HeartbeatSender {
     if (status !== null) return `it responds with status ${status}`
     return text.replaceAll(url, '[URL]').replaceAll(new URL(url).hostname, '[host]')
   }
+
+  return {
+    send,
+    duty,
+
+    /** Sends a heartbeat if one is due from this node and `isWithheld` is false. */
+    poll(isWithheld: boolean): void {
+      duty.poll(!isWithheld, async () => {
+        const nowMs = clock.monotonicMs()
+        if (nowMs - sentAtMs < intervalMs) return null
+        const error = await send()
+        if (error === null) sentAtMs = nowMs
+        return error
+      })
+    },
+  }
 }
+
+/** The object that `createHeartbeatSender` returns. */
+export type HeartbeatSender = ReturnType<typeof createHeartbeatSender>

@@ -6,7 +6,7 @@ import { collectReports } from '#node/shop/events/delivery/history.ts'
 import { outcomes } from '#node/shop/mail/classify.ts'
 import type { MailService } from '#node/shop/mail/mailer.ts'
 import { indexBy } from '#util/lists.ts'
-import { Duty, readReport } from './duty.ts'
+import { createDuty, type Duty, readReport } from './duty.ts'
 import {
   alertDetailsRpc,
   noticeSchema,
@@ -63,7 +63,7 @@ export class Notifier {
     this.#tracker = new TroubleTracker(alertAfterMs)
     this.#notice = noticeSchema.safeParse(stores.local.alertNotice.get()).data ?? null
     this.#tickedAtMs = clock.monotonicMs()
-    this.duty = new Duty(context, {
+    this.duty = createDuty(context, {
       name: 'mail',
       isAble: () => mail.canSend(),
       retryDelays: { minMs: 6 * tickMs, maxMs: alertAfterMs },

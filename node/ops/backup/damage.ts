@@ -20,23 +20,19 @@ function isLater(one: Damage, other: Damage): boolean {
  * the finding in its heartbeat, so that the finding survives the member that made it, and another member can
  * repair the damage.
  */
-export class BackupDamage {
-  readonly #core: Core
-  #own: Damage | null = null
+export function createBackupDamage(core: Core, hasBackup: boolean) {
+  const { clusterTime, failureDetector, fields, logger, metrics } = core
+  let own: Damage | null = null
 
-  constructor(core: Core, hasBackup: boolean) {
-    this.#core = core
-    if (!hasBackup) return
-    core.fields.provide(damageHeartbeat, () => {
-      this.#own = this.latest()
-      return this.#own === null ? {} : { backupDamage: this.#own }
+  if (hasBackup)
+    fields.provide(damageHeartbeat, () => {
+      own = findLatest()
+      return own === null ? {} : { backupDamage: own }
     })
-  }
 
   /** Returns the latest damage, unless it was repaired more than an hour ago. */
-  latest(): Damage | null {
-    const { clusterTime, failureDetector } = this.#core
-    let latest = this.#own
+  function findLatest(): Damage | null {
+    let latest = own
     for (const id of failureDetector.livePeers()) {
       const { backupDamage } = damageHeartbeat.read(failureDetector.lastHeartbeat(id) ?? {})
       if (backupDamage !== undefined && (latest === null || isLater(backupDamage, latest)))
@@ -47,27 +43,34 @@ export class BackupDamage {
   }
 
   /** Returns the damage that awaits its repair, or null. */
-  unrepaired(): Damage | null {
-    const latest = this.latest()
+  function unrepaired(): Damage | null {
+    const latest = findLatest()
     return latest?.repairedAtMs === null ? latest : null
   }
 
-  /** Records new damage. `name` is the damaged object or file, or null if something is missing. */
-  report(reason: string, name: string | null): void {
-    const { clusterTime, logger, metrics } = this.#core
-    const foundAtMs = Math.max(getTrustedMs(clusterTime), (this.latest()?.foundAtMs ?? 0) + 1)
-    this.#own = { reason: sanitizeResponse(reason), name, foundAtMs, repairedAtMs: null }
-    metrics.add('backup_damages_total')
-    logger.warn({ reason }, 'the backup is damaged')
-  }
+  return {
+    unrepaired,
+    latest: findLatest,
 
-  /**
-   * Records that the newest state can be restored again. Does nothing if newer damage was found after
-   * `damage`.
-   */
-  markRepaired(damage: Damage): void {
-    if (this.unrepaired()?.foundAtMs !== damage.foundAtMs) return
-    this.#own = { ...damage, repairedAtMs: getTrustedMs(this.#core.clusterTime) }
-    this.#core.logger.info({}, 'the newest state can be restored from the backup again')
+    /** Records new damage. `name` is the damaged object or file, or null if something is missing. */
+    report(reason: string, name: string | null): void {
+      const foundAtMs = Math.max(getTrustedMs(clusterTime), (findLatest()?.foundAtMs ?? 0) + 1)
+      own = { reason: sanitizeResponse(reason), name, foundAtMs, repairedAtMs: null }
+      metrics.add('backup_damages_total')
+      logger.warn({ reason }, 'the backup is damaged')
+    },
+
+    /**
+     * Records that the newest state can be restored again. Does nothing if newer damage was found after
+     * `damage`.
+     */
+    markRepaired(damage: Damage): void {
+      if (unrepaired()?.foundAtMs !== damage.foundAtMs) return
+      own = { ...damage, repairedAtMs: getTrustedMs(clusterTime) }
+      logger.info({}, 'the newest state can be restored from the backup again')
+    },
   }
 }
+
+/** The object that `createBackupDamage` returns. */
+export type BackupDamage = ReturnType<typeof createBackupDamage>

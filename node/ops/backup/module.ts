@@ -7,16 +7,16 @@ import { imagesModule } from '#node/shop/images/module.ts'
 import { ordersModule } from '#node/shop/orders/module.ts'
 import { paymentsModule } from '#node/shop/payments/module.ts'
 import { BackupService } from './backups.ts'
-import { DirectoryMonitor } from './bucket/directory.ts'
+import { createDirectoryMonitor } from './bucket/directory.ts'
 import { guardBucket } from './bucket/fencing.ts'
 import { BucketPeers } from './bucket/peers.ts'
 import type { BucketSettings } from './bucket/port.ts'
 import { BucketProgress } from './bucket/progress.ts'
-import { TaskStates } from './bucket/tasks.ts'
+import { createTaskStates } from './bucket/tasks.ts'
 import { BucketWriter } from './bucket/writer.ts'
-import { BackupDamage } from './damage.ts'
+import { createBackupDamage } from './damage.ts'
 import { createForkRows, recordFork } from './history/commands.ts'
-import { HistoryMonitor } from './history/monitor.ts'
+import { createHistoryMonitor } from './history/monitor.ts'
 import {
   backupCartsRpc,
   backupOpenRpc,
@@ -63,9 +63,9 @@ export const backupModule = defineModule({
   },
   create: (core, services, { continuous = null }: BackupPorts) => {
     const backups = new BackupService({ ...core, ...services })
-    const backupDamage = new BackupDamage(core, continuous !== null)
+    const backupDamage = createBackupDamage(core, continuous !== null)
     const progress = new BucketProgress(core)
-    const tasks = new TaskStates(core.clock)
+    const tasks = createTaskStates(core.clock)
     const peers = new BucketPeers(core, continuous?.bucket ?? null, progress, tasks)
     services.carts.acknowledged.on(() => progress.addCartChange())
     core.metrics.collect(({ gauge }) => {
@@ -83,14 +83,14 @@ export const backupModule = defineModule({
     })
     const createWriter = (settings: BucketSettings) => {
       const context = { ...core, ...services, ...settings, backups, backupDamage, progress, peers, tasks }
-      const historyMonitor = new HistoryMonitor(core, settings.bucket)
+      const historyMonitor = createHistoryMonitor(core, settings.bucket)
       const bucket = guardBucket(core, settings.bucket, () => historyMonitor.publish())
       return { historyMonitor, bucketWriter: new BucketWriter({ ...context, bucket, historyMonitor }) }
     }
     return {
       backups,
       backupDamage,
-      backupDirectory: new DirectoryMonitor(core, continuous, peers),
+      backupDirectory: createDirectoryMonitor(core, continuous, peers),
       bucketProgress: progress,
       bucketPeers: peers,
       ...(continuous === null ? {} : createWriter(continuous)),

@@ -1,7 +1,7 @@
 import { defineModule } from '#node/core/module.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
 import { CertificateService } from './certificates.ts'
-import { PortGate } from './port-gate.ts'
+import { createPortGate } from './port-gate.ts'
 import type { HttpsPorts } from './port.ts'
 import { watchCertificates } from './troubles.ts'
 
@@ -16,6 +16,6 @@ export const certificatesModule = defineModule({
   create: (core, { settings }, { https = null }: { readonly https?: HttpsPorts | null }) => {
     const certificates = new CertificateService({ ...core, settings, https })
     watchCertificates(core, certificates)
-    return { certificates, portGate: new PortGate({ ...core, certificates, https }) }
+    return { certificates, portGate: createPortGate({ ...core, certificates, https }) }
   },
 })

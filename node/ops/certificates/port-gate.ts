@@ -20,92 +20,91 @@ type Impairment = { readonly kind: 'not-ready' | 'expired' | 'no-primary'; reado
  * tries the domain's next address after a refused connection, but not after a 503. It does so only while
  * another node serves better, so the best remaining nodes always stay open.
  */
-export class PortGate {
+export function createPortGate(options: PortGateOptions) {
+  const { clock, draining, https, logger, members, selfId } = options
   /** Emits after each check, a few times a second. */
-  readonly checked = new Emitter()
-  readonly #options: PortGateOptions
-  #isOpen = false
-  /** The monotonic time since which the desired state of the ports has differed from `#isOpen`. */
-  #differsSinceMs: number | null = null
+  const checked = new Emitter()
+  let arePortsOpen = false
+  /** The monotonic time since which the desired state of the ports has differed from `arePortsOpen`. */
+  let differsSinceMs: number | null = null
 
-  constructor(options: PortGateOptions) {
-    this.#options = options
-  }
-
-  get isOpen(): boolean {
-    return this.#isOpen && !this.#options.clock.isStopped
-  }
-
-  start(): void {
-    const { https } = this.#options
-    if (https === null) return
-    const poll = () => this.#poll(https).then(() => this.checked.emit())
-    repeatingTask(this.#options, pollIntervalMs, poll, 'checking the public ports failed')
-  }
-
-  /** Returns whether another member is alive and not draining. */
-  hasPeerInService(): boolean {
-    const { members, draining, selfId } = this.#options
-    return members.list().some(({ id }) => id !== selfId && draining.acceptsUsers(id))
-  }
-
-  async #poll(https: HttpsPorts): Promise<void> {
-    const { members, clock, draining } = this.#options
+  async function poll(https: HttpsPorts): Promise<void> {
     // Do nothing while this node is stopping. The HTTP server then closes the ports itself, without waiting
     // for `confirmAfterMs`.
     if (draining.ownReason() === 'stopping') return
-    if (!members.selfIsMember()) return this.#set(false, 'is not a member')
-    const impairment = this.#findImpairment()
-    if (impairment === null) return this.#set(true, 'is ready')
-    const shouldOpen = !(await this.#hasBetterPeer(https, impairment))
+    if (!members.selfIsMember()) return set(false, 'is not a member')
+    const impairment = findImpairment(options)
+    if (impairment === null) return set(true, 'is ready')
+    const shouldOpen = !(await hasBetterPeer(options, https, impairment))
     if (clock.isStopped) return
-    this.#differsSinceMs = shouldOpen === this.#isOpen ? null : (this.#differsSinceMs ?? clock.monotonicMs())
-    if (this.#differsSinceMs !== null && clock.monotonicMs() - this.#differsSinceMs >= confirmAfterMs)
-      this.#set(shouldOpen, shouldOpen ? 'no other node serves better' : impairment.reason)
+    differsSinceMs = shouldOpen === arePortsOpen ? null : (differsSinceMs ?? clock.monotonicMs())
+    if (differsSinceMs !== null && clock.monotonicMs() - differsSinceMs >= confirmAfterMs)
+      set(shouldOpen, shouldOpen ? 'no other node serves better' : impairment.reason)
   }
 
-  #set(isOpen: boolean, reason: string): void {
-    const { logger } = this.#options
-    this.#differsSinceMs = null
-    if (isOpen === this.#isOpen) return
-    this.#isOpen = isOpen
+  function set(isOpen: boolean, reason: string): void {
+    differsSinceMs = null
+    if (isOpen === arePortsOpen) return
+    arePortsOpen = isOpen
     if (isOpen) logger.info({ reason }, 'opening the public ports')
     else logger.warn({ reason }, 'closing the public ports, so that shoppers use the other nodes')
   }
 
-  #findImpairment(): Impairment | null {
-    const { readiness, certificates, primaryTracker } = this.#options
-    const reason = readiness.ingressReason()
-    if (reason !== null) return { kind: 'not-ready', reason }
-    if (certificates.status()?.state === 'expired')
-      return { kind: 'expired', reason: 'its certificate has expired' }
-    return primaryTracker.primaryForClients() === null
-      ? { kind: 'no-primary', reason: 'reaches no primary' }
-      : null
-  }
+  return {
+    checked,
 
-  /**
-   * Returns whether another member can serve shoppers better than this node. It asks over HTTPS, as a shopper
-   * would, because the peer protocol can't tell a partition from the loss of all other members.
-   */
-  async #hasBetterPeer(https: HttpsPorts, { kind }: Impairment): Promise<boolean> {
-    const { members, selfId } = this.#options
-    const peers = members.list().filter(({ id }) => id !== selfId)
-    if (peers.length === 0) return false
-    if (
-      kind === 'not-ready' &&
-      this.#options.draining.shouldYield(
-        selfId,
-        peers.map(({ id }) => id),
-      )
-    )
-      return true
-    const addresses = await https.resolve(https.name)
-    // If the domain doesn't resolve, use the hosts of the members' peer addresses. The fault that cut this
-    // node off may also have broken its DNS.
-    const hosts = addresses.length > 0 ? addresses : peers.map(({ p2p }) => p2p.replace(/^\[|\]?:\d+$/g, ''))
-    const orders = kind === 'no-primary'
-    const names = await Promise.all(hosts.map((host) => https.findReadyNode(host, { orders })))
-    return peers.some(({ node }) => names.includes(node))
+    get isOpen(): boolean {
+      return arePortsOpen && !clock.isStopped
+    },
+
+    start(): void {
+      if (https === null) return
+      const check = () => poll(https).then(() => checked.emit())
+      repeatingTask(options, pollIntervalMs, check, 'checking the public ports failed')
+    },
+
+    /** Returns whether another member is alive and not draining. */
+    hasPeerInService: (): boolean =>
+      members.list().some(({ id }) => id !== selfId && draining.acceptsUsers(id)),
   }
+}
+
+function findImpairment(options: PortGateOptions): Impairment | null {
+  const { certificates, primaryTracker, readiness } = options
+  const reason = readiness.ingressReason()
+  if (reason !== null) return { kind: 'not-ready', reason }
+  if (certificates.status()?.state === 'expired')
+    return { kind: 'expired', reason: 'its certificate has expired' }
+  return primaryTracker.primaryForClients() === null
+    ? { kind: 'no-primary', reason: 'reaches no primary' }
+    : null
+}
+
+/**
+ * Returns whether another member can serve shoppers better than this node. It asks over HTTPS, as a shopper
+ * would, because the peer protocol can't tell a partition from the loss of all other members.
+ */
+async function hasBetterPeer(
+  options: PortGateOptions,
+  https: HttpsPorts,
+  { kind }: Impairment,
+): Promise<boolean> {
+  const { draining, members, selfId } = options
+  const peers = members.list().filter(({ id }) => id !== selfId)
+  if (peers.length === 0) return false
+  if (
+    kind === 'not-ready' &&
+    draining.shouldYield(
+      selfId,
+      peers.map(({ id }) => id),
+    )
+  )
+    return true
+  const addresses = await https.resolve(https.name)
+  // If the domain doesn't resolve, use the hosts of the members' peer addresses. The fault that cut this
+  // node off may also have broken its DNS.
+  const hosts = addresses.length > 0 ? addresses : peers.map(({ p2p }) => p2p.replace(/^\[|\]?:\d+$/g, ''))
+  const orders = kind === 'no-primary'
+  const names = await Promise.all(hosts.map((host) => https.findReadyNode(host, { orders })))
+  return peers.some(({ node }) => names.includes(node))
 }

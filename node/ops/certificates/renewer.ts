@@ -6,7 +6,7 @@ import { formatDuration } from '#util/durations.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import { repeatingTask } from '#util/timing.ts'
 import { truncate } from '#util/unicode.ts'
-import { PrivateKeys } from './keys.ts'
+import { createPrivateKeys, type PrivateKeys } from './keys.ts'
 import {
   orderTimeoutMs,
   type AcmeClient,
@@ -82,7 +82,7 @@ export class Renewer {
 
   constructor(options: RenewerOptions) {
     this.#options = options
-    this.#keys = new PrivateKeys(options.cipher)
+    this.#keys = createPrivateKeys(options.cipher)
   }
 
   start(): void {

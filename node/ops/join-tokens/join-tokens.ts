@@ -43,76 +43,66 @@ export const joinTokenRecords = defineRecords({
  * Stores which join tokens are valid. The methods that change them go through the Raft log, and throw its
  * errors, such as `no-primary`.
  */
-export class JoinTokenService {
-  readonly #core: Core
-  readonly #records: RecordService
-
-  constructor(core: Core, records: RecordService) {
-    this.#core = core
-    this.#records = records
-  }
-
+export function createJoinTokenService({ clusterTime, random, stores }: Core, records: RecordService) {
   /** Returns the tokens that are valid according to the local replica. */
-  list(): JoinTokenRecord[] {
-    return this.#filterValid(this.#records.list(joinTokenRecords))
+  function list(): JoinTokenRecord[] {
+    const { clusterId } = stores.log.identity()
+    const nowMs = clusterTime.calendarMs()
+    return records
+      .list(joinTokenRecords)
+      .filter(({ cluster, expiresAtMs }) => cluster === clusterId && expiresAtMs > nowMs)
   }
 
   /**
-   * Creates a token, and forgets the expired ones.
-   * @throws `conflict` if 100 are valid.
-   */
-  async create(ttlMs: number): Promise<JoinTokenRecord> {
-    const { random, clusterTime, stores } = this.#core
-    const token = {
-      id: random.bytes(idSizeBytes).toHex(),
-      cluster: stores.log.identity().clusterId ?? '',
-      expiresAtMs: Math.round(clusterTime.calendarMs() + ttlMs),
-      usedBy: [],
-    }
-    await this.#records.write((batch) => {
-      const valid = new Set(this.list())
-      for (const old of this.#records.list(joinTokenRecords))
-        if (!valid.has(old)) batch.delete(joinTokenRecords, old.id)
-      batch.put(joinTokenRecords, token)
-    })
-    return token
-  }
-
-  /** Revokes a token. Succeeds for an unknown id, so that a retry is idempotent. */
-  async revoke(id: string): Promise<void> {
-    await this.#records.write((batch) => batch.delete(joinTokenRecords, id))
-  }
-
-  /**
-   * Records a use from an IP address. It goes through the log, so a node that has missed a revocation can't
-   * accept the token.
-   * @throws `forbidden` if the token is not valid.
-   */
-  async redeem(id: string, address: string): Promise<void> {
-    await this.#records.write((batch) => {
-      const used = findToken(this.list(), id)
-      const usedBy = unique([...used.usedBy, address]).slice(0, addressesMax)
-      batch.put(joinTokenRecords, { ...used, usedBy })
-    })
-  }
-
-  /**
-   * Checks a token against the local replica.
+   * Checks a token against the local replica, and returns it.
    * @throws `forbidden` if it is not valid.
    */
-  check(id: string): void {
-    findToken(this.list(), id)
+  function check(id: string): JoinTokenRecord {
+    const found = list().find((token) => token.id === id)
+    if (found === undefined) throw forbidden('the join token has expired or was revoked')
+    return found
   }
 
-  #filterValid(tokens: readonly JoinTokenRecord[]): JoinTokenRecord[] {
-    const { clusterId } = this.#core.stores.log.identity()
-    const nowMs = this.#core.clusterTime.calendarMs()
-    return tokens.filter(({ cluster, expiresAtMs }) => cluster === clusterId && expiresAtMs > nowMs)
-  }
-}
+  return {
+    list,
+    check,
 
-function findToken(tokens: readonly JoinTokenRecord[], id: string): JoinTokenRecord {
-  const found = tokens.find((token) => token.id === id)
-  if (found === undefined) throw forbidden('the join token has expired or was revoked')
-  return found
+    /**
+     * Creates a token, and forgets the expired ones.
+     * @throws `conflict` if 100 are valid.
+     */
+    async create(ttlMs: number): Promise<JoinTokenRecord> {
+      const token = {
+        id: random.bytes(idSizeBytes).toHex(),
+        cluster: stores.log.identity().clusterId ?? '',
+        expiresAtMs: Math.round(clusterTime.calendarMs() + ttlMs),
+        usedBy: [],
+      }
+      await records.write((batch) => {
+        const valid = new Set(list())
+        for (const old of records.list(joinTokenRecords))
+          if (!valid.has(old)) batch.delete(joinTokenRecords, old.id)
+        batch.put(joinTokenRecords, token)
+      })
+      return token
+    },
+
+    /** Revokes a token. Succeeds for an unknown id, so that a retry is idempotent. */
+    async revoke(id: string): Promise<void> {
+      await records.write((batch) => batch.delete(joinTokenRecords, id))
+    },
+
+    /**
+     * Records a use from an IP address. It goes through the log, so a node that has missed a revocation can't
+     * accept the token.
+     * @throws `forbidden` if the token is not valid.
+     */
+    async redeem(id: string, address: string): Promise<void> {
+      await records.write((batch) => {
+        const used = check(id)
+        const usedBy = unique([...used.usedBy, address]).slice(0, addressesMax)
+        batch.put(joinTokenRecords, { ...used, usedBy })
+      })
+    },
+  }
 }

@@ -1,10 +1,10 @@
 import { defineModule } from '#node/core/module.ts'
 import { recordsModule } from '#node/shop/records/module.ts'
-import { JoinTokenService } from './join-tokens.ts'
+import { createJoinTokenService } from './join-tokens.ts'
 
 /** The tokens with which new hosts get the cluster's secrets and settings. */
 export const joinTokensModule = defineModule({
   name: 'join-tokens',
   needs: [recordsModule],
-  create: (core, { records }) => ({ joinTokens: new JoinTokenService(core, records) }),
+  create: (core, { records }) => ({ joinTokens: createJoinTokenService(core, records) }),
 })

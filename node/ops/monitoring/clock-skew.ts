@@ -20,32 +20,29 @@ export type ClockLeads = {
 const confirmAfterMs = 10_000
 
 /** Decides whether one node's wall clock is wrong. The caller passes in all times. */
-export class ClockSkew {
-  readonly #node: string
-  #wrongSinceMs: number | null = null
+export function createClockSkew(node: string) {
+  let wrongSinceMs: number | null = null
 
-  constructor(node: string) {
-    this.#node = node
-  }
-
-  /**
-   * Returns a trouble if the clock differs from those of all outside services, or from those of more than
-   * half of the other members. In a cluster of two that disagree, both nodes report one. `nowMs` is monotonic
-   * time.
-   */
-  check({ peersMs, servicesMs }: ClockLeads, nowMs: number): Trouble[] {
-    const toleranceMs = this.#wrongSinceMs === null ? clockToleranceMs : clockToleranceMs / 2
-    const isOff = (leadMs: number): boolean => Math.abs(leadMs) > toleranceMs
-    const isByServices = servicesMs.length > 0 && servicesMs.every(isOff)
-    const leadsMs = isByServices ? servicesMs : peersMs.filter(isOff)
-    const isWrong = isByServices || 2 * leadsMs.length > peersMs.length
-    this.#wrongSinceMs = isWrong ? (this.#wrongSinceMs ?? nowMs) : null
-    if (this.#wrongSinceMs === null || nowMs - this.#wrongSinceMs < confirmAfterMs) return []
-    const values = { node: this.#node, skew: formatDuration(Math.min(...leadsMs.map(Math.abs))) }
-    const sentence = isByServices
-      ? withValues('The clock of {node} differs by {skew} from the services that it calls.', values)
-      : withValues('The clock of {node} differs by {skew} from the other hosts.', values)
-    const remedy = 'Check the time on all hosts, and turn on NTP.'
-    return [{ kind: 'clock-skew', nodes: [this.#node], sentence, remedy }]
+  return {
+    /**
+     * Returns a trouble if the clock differs from those of all outside services, or from those of more than
+     * half of the other members. In a cluster of two that disagree, both nodes report one. `nowMs` is
+     * monotonic time.
+     */
+    check({ peersMs, servicesMs }: ClockLeads, nowMs: number): Trouble[] {
+      const toleranceMs = wrongSinceMs === null ? clockToleranceMs : clockToleranceMs / 2
+      const isOff = (leadMs: number): boolean => Math.abs(leadMs) > toleranceMs
+      const isByServices = servicesMs.length > 0 && servicesMs.every(isOff)
+      const leadsMs = isByServices ? servicesMs : peersMs.filter(isOff)
+      const isWrong = isByServices || 2 * leadsMs.length > peersMs.length
+      wrongSinceMs = isWrong ? (wrongSinceMs ?? nowMs) : null
+      if (wrongSinceMs === null || nowMs - wrongSinceMs < confirmAfterMs) return []
+      const values = { node, skew: formatDuration(Math.min(...leadsMs.map(Math.abs))) }
+      const sentence = isByServices
+        ? withValues('The clock of {node} differs by {skew} from the services that it calls.', values)
+        : withValues('The clock of {node} differs by {skew} from the other hosts.', values)
+      const remedy = 'Check the time on all hosts, and turn on NTP.'
+      return [{ kind: 'clock-skew', nodes: [node], sentence, remedy }]
+    },
   }
 }

@@ -52,36 +52,14 @@ function listRates(samples: DiskSamples, now: DiskSamples[number], stepMs: numbe
 
 /**
  * Tracks the free space of one node's disk, and forecasts when it will be full. The caller passes in all
- * times.
+ * times. `samples` are those that `save` was last called with, so that a restart does not forget the trend.
  */
-export class DiskForecast {
-  readonly #node: string
-  readonly #save: (samples: DiskSamples) => void
-  #samples: DiskSamples
-  #isLow = false
-  #isFilling = false
+export function createDiskForecast(node: string, samples: DiskSamples, save: (samples: DiskSamples) => void) {
+  let isLow = false
+  let isFilling = false
 
-  /** `samples` are those that `save` was last called with, so that a restart does not forget the trend. */
-  constructor(node: string, samples: DiskSamples, save: (samples: DiskSamples) => void) {
-    this.#node = node
-    this.#samples = samples
-    this.#save = save
-  }
-
-  /** Records a reading, and returns a trouble if the disk is nearly full, or will be full within days. */
-  check({ freeBytes, sizeBytes }: DiskSpace, nowMs: number): Trouble[] {
-    this.#record(freeBytes, nowMs)
-    const fullInMs = this.#forecast(freeBytes, nowMs)
-    this.#isFilling = fullInMs !== Infinity
-    this.#isLow = freeBytes < computeReserveBytes(sizeBytes) * (this.#isLow ? hysteresis.space : 1)
-    if (!this.#isLow && !this.#isFilling) return []
-    const sentence = this.#describe(Math.round(100 * (1 - freeBytes / sizeBytes)), fullInMs)
-    const remedy = 'Free up space, or enlarge the disk. Orders stop when most hosts have none left.'
-    return [{ kind: 'disk-low', nodes: [this.#node], sentence, remedy }]
-  }
-
-  #describe(percent: number, fullInMs: number): Message {
-    const values = { node: this.#node, percent }
+  function describe(percent: number, fullInMs: number): Message {
+    const values = { node, percent }
     if (fullInMs === Infinity) return withValues('The disk of {node} is {percent}% full.', values)
     if (fullInMs > 2 * dayMs) {
       const days = Math.ceil(fullInMs / dayMs)
@@ -97,26 +75,40 @@ export class DiskForecast {
     })
   }
 
-  #record(freeBytes: number, nowMs: number): void {
-    const [lastMs = -Infinity] = this.#samples.at(-1) ?? []
+  function record(freeBytes: number, nowMs: number): void {
+    const [lastMs = -Infinity] = samples.at(-1) ?? []
     if (Math.abs(nowMs - lastMs) < sampleIntervalMs) return
     // Drop samples that are dated in the future, which happens when a recovery sets cluster time back.
-    const earlier = this.#samples.filter(([atMs]) => atMs < nowMs)
-    this.#samples = [...earlier, [nowMs, freeBytes] as const].slice(-samplesMax)
-    if (earlier.length > 0) this.#save(this.#samples)
+    const earlier = samples.filter(([atMs]) => atMs < nowMs)
+    samples = [...earlier, [nowMs, freeBytes] as const].slice(-samplesMax)
+    if (earlier.length > 0) save(samples)
   }
 
   /** Returns the time until the disk is full, or Infinity if no trend gets there within its horizon. */
-  #forecast(freeBytes: number, nowMs: number): number {
+  function forecast(freeBytes: number, nowMs: number): number {
     const forecasts = trends.map(({ stepMs, horizonMs }) => {
-      const rates = listRates(this.#samples, [nowMs, freeBytes], stepMs) ?? [0]
+      const rates = listRates(samples, [nowMs, freeBytes], stepMs) ?? [0]
       // To start a warning, the disk must have filled fast enough in every interval, so use the lowest rate.
       // To continue a warning, use the average rate, so that one quiet interval, such as a Sunday, doesn't
       // end it.
-      const rate = this.#isFilling ? sum(rates) / stepCount : Math.min(...rates)
-      const limitMs = horizonMs * (this.#isFilling ? hysteresis.time : 1)
+      const rate = isFilling ? sum(rates) / stepCount : Math.min(...rates)
+      const limitMs = horizonMs * (isFilling ? hysteresis.time : 1)
       return freeBytes < rate * limitMs ? freeBytes / rate : Infinity
     })
     return Math.min(...forecasts)
+  }
+
+  return {
+    /** Records a reading, and returns a trouble if the disk is nearly full, or will be full within days. */
+    check({ freeBytes, sizeBytes }: DiskSpace, nowMs: number): Trouble[] {
+      record(freeBytes, nowMs)
+      const fullInMs = forecast(freeBytes, nowMs)
+      isFilling = fullInMs !== Infinity
+      isLow = freeBytes < computeReserveBytes(sizeBytes) * (isLow ? hysteresis.space : 1)
+      if (!isLow && !isFilling) return []
+      const sentence = describe(Math.round(100 * (1 - freeBytes / sizeBytes)), fullInMs)
+      const remedy = 'Free up space, or enlarge the disk. Orders stop when most hosts have none left.'
+      return [{ kind: 'disk-low', nodes: [node], sentence, remedy }]
+    },
   }
 }

@@ -4,8 +4,8 @@ import type { Core } from '#node/core/core.ts'
 import { writeDurably } from '#node/core/sqlite/group-commit.ts'
 import { hourMs } from '#util/durations.ts'
 import { withValues } from '#util/message.ts'
-import { ClockSkew, type ClockLeads } from './clock-skew.ts'
-import { DiskForecast, type DiskSamples } from './disk-space.ts'
+import { createClockSkew, type ClockLeads } from './clock-skew.ts'
+import { createDiskForecast, type DiskSamples } from './disk-space.ts'
 
 /** The row of `local.db` with the free space of the last days. */
 export type DiskRows = { readonly diskSamples: { get(): DiskSamples; set(samples: DiskSamples): void } }
@@ -17,7 +17,7 @@ export type MonitoringPorts = { readonly readServiceLeadsMs?: () => ClockLeads['
 export function watchDisk(core: Core<unknown, DiskRows>): void {
   const { clock, clusterTime, diskSpace, logger, nodeConfig, troubles } = core
   const { local } = core.stores
-  const forecast = new DiskForecast(nodeConfig.node, local.diskSamples.get(), (samples) => {
+  const forecast = createDiskForecast(nodeConfig.node, local.diskSamples.get(), (samples) => {
     writeDurably(local, () => local.diskSamples.set(samples)).catch((error: unknown) => {
       if (!clock.isStopped) logger.debug({ reason: String(error) }, 'failed to store the free disk space')
     })
@@ -28,7 +28,7 @@ export function watchDisk(core: Core<unknown, DiskRows>): void {
 /** Reports a wall clock that the other members or outside services contradict. */
 export function watchClock(core: Core, { readServiceLeadsMs }: MonitoringPorts): void {
   const { clock, failureDetector, nodeConfig, troubles } = core
-  const skew = new ClockSkew(nodeConfig.node)
+  const skew = createClockSkew(nodeConfig.node)
   troubles.addLocal(() => {
     const peersMs = failureDetector.readPeerWallsMs().map((wallMs) => clock.wallMs() - wallMs)
     return skew.check({ peersMs, servicesMs: readServiceLeadsMs?.() ?? [] }, clock.monotonicMs())

@@ -1,11 +1,11 @@
 import type { Collector } from '#util/metrics.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
-import type { StatusReporter } from './status.ts'
+import type { ClusterView } from './status.ts'
 
 /** Returns the collector for this node's view of the cluster. */
-export function statusCollector(status: StatusReporter): Collector {
+export function statusCollector(cluster: { view(): ClusterView }): Collector {
   return ({ gauge }) => {
-    const view = status.view()
+    const view = cluster.view()
     const { primary, members, condition } = view
     gauge('term', 'The latest Raft term that this node knows.', view.term)
     gauge('primary_known', '1 while this node knows a primary, which orders need.', primary ? 1 : 0)

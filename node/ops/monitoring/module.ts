@@ -1,12 +1,10 @@
-import type { ClusterControlService } from '#node/core/cluster/control.ts'
-import type { Core } from '#node/core/core.ts'
 import { defineModule } from '#node/core/module.ts'
 import { backupModule } from '#node/ops/backup/module.ts'
 import { certificatesModule } from '#node/ops/certificates/module.ts'
 import { ordersModule } from '#node/shop/orders/module.ts'
-import { EventMonitor } from './event-monitor.ts'
-import { ClusterEvents } from './events.ts'
-import { HealthMonitor } from './health-monitor.ts'
+import { createEventMonitor } from './event-monitor.ts'
+import { createClusterEvents } from './events.ts'
+import { createHealthMonitor } from './health-monitor.ts'
 import {
   watchClock,
   watchDisk,
@@ -25,34 +23,9 @@ import { statusCollector } from './metrics.ts'
 import { provideSelfReport } from './self-report.ts'
 import { findSlowNodes } from './slow-nodes.ts'
 import { StatsHistory } from './stats-history.ts'
-import { StatusReporter } from './status.ts'
-import { TroubleExchange } from './trouble-exchange.ts'
+import { createClusterApi } from './status.ts'
+import { createTroubleExchange } from './trouble-exchange.ts'
 import { findUnexplainedMembers, findUnfinishedRemoval } from './unfinished-removal.ts'
-
-/** Returns the cluster's status and the operator's actions as one service. */
-function createClusterApi(status: StatusReporter, { control, upgrades }: Core) {
-  return {
-    view: () => status.view(),
-    health: () => status.health(),
-    listTroubles: () => status.listTroubles(),
-    ready: () => status.ready(),
-    confirmClocks: control.confirmClocks.bind(control),
-    /** Finalizes the upgrade, and returns its new status. */
-    finalizeUpgrade: async () => {
-      await upgrades.finalize()
-      return status.upgrade()
-    },
-    handOver: control.handOver.bind(control),
-    /** Updates a member and returns its new status. */
-    patchMember: async (...change: Parameters<ClusterControlService['patchMember']>) => {
-      await control.patchMember(...change)
-      return status.member(change[0])
-    },
-    removeMember: control.removeMember.bind(control),
-    setLogLevel: control.setLogLevel.bind(control),
-    logLevelRequested: control.logLevelRequested,
-  }
-}
 
 /** What operators see of the cluster: its status and health, recent events, and the last hour of stats. */
 export const monitoringModule = defineModule({
@@ -76,30 +49,24 @@ export const monitoringModule = defineModule({
     core.troubles.add(() => findSlowNodes(core))
     core.troubles.add(() => findUnexplainedMembers(core))
     core.troubles.addLocal(() => findUnfinishedRemoval(core))
-    const status = new StatusReporter({
-      ...core,
-      backupDamage,
-      backupDirectory,
-      bucketPeers,
-      certificates,
-    })
-    core.metrics.collect(statusCollector(status))
-    const clusterEvents = new ClusterEvents(core)
+    const cluster = createClusterApi({ ...core, backupDamage, backupDirectory, bucketPeers, certificates })
+    core.metrics.collect(statusCollector(cluster))
+    const clusterEvents = createClusterEvents(core)
     const statsHistory = new StatsHistory(core)
-    const eventMonitor = new EventMonitor({ ...core, clusterEvents, statsHistory })
+    const eventMonitor = createEventMonitor({ ...core, clusterEvents, statsHistory })
     core.control.attachAdvice(() => {
-      const { troubles, sentence, remedy } = status.health()
+      const { troubles, sentence, remedy } = cluster.health()
       return troubles[0]?.kind === 'no-majority' || troubles[0]?.kind === 'on-hold'
         ? `${sentence} ${remedy}`
         : null
     })
     return {
-      cluster: createClusterApi(status, core),
+      cluster,
       clusterEvents,
       statsHistory,
       eventMonitor,
-      troubleExchange: new TroubleExchange(core),
-      healthMonitor: new HealthMonitor({ ...core, clusterEvents, status }),
+      troubleExchange: createTroubleExchange(core),
+      healthMonitor: createHealthMonitor({ ...core, clusterEvents, cluster }),
     }
   },
 })

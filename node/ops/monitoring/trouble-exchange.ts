@@ -29,84 +29,43 @@ function flatten(message: Message) {
  * Runs this node's local checks, and fetches the results of the other members. A heartbeat carries only a
  * digest, so it stays small however much is wrong.
  */
-export class TroubleExchange {
-  readonly #core: Core
-  readonly #log: ThrottledLog
-  #own = none
-  readonly #peers = new Map<MemberId, LocalTroubles>()
-  readonly #fetching = new Set<MemberId>()
+export function createTroubleExchange(core: Core) {
+  const { clock, failedItems, failureDetector, fields, logger, members, nodeConfig, rpc, selfId } = core
+  let own = none
+  const peers = new Map<MemberId, LocalTroubles>()
+  const fetching = new Set<MemberId>()
+  const log = new ThrottledLog(logger, minuteMs, () => clock.monotonicMs())
 
-  constructor(core: Core) {
-    this.#core = core
-    this.#log = new ThrottledLog(core.logger, minuteMs, () => core.clock.monotonicMs())
-    core.rpc.handle(troublesRpc, async () => this.#own)
-    core.fields.provide(troublesHeartbeat, () =>
-      this.#own === none ? {} : { troublesDigest: this.#own.digest },
-    )
-    core.failureDetector.received.on((heartbeat, from) => {
-      const { troublesDigest } = troublesHeartbeat.read(heartbeat)
-      if (troublesDigest === undefined) this.#peers.delete(from)
-      else if (troublesDigest !== this.#peers.get(from)?.digest) void this.#fetch(from)
-    })
-    core.troubles.add(() => this.#list())
-    core.troubles.addLocal(() => core.failedItems.listTroubles(core.nodeConfig.node))
-  }
-
-  start(): void {
-    const { clock, failureDetector } = this.#core
-    every(clock, pollIntervalMs, () => {
-      this.#own = this.#runChecks()
-      for (const id of this.#peers.keys())
-        if ((failureDetector.lastSeenMs(id) ?? Infinity) > handOverMs) this.#peers.delete(id)
-    })
-  }
-
-  #runChecks(): LocalTroubles {
-    const found = this.#core.troubles.localChecks.flatMap((check) => {
-      try {
-        return check()
-      } catch (error) {
-        // Log a check that throws, and continue. A check may read a failed disk, and that must not hide the
-        // other troubles.
-        this.#log.log('warn', { reason: String(error) }, 'a health check failed')
-        return []
-      }
-    })
-    if (found.length === 0) return none
-    const troubles = found
-      .toSorted(byRank)
-      .slice(0, localTroublesMax)
-      .map(({ kind, nodes, subject = null, sentence, remedy }) => ({
-        kind,
-        nodes: [...nodes],
-        subject,
-        sentence: flatten(sentence),
-        remedy: remedy === null ? null : flatten(remedy),
-      }))
-    return { digest: hash('sha256', JSON.stringify(troubles)).slice(0, 16), troubles }
-  }
+  rpc.handle(troublesRpc, async () => own)
+  fields.provide(troublesHeartbeat, () => (own === none ? {} : { troublesDigest: own.digest }))
+  failureDetector.received.on((heartbeat, from) => {
+    const { troublesDigest } = troublesHeartbeat.read(heartbeat)
+    if (troublesDigest === undefined) peers.delete(from)
+    else if (troublesDigest !== peers.get(from)?.digest) void fetchFrom(from)
+  })
+  core.troubles.add(list)
+  core.troubles.addLocal(() => failedItems.listTroubles(nodeConfig.node))
 
   /**
    * Fetches a member's local troubles. If that fails, the member's next heartbeat triggers another attempt.
    */
-  async #fetch(id: MemberId): Promise<void> {
-    if (this.#fetching.has(id)) return
-    this.#fetching.add(id)
-    const response = await this.#core.rpc.tryRequest(id, troublesRpc, {}, { timeoutMs: requestTimeoutMs })
-    this.#fetching.delete(id)
-    if (response !== null) this.#peers.set(id, response)
+  async function fetchFrom(id: MemberId): Promise<void> {
+    if (fetching.has(id)) return
+    fetching.add(id)
+    const response = await rpc.tryRequest(id, troublesRpc, {}, { timeoutMs: requestTimeoutMs })
+    fetching.delete(id)
+    if (response !== null) peers.set(id, response)
   }
 
   /**
    * Returns the local troubles of all members. A trouble that several members report is listed once, with the
    * first member's wording.
    */
-  #list(): Trouble[] {
-    const { failureDetector, members, selfId } = this.#core
-    if (this.#own === none && this.#peers.size === 0) return []
+  function list(): Trouble[] {
+    if (own === none && peers.size === 0) return []
     const merged = new Map<string, Trouble>()
     for (const { id } of members.list()) {
-      const { troubles } = id === selfId ? this.#own : (this.#peers.get(id) ?? none)
+      const { troubles } = id === selfId ? own : (peers.get(id) ?? none)
       for (const { kind, subject, ...rest } of troubles) {
         if (!isTroubleKind(kind) || (rest.nodes.length > 0 && !failureDetector.alive(id))) continue
         const key = [kind, subject, ...rest.nodes].join(' ')
@@ -115,4 +74,39 @@ export class TroubleExchange {
     }
     return [...merged.values()]
   }
+
+  return {
+    start(): void {
+      every(clock, pollIntervalMs, () => {
+        own = runChecks(core, log)
+        for (const id of peers.keys())
+          if ((failureDetector.lastSeenMs(id) ?? Infinity) > handOverMs) peers.delete(id)
+      })
+    },
+  }
+}
+
+function runChecks(core: Core, log: ThrottledLog): LocalTroubles {
+  const found = core.troubles.localChecks.flatMap((check) => {
+    try {
+      return check()
+    } catch (error) {
+      // Log a check that throws, and continue. A check may read a failed disk, and that must not hide the
+      // other troubles.
+      log.log('warn', { reason: String(error) }, 'a health check failed')
+      return []
+    }
+  })
+  if (found.length === 0) return none
+  const troubles = found
+    .toSorted(byRank)
+    .slice(0, localTroublesMax)
+    .map(({ kind, nodes, subject = null, sentence, remedy }) => ({
+      kind,
+      nodes: [...nodes],
+      subject,
+      sentence: flatten(sentence),
+      remedy: remedy === null ? null : flatten(remedy),
+    }))
+  return { digest: hash('sha256', JSON.stringify(troubles)).slice(0, 16), troubles }
 }

@@ -14,62 +14,58 @@ const pollIntervalMs = 5_000
  * in it. Paths can't be compared: the same path can name different storage on each host, and different paths
  * the same storage.
  */
-export class DirectoryMonitor {
-  readonly #core: Core
-  readonly #settings: BucketSettings | null
-  readonly #peers: BucketPeers
+export function createDirectoryMonitor(core: Core, settings: BucketSettings | null, peers: BucketPeers) {
+  const { clock, failureDetector, fence, fields, logger, members, selfId } = core
   /**
    * A hash of the directory's id. It is null if the directory can't be read, and undefined before the first
    * attempt.
    */
-  #location: string | null | undefined
+  let ownLocation: string | null | undefined
 
-  constructor(core: Core, settings: BucketSettings | null, peers: BucketPeers) {
-    this.#core = core
-    this.#settings = settings
-    this.#peers = peers
-    core.fields.provide(directoryHeartbeat, () =>
-      this.#location === undefined ? {} : { backupDirectory: this.#location },
-    )
-  }
+  fields.provide(directoryHeartbeat, () =>
+    ownLocation === undefined ? {} : { backupDirectory: ownLocation },
+  )
 
-  start(): void {
-    const { clock, fence } = this.#core
-    const directory = this.#settings?.directory
-    if (directory === undefined) return
-    let running: Promise<void> | null = null
-    const poll = (): void => {
-      if (fence.isCopy()) return
-      running ??= this.#identify(directory).finally(() => (running = null))
-    }
-    poll()
-    every(clock, pollIntervalMs, poll)
-  }
-
-  /** Returns the live members that don't see the directory which most members see. */
-  listUnshared(): NodeName[] {
-    const { failureDetector, fence, members, selfId } = this.#core
-    const reports = members.list().flatMap(({ id, node }) => {
-      const reported = directoryHeartbeat.read(failureDetector.lastHeartbeat(id) ?? {}).backupDirectory
-      const location = id === selfId ? this.#location : reported
-      return location === undefined || !failureDetector.alive(id) ? [] : [{ node, location }]
-    })
-    const groups = Map.groupBy(reports, ({ location }) => location)
-    groups.delete(null)
-    const [largest] = [...groups.values()].toSorted(descending(({ length }) => length))
-    // Report no member in two cases. If no member can read the directory, the backup task already reports
-    // that error. If this is a test copy of the shop (`souk restore --copy`), it doesn't use the directory.
-    if (largest === undefined || fence.isCopy()) return []
-    return reports.filter((report) => !largest.includes(report)).map(({ node }) => node)
-  }
-
-  async #identify(directory: BackupDirectory): Promise<void> {
+  async function identify(directory: BackupDirectory): Promise<void> {
     const location = await directory.identify().then(hashBucketUrl, (error: unknown) => {
-      if (this.#location !== null && !this.#core.clock.isStopped)
-        this.#core.logger.warn({ reason: String(error) }, 'could not read --backup-to')
+      if (ownLocation !== null && !clock.isStopped)
+        logger.warn({ reason: String(error) }, 'could not read --backup-to')
       return null
     })
-    if (location !== this.#location) this.#peers.relocate(location)
-    this.#location = location
+    if (location !== ownLocation) peers.relocate(location)
+    ownLocation = location
+  }
+
+  return {
+    start(): void {
+      const directory = settings?.directory
+      if (directory === undefined) return
+      let running: Promise<void> | null = null
+      const poll = (): void => {
+        if (fence.isCopy()) return
+        running ??= identify(directory).finally(() => (running = null))
+      }
+      poll()
+      every(clock, pollIntervalMs, poll)
+    },
+
+    /** Returns the live members that don't see the directory which most members see. */
+    listUnshared(): NodeName[] {
+      const reports = members.list().flatMap(({ id, node }) => {
+        const reported = directoryHeartbeat.read(failureDetector.lastHeartbeat(id) ?? {}).backupDirectory
+        const location = id === selfId ? ownLocation : reported
+        return location === undefined || !failureDetector.alive(id) ? [] : [{ node, location }]
+      })
+      const groups = Map.groupBy(reports, ({ location }) => location)
+      groups.delete(null)
+      const [largest] = [...groups.values()].toSorted(descending(({ length }) => length))
+      // Report no member in two cases. If no member can read the directory, the backup task already reports
+      // that error. If this is a test copy of the shop (`souk restore --copy`), it doesn't use the directory.
+      if (largest === undefined || fence.isCopy()) return []
+      return reports.filter((report) => !largest.includes(report)).map(({ node }) => node)
+    },
   }
 }
+
+/** The object that `createDirectoryMonitor` returns. */
+export type DirectoryMonitor = ReturnType<typeof createDirectoryMonitor>

@@ -27,7 +27,7 @@ import { segmentsMax, findCartList, isDifferentialEnough } from './backup-plan.t
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
 import { uploadDifferential } from './differential.ts'
 import { uploadFullBackup } from './full-backup.ts'
-import { ImageShipper } from './image-shipper.ts'
+import { createImageShipper, type ImageShipper } from './image-shipper.ts'
 import {
   checkEncryption,
   createEmptyTimeline,
@@ -41,7 +41,7 @@ import {
 } from './keys.ts'
 import { extendLog, listBucket } from './listing.ts'
 import { deleteSegments } from './log-pruning.ts'
-import { LogShipper } from './log-shipper.ts'
+import { isLogDetached, shipLog, skipToLogEnd } from './log-shipper.ts'
 import { computeEntryCrc } from './objects.ts'
 import { concurrentRequestsMax, isRefused } from './port.ts'
 import { findExpired, findExpiredImages, findReach, isAbandoned, listCompleteBackups } from './retention.ts'
@@ -94,7 +94,6 @@ type ShopListing = {
  */
 export class BucketWriter {
   readonly #context: BucketContext
-  readonly #log: LogShipper
   readonly #images: ImageShipper
   readonly #verifier: BucketVerifier
   /** `nextMs` is the monotonic time before which a task does not start, and Infinity while it runs. */
@@ -120,8 +119,7 @@ export class BucketWriter {
 
   constructor(context: BucketContext) {
     this.#context = context
-    this.#log = new LogShipper(context)
-    this.#images = new ImageShipper(context)
+    this.#images = createImageShipper(context)
     this.#verifier = new BucketVerifier(context)
   }
 
@@ -142,7 +140,7 @@ export class BucketWriter {
     if (clock.isStopped || !primaryTracker.followsLog() || raftDriver.halted !== null) return
     if (this.#context.fence.isCopy()) return
     progress.update(peers.listReports())
-    const uploads = Promise.all([this.#log.ship(), this.#isListed() ? this.#images.ship() : undefined])
+    const uploads = Promise.all([shipLog(this.#context), this.#isListed() ? this.#images.ship() : undefined])
     const createError = () => new SoukError('too-slow', 'the bucket did not respond in time')
     await withTimeout(clock, uploads, flushTimeoutMs, createError).catch((error: unknown) => {
       rethrowUnexpected(error)
@@ -171,7 +169,7 @@ export class BucketWriter {
     this.#outdatedAtMs = Math.max(this.#outdatedAtMs, peers.relocatedAtMs)
     const listedAtMs = this.#listed?.atMs ?? -Infinity
     const isListed = this.#isListed()
-    const isDetached = this.#log.isDetached()
+    const isDetached = isLogDetached(this.#context)
     // Check whether the uploaded log has a gap that the last listing didn't show. A gap arises when a node
     // has to skip log entries that were compacted before their upload. Only a new full backup closes it.
     const hasNewGap = progress.hasGap && this.#listed?.base !== null
@@ -230,7 +228,7 @@ export class BucketWriter {
     const { progress, clock, stores } = this.#context
     if (progress.shippedIndex >= findEndIndex(stores)) return
     this.#shippedAtMs = clock.monotonicMs()
-    await this.#log.ship()
+    await shipLog(this.#context)
   }
 
   /**
@@ -263,8 +261,8 @@ export class BucketWriter {
       complete[0]?.index ?? 0,
     )
     progress.advance(shippedIndex, reach)
-    if (this.#log.isDetached()) {
-      await this.#log.skipToEnd()
+    if (isLogDetached(this.#context)) {
+      await skipToLogEnd(this.#context)
       expectedIndex = progress.shippedIndex
     }
     await this.#images.adopt(listing.images, atMs)

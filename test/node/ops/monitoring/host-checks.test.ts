@@ -2,8 +2,8 @@
 
 import { get } from 'node:http'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { ClockSkew } from '#node/ops/monitoring/clock-skew.ts'
-import { DiskForecast, type DiskSamples } from '#node/ops/monitoring/disk-space.ts'
+import { createClockSkew } from '#node/ops/monitoring/clock-skew.ts'
+import { createDiskForecast, type DiskSamples } from '#node/ops/monitoring/disk-space.ts'
 import { ServiceClocks } from '#server/network/service-clocks.ts'
 import { startServer } from '#test/fixtures/local-server.ts'
 import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
@@ -12,7 +12,7 @@ import { formatMessage } from '#util/message.ts'
 /** Follows a disk of 100 GB, whose node restarts after two days. Returns each start and end of a warning. */
 function playDisk(days: number, getFreeGb: (day: number) => number): string[] {
   let saved: DiskSamples = []
-  const start = () => new DiskForecast('n1', saved, (samples) => (saved = samples))
+  const start = () => createDiskForecast('n1', saved, (samples) => (saved = samples))
   let forecast = start()
   const changes: string[] = []
   for (let nowMs = 0; nowMs < days * dayMs; nowMs += 5 * minuteMs) {
@@ -61,7 +61,7 @@ describe('a clock', () => {
   ])(
     'that is ahead of the peers by $peersMs and of outside services by $servicesMs is reported as wrong: $isWrong',
     (leads) => {
-      const skew = new ClockSkew('n1')
+      const skew = createClockSkew('n1')
       expect(skew.check(leads, 0)).toEqual([])
       expect(skew.check(leads, minuteMs)).toHaveLength(Number(leads.isWrong))
     },

@@ -120,8 +120,8 @@ export class ClusterNode<Modules extends readonly Module[]> {
   }
 
   #setHello(fencing = this.parts.fence.createRecord()): void {
-    const { transport, nodeConfig } = this.#options
-    const { log, shop } = this.#options.stores
+    const { transport, nodeConfig, stores } = this.#options
+    const { log, shop } = stores
     const { starts, id: incarnation } = log.incarnation()
     const lastIndex = log.lastIndex()
     const lastTerm = log.termAt(lastIndex) ?? 0

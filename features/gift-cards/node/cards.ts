@@ -55,13 +55,13 @@ export function issue(
   movement: Omit<NewMovement, 'amount' | 'reason'>,
   index: LogIndex,
 ): void {
-  const { giftCards, settings, timelines } = rows
+  const { currency, giftCards, settings, timelines } = rows
   const { amount, origin, order } = fields
   const empty = { ...fields, balance: 0, issuedAt: movement.at, restores: timelines.all().length }
   const card = giftCards.move(empty, { ...movement, amount, reason: origin, order })
   if ((card.sendAt ?? card.last4) === undefined) deliver(rows, card, movement.at)
-  rows.currency.markUsed(card.currency, index)
-  rows.currency.markOwed(card.currency, index)
+  currency.markUsed(card.currency, index)
+  currency.markOwed(card.currency, index)
   if (settings.get(usedSettingName) === null) settings.put(usedSettingName, true, index)
 }
 

@@ -86,7 +86,7 @@ const previewQuery = query('gift-card-preview', {
  * that change something also `outcome-unknown`.
  */
 export function createGiftCardService(context: Core<GiftCardRows>) {
-  const { log, random, reports, shop } = context
+  const { clock, log, random, reports, shop } = context
   const { giftCards } = shop
   log.handleQuery(cardQuery, ({ id, hash }) => {
     const card = id === undefined ? giftCards.find(hash) : giftCards.get(id)
@@ -105,7 +105,7 @@ export function createGiftCardService(context: Core<GiftCardRows>) {
   log.handleQuery(previewQuery, ({ cards }) => cards.map((card) => checkNew(shop, card)))
   log.handleQuery(refundQuery, ({ order, amount }) => planRefund(shop, shop.orders.read(order), amount))
   log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) =>
-    findHolders(giftCards, context.clock, emailKey, afterId),
+    findHolders(giftCards, clock, emailKey, afterId),
   )
   return {
     start: (): void => attendCards(context),

@@ -106,7 +106,7 @@ export const receiveWithdrawal = command('withdrawal.receive', {
   }),
   result: z.object({ receivedAt: text() }),
   apply(rows: WithdrawalRows, { id, statement, emailKey, order, account, periodDays }, { atMs, index }) {
-    const { withdrawals, accounts } = rows
+    const { withdrawals, accounts, orders } = rows
     const earlier = withdrawals.get(id)
     if (earlier !== null) return succeeded({ receivedAt: earlier.receivedAt })
     const receivedAtMs = Math.floor(atMs)
@@ -116,7 +116,7 @@ export const receiveWithdrawal = command('withdrawal.receive', {
       account !== null &&
       accounts.get(account) !== null &&
       withdrawals.countOfAccount(account) < linkedMax
-    const isVerified = link.order !== null && isPaidOrShipped(rows.orders.read(link.order.id))
+    const isVerified = link.order !== null && isPaidOrShipped(orders.read(link.order.id))
     const receipt = limitReceipt(rows, isVerified ? 'full' : 'short', emailKey, receivedAtMs)
     const receivedAt = formatInstant(receivedAtMs)
     const withdrawal = { id, receivedAt, statement, ...link, receipt, resolvedAt: null }

@@ -35,9 +35,9 @@ export const requestReturn = command('withdrawal.request-return', {
     days: periodDaysSchema,
   }),
   apply(rows: WithdrawalRows, { id, statement, emailKey, items, days, ...body }, { atMs }) {
-    const { withdrawals } = rows
+    const { orders, withdrawals } = rows
     if (withdrawals.get(id) !== null) return succeeded(null)
-    const order = rows.orders.get(body.order)
+    const order = orders.get(body.order)
     if (order === null) return noSuchOrder
     const earlier = withdrawals.listOfOrder(order.id)
     if (earlier.length >= linkedMax) return failed('conflict', 'the order has too many withdrawals')

@@ -205,10 +205,9 @@ export class UserService {
    * @throws `unauthorized`, with the same message for an unknown e-mail and a wrong password
    */
   async logIn(input: Credentials): Promise<AuthenticatedUser> {
-    const { hasher } = this.#context
     const account = await this.#accountByEmail(cleanEmail(input.email))
     // Hash even for an unknown e-mail, so that timing does not reveal accounts (OWASP).
-    const isRight = await hasher.verify(input.password, account?.passwordHash || null)
+    const isRight = await this.#context.hasher.verify(input.password, account?.passwordHash || null)
     if (account === null || !isRight) throw new SoukError('unauthorized', 'wrong e-mail address or password')
     return await this.#completeLogin(account, input.guest)
   }

@@ -81,11 +81,11 @@ export class CartService {
   readonly #intentCarts = new Map<OrderId, Set<UserId>>()
 
   constructor(context: CartContext) {
-    const { homes } = context
+    const { clock, homes, stores } = context
     this.#context = context
     this.#store = new CartStore(context)
-    this.#lastIndexAtStart = context.stores.log.lastIndex()
-    this.#merged = createMergedNotices(context.clock)
+    this.#lastIndexAtStart = stores.log.lastIndex()
+    this.#merged = createMergedNotices(clock)
     this.sold = new SoldEntries(context, this.#store)
     this.#replication = new CartReplication(context, this.#store)
     this.#unfinished = createUnfinishedCarts(context, this.#store)
@@ -262,7 +262,7 @@ export class CartService {
    * `key`.
    */
   async changeAtHome(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
-    const { metrics, nodeConfig, shop } = this.#context
+    const { homes, metrics, nodeConfig, shop } = this.#context
 
     using lock = await this.lock(user)
     using transaction = this.begin(user)
@@ -291,7 +291,7 @@ export class CartService {
     using _readLock = await this.#store.lock(user)
     // If another node has become the home server, it may have changes that this replica lacks: report it as
     // incomplete.
-    const cart = this.#context.homes.isHome(user)
+    const cart = homes.isHome(user)
       ? this.#buildHomeView(user, true)
       : buildCartView(this.#context, user, this.peek(user) ?? document, { complete: false })
     return { cart: { ...cart, complete: cart.complete && wasComplete }, acks, wanted }

@@ -160,15 +160,15 @@ export class CatalogReplicator {
    * because gossipsub penalizes the sender of a rejected message.
    */
   #onBroadcast(record: CatalogVersionRecord, from: MemberId): GossipVerdict {
-    const { members } = this.#options
+    const { members, primaryTracker, snapshots } = this.#options
     if (members.isRemoved(from)) return 'reject'
     if (members.get(from) === null) return 'ignore'
     this.#announcedVersion.observe(record.version)
-    const feed = this.#options.primaryTracker.followsLog() ? 'log' : 'broadcast'
+    const feed = primaryTracker.followsLog() ? 'log' : 'broadcast'
     const action = classifyVersion({ own: this.#state, feed, record })
     switch (action) {
       case 'apply':
-        return !this.#options.snapshots.holdsCatalog() && this.#apply(record, 'broadcast')
+        return !snapshots.holdsCatalog() && this.#apply(record, 'broadcast')
           ? 'accept'
           : 'ignore'
       case 'agrees':

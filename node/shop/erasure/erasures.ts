@@ -268,12 +268,12 @@ export class ErasureService {
   }
 
   async #visit(email: string, visit?: Visitor): Promise<OrdersReport> {
-    const { log } = this.#context
+    const { log, shop } = this.#context
     const stored = toStoredEmail(email)
     const account = (await log.query(accountByEmail, { email: isEmail(stored) ? stored : email }))?.id ?? null
     const former = new Set((await this.#findEmailChanges(email)).map((change) => change.account))
     const read = (afterIndex: number) => log.query(ordersOfPerson, { email, account, afterIndex }, asReport)
-    const orders = await visitOrders(this.#context.shop, read, visit)
+    const orders = await visitOrders(shop, read, visit)
     return { ...orders, account, formerAccounts: [...former].filter((id) => id !== account) }
   }
 

@@ -308,7 +308,7 @@ export class ImageSync {
    * a warning about the rest.
    */
   async #review(): Promise<void> {
-    const { catalogReplicator, clock, logger, members } = this.#context
+    const { catalogReplicator, clock, failureDetector, logger, members } = this.#context
     const { version } = catalogReplicator.state()
     const referenced = new Set<ImageName>()
     const products = new Set<string>()
@@ -317,7 +317,7 @@ export class ImageSync {
       referenced.add(name)
       if (products.size < productsLoggedMax) products.add(readOwner())
     }
-    const areAllAlive = this.#context.failureDetector.livePeers().length >= members.list().length - 1
+    const areAllAlive = failureDetector.livePeers().length >= members.list().length - 1
     for (const name of this.#absent.keys())
       if (areAllAlive && !referenced.has(name)) this.#absent.delete(name)
     this.#reviewed = version

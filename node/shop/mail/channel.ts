@@ -207,8 +207,7 @@ export class MailChannel implements Channel<MailResult> {
    * Makes one attempt to send an e-mail that belongs to no event. Without a `key`, its Message-ID is random.
    */
   async sendOnce(mail: Mail, key?: string): Promise<MailResult> {
-    const { random } = this.#context
-    const prepared = await this.#complete(mail, key ?? random.bytes(16).toHex())
+    const prepared = await this.#complete(mail, key ?? this.#context.random.bytes(16).toHex())
     return 'transmit' in prepared ? await prepared.transmit() : prepared
   }
 

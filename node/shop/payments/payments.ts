@@ -79,19 +79,19 @@ export class GatewayService {
   constructor(context: PaymentContext, clients: readonly GatewayClient[]) {
     this.#context = context
     this.#reconcilers = clients.map((client) => new Reconciler(context, client))
-    const { log, rpc, shop } = context
+    const { clusterTime, fence, log, metrics, rpc, shop } = context
     log.handleQuery(orderStateQuery, (key) => {
       const id = 'order' in key ? key.order : shop.payments.findOrder(key.gateway, key.payment)
       const order = id === null ? null : shop.orders.get(id)
       if (order === null || order.number === null) return null
-      const isOverdue = shop.deadlines.hasPassed(order.id, context.clusterTime.calendarMs())
+      const isOverdue = shop.deadlines.hasPassed(order.id, clusterTime.calendarMs())
       return { order: omitPersonalData(order), record: shop.payments.get(order.id), isOverdue }
     })
     log.handleQuery(backlogQuery, () => readBacklog(shop))
     rpc.handle(connectionRpc, async () => this.#describeNode())
-    context.metrics.collect(({ gauge }) => {
+    metrics.collect(({ gauge }) => {
       const open = shop.payments.countOpen()
-      const lacking = context.fence.isCopy() ? [] : open.filter(({ gateway }) => !this.get(gateway))
+      const lacking = fence.isCopy() ? [] : open.filter(({ gateway }) => !this.get(gateway))
       gauge(
         'payment_open_orders',
         'Orders with an open session or refund at a payment provider, on voters.',

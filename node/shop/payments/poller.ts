@@ -71,9 +71,9 @@ export class Poller {
   }
 
   start(): void {
-    const { clock, raftDriver, shop } = this.#context
+    const { clock, log, raftDriver, shop } = this.#context
     raftDriver.applied.on((batch) => {
-      if (this.#context.log.primaryTerm() === null) return
+      if (log.primaryTerm() === null) return
       for (const { id } of [...collectEffects(batch, orderChanged), ...collectEffects(batch, orderReleased)])
         if (this.#changed.size < rememberedMax && shop.payments.isOpen(this.#client.id, id))
           this.#changed.add(id)

@@ -36,12 +36,11 @@ type OtherLanguage = { readonly locale: string; readonly products: TranslatedPro
 
 /** Creates the cache files of one language, and keeps them saved. */
 function createCaches(
-  core: Core<SearchRows>,
+  { shop, clock, logger, diskSpace }: Core<SearchRows>,
   files: CacheFiles,
   rows: SearchStructures,
   other?: OtherLanguage,
 ) {
-  const { shop, clock, logger, diskSpace } = core
   const findRowsEnd = (): number => rows.productColumns.findRowsEnd()
   const context = { clock, logger, storage: files.storage, diskSpace, findRowsEnd }
   // After a restore or a recovery, the same revision of a dictionary can have other translations.
@@ -122,22 +121,22 @@ export class SearchService {
     files: CacheFiles,
     other?: OtherLanguage,
   ) {
-    const { shop, clock, logger } = core
+    const { shop, clock, logger, failedItems, readiness } = core
     this.#core = core
     this.#settings = settings
     this.#files = files
     const { products, availability } = shop
     const rows = { products, availability, ...(other ? shop.createSearchStructures(other.products) : shop) }
     this.#rows = rows
-    rows.textIndex.failedItems = core.failedItems
+    rows.textIndex.failedItems = failedItems
     const caches = createCaches(core, files, rows, other)
     this.#loader = new ProductLoader(clock, logger, rows.lists, rows.textIndex, caches)
     if (other) this.setLocale(other.locale)
     this.#loadAll()
     shop.replaced.on(() => this.#loadAll())
     // A language that is published later does not affect readiness, because all nodes load it at once.
-    if (!other || core.readiness.reason() === 'starting')
-      core.readiness.addForIngress(() => (this.#fullLoads > 0 ? 'is loading its products' : null))
+    if (!other || readiness.reason() === 'starting')
+      readiness.addForIngress(() => (this.#fullLoads > 0 ? 'is loading its products' : null))
     // Load changed products in the background. Otherwise the first list request after an import would block
     // the event loop while it loads them all.
     if (other) {

@@ -188,8 +188,7 @@ export class WebhookService {
 
   /** Resolves `after` to an event number, and validates it against the feed. */
   async #resolveCursor(after: number | 'latest' | null): Promise<number> {
-    const { feed } = this.#context
-    const { events, next } = await feed.read({ after, types: [], limit: 1 })
+    const { events, next } = await this.#context.feed.read({ after, types: [], limit: 1 })
     if (after === 'latest') return next
     return after ?? (events[0]?.number ?? next + 1) - 1
   }

@@ -207,7 +207,7 @@ export class FileSink implements SnapshotSink {
    * @throws StorageError, because a failure leaves the node without a database.
    */
   #swap(old: string): boolean {
-    const { connection } = this.#options
+    const { connection, rows } = this.#options
     const file = connection.file
     try {
       connection.close()
@@ -223,7 +223,7 @@ export class FileSink implements SnapshotSink {
       renameSync(toDatabasePath(this.#path), file)
       syncDirectory(dirname(file))
       assert(!existsSync(`${file}-wal`), 'the old write-ahead log must be gone before the new file is opened')
-      connection.replace(reopenFile(file, this.#options.rows.layout.schemas.shop))
+      connection.replace(reopenFile(file, rows.layout.schemas.shop))
       connection.watchFiles()
       return isOpenElsewhere
     } catch (error) {

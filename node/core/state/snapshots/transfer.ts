@@ -167,9 +167,8 @@ export class SnapshotTransfer {
   /** Downloads and installs a catalog snapshot from a peer. */
   async pullCatalog(from: MemberId): Promise<void> {
     if (this.#receiving !== null || this.holdsCatalog()) throw busy()
-    const { rpc } = this.#options
     const offer = await this.#retryOnTimeout(from, openTimeoutMs, (options) =>
-      rpc.request(from, snapshotOpenRpc, {}, options),
+      this.#options.rpc.request(from, snapshotOpenRpc, {}, options),
     )
     const own = this.#options.shop.versions.current().version
     if (offer.version < own)
@@ -274,13 +273,13 @@ export class SnapshotTransfer {
    * needed.
    */
   async #installFull(from: MemberId, request: RequestOf<typeof snapshotInstallRpc>): Promise<void> {
-    const { shop } = this.#options
+    const { clock, shop } = this.#options
     const isNeeded = (): boolean =>
       request.index > shop.applied().index ||
       shop.replicationMode() === 'broadcast' ||
       shop.diverged() !== null
     const holdMs = catalogPauseMs + 2 * request.creationMs
-    this.#catalogPause = { by: from, untilMs: this.#options.clock.monotonicMs() + holdMs }
+    this.#catalogPause = { by: from, untilMs: clock.monotonicMs() + holdMs }
     while (this.#receiving !== null && this.#receiving.snapshot !== request.snapshot) {
       this.#receiving.isSuperseded = true
       await this.#receiving.ended.catch(() => undefined)

@@ -86,9 +86,8 @@ export class CartReplicator {
     items: readonly CartTransfer[],
     { timeoutMs = pushTimeoutMs, lane = 'main' }: { timeoutMs?: number; lane?: Lane } = {},
   ): Promise<CartAck[]> {
-    const { rpc } = this.#context
     return this.sendWith(member, items, (request) =>
-      rpc.request(member, cartPushRpc, request, { timeoutMs, lane }),
+      this.#context.rpc.request(member, cartPushRpc, request, { timeoutMs, lane }),
     )
   }
 
@@ -98,7 +97,7 @@ export class CartReplicator {
     items: readonly CartTransfer[],
     call: (request: PushRequest) => Promise<PushResponse>,
   ): Promise<CartAck[]> {
-    const { incarnationId, selfId, members } = this.#context
+    const { incarnationId, selfId, members, homes } = this.#context
     const request = { items: [...items], membersVersion: members.version(), incarnation: incarnationId }
     try {
       const response = await call(request)
@@ -109,7 +108,7 @@ export class CartReplicator {
       return response.acks
     } catch (error) {
       rethrowUnexpected(error)
-      this.#context.homes.lookup.recordFailure('cart-push', member, error)
+      homes.lookup.recordFailure('cart-push', member, error)
       return []
     }
   }
@@ -300,7 +299,7 @@ export class CartReplicator {
       return (await this.#receive(member, item))?.needFull === false && isCurrent
     } catch (error) {
       rethrowUnexpected(error)
-      this.#context.homes.lookup.recordFailure('cart-pull', member, error)
+      homes.lookup.recordFailure('cart-pull', member, error)
       const version = error.data['membersVersion']
       if (typeof version === 'number') await members.learn(version, member)
       return false

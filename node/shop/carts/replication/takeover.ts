@@ -68,7 +68,7 @@ export class Takeover {
     responded: Set<MemberId>,
     isComplete: () => boolean,
   ): Promise<void> {
-    const { clock } = this.#context
+    const { clock, failureDetector } = this.#context
     return new Promise((resolve, reject) => {
       let isOver = false
       const end = (): void => {
@@ -87,11 +87,11 @@ export class Takeover {
       endIfDone()
       timers.push(
         clock.timer(deadWaitMs, () => {
-          if (!isOver && this.#context.failureDetector.isWarmedUp() && this.#allDead(missing())) end()
+          if (!isOver && failureDetector.isWarmedUp() && this.#allDead(missing())) end()
         }),
       )
       const pull = (member: MemberId): void => {
-        if (isOver || this.#context.clock.isStopped) return
+        if (isOver || clock.isStopped) return
         this.#replicator.pullFrom(user, member, pullTimeoutMs).then((hasResponded) => {
           if (hasResponded) {
             responded.add(member)

@@ -76,7 +76,7 @@ export function reissueInvoice(
   order: OrderRecord,
   { index, atMs }: EntryPosition,
 ): OrderRecord {
-  const { invoices, pricing } = tables
+  const { invoices, orders, pricing } = tables
   const { seller, timeZone } = pricing.settings().value
   const issuedAt = formatInstant(atMs)
   const [invoice, ...creditNotes] = listDocuments(tables, order).map((number) => invoices.get(number)!)
@@ -104,7 +104,7 @@ export function reissueInvoice(
     ...order,
     voidedDocuments: invoices.listNumbers(order.id).length,
   })
-  tables.orders.rewrite(after, index)
+  orders.rewrite(after, index)
   issueDocuments(
     tables,
     after,

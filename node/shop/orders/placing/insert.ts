@@ -45,20 +45,19 @@ export type PlaceResult = OrderRecord & { readonly tags: readonly Tag[] }
 
 /** Stores a new order. The result is the order, without personal data, and the tags that it bought. */
 export function insert(
-  tables: OrderRows,
+  { currency, deadlines, orders, timelines }: OrderRows,
   created: OrderRecord,
   index: LogIndex,
   tags: readonly Tag[],
 ): ApplyOutcome<PlaceResult> {
-  const { orders, timelines } = tables
   const cards = created.payment && findLatest(created, 'paid')?.giftCards
   const isRestored =
     timelines.current() !== null &&
     (orders.review.hasIntent(created.id) || (cards !== undefined && orders.giftCards!.isInReview(cards)))
   const order = isRestored ? putInReview(created, 0) : created
-  if (isRestored) tables.deadlines.suspend(order.id)
+  if (isRestored) deadlines.suspend(order.id)
   orders.insert(order, index, tags)
-  if (order.conversion !== undefined) tables.currency.markUsed(order.currency, index)
+  if (order.conversion !== undefined) currency.markUsed(order.currency, index)
   return succeeded(
     { ...omitPersonalData(order), tags },
     cards ? reportChange(order, 'placed') : reportChange(order),

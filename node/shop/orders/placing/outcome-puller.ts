@@ -106,7 +106,6 @@ function reportLateRefusal(
  * others.
  */
 async function applyOutcome(context: OrderContext, carts: CartService, item: OrderUpdate): Promise<void> {
-  const { logger } = context
   const { user, order, tags } = item
   try {
     if (item.status === 'refused') reportLateRefusal(context, carts, item)
@@ -116,7 +115,7 @@ async function applyOutcome(context: OrderContext, carts: CartService, item: Ord
     if (isDiskFull(error)) return
     rethrowUnexpected(error)
     const { code, message: reason } = error
-    logger.error({ order, code, reason }, 'failed to apply an order outcome to a cart')
+    context.logger.error({ order, code, reason }, 'failed to apply an order outcome to a cart')
   }
 }
 

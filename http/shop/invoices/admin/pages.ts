@@ -35,6 +35,7 @@ import { isErased } from '#http/shop/orders/admin/erased.ts'
 import { trySheet } from '#http/shop/orders/admin/print.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
+import { listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -79,25 +80,29 @@ function withheldNotesForm(order: OrderRecord): Html | '' {
   )
 }
 
+/** Returns when an order without an invoice gets one, or why it doesn't. */
+function explainNoInvoice({ node }: AppContext, order: OrderRecord): Html | string {
+  // An order in review that a gift card has paid may be a new order. Its review card explains what follows.
+  if (isInReview(order) && listCardShares([order]).length > 0) return ''
+  if (mayHaveLostInvoice(order))
+    return t(
+      'The customer may have one that the restore lost, so neither it nor a credit note is issued automatically.',
+    )
+  if (node.quotes.checkoutSettings.seller === null)
+    return tLink(
+      'To have invoices issued automatically, with your address and tax ID, <a>add the seller’s details</a>.',
+      '/admin/checkout',
+    )
+  if (order.status === 'shipped') return ''
+  return order.status === 'placed'
+    ? t('It is issued automatically when the order is paid or shipped.')
+    : t('It is issued automatically when the order is shipped.')
+}
+
 async function issueForm(shop: AppContext, order: OrderRecord) {
-  const { node } = shop
   if (!isSale(order.status) || (await isErased(shop, order)))
     return paragraph(t('This order has no invoice.'))
-  const hint = mayHaveLostInvoice(order)
-    ? t(
-        'The customer may have one that the restore lost, so neither it nor a credit note is issued automatically.',
-      )
-    : node.quotes.settings().value.seller === null
-      ? tLink(
-          'To have invoices issued automatically, with your address and tax ID, <a>add the seller’s details</a>.',
-          '/admin/checkout',
-        )
-      : order.status === 'shipped'
-        ? ''
-        : order.status === 'placed'
-          ? t('It is issued automatically when the order is paid or shipped.')
-          : t('It is issued automatically when the order is shipped.')
-  return html`<p>${t('No invoice yet.')} ${hint}</p>
+  return html`<p>${t('No invoice yet.')} ${explainNoInvoice(shop, order)}</p>
     <form method="post" action="${orderHref(order.id)}/invoice" class="needs-write">
       ${finePrint(t('An invoice can’t be changed or deleted, so check the address first.'))}
       ${secondaryButton(t('Issue invoice'))}

@@ -140,7 +140,7 @@ function usesHtml({ staff }: AdminVisit, { code, uses }: Discount): Html {
 function summaryHtml(shop: AppContext, discount: Omit<DiscountFields, 'code'> | undefined): Html {
   const obstacle = discount && findObstacle(shop, discount)
   return html`<span
-    >${discount && summarize(shop, discount)}${obstacle && strongText(t(obstacleTexts[obstacle]))}</span
+    >${discount && summarize(shop, discount)}${obstacle && [' ', strongText(t(obstacleTexts[obstacle]))]}</span
   >`
 }
 
@@ -206,7 +206,7 @@ const formPages = editPages({
         t('discount|Availability'),
         [pair(fields.startsAt, fields.endsAt), fields.isEnabled],
         t('Both days are included, in the shop’s time zone ({timeZone}).', {
-          timeZone: visit.shop.node.quotes.settings().value.timeZone,
+          timeZone: visit.shop.node.quotes.checkoutSettings.timeZone,
         }),
       ),
       html`<p

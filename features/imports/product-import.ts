@@ -51,7 +51,7 @@ async function commit(
   if (options.dryRun && tally.counts.created > 0)
     tally.warnings.add(
       'assumption',
-      shop.node.quotes.settings().value.pricesIncludeTax
+      shop.node.quotes.checkoutSettings.pricesIncludeTax
         ? 'Prices are taken as including tax, as set under Settings → Checkout. Check that the prices in the file do.'
         : 'Prices are taken as excluding tax, as set under Settings → Checkout. Check that the prices in the file do.',
     )

@@ -28,7 +28,7 @@ function listRatedClasses({ quotes }: AppContext['node']): (string | null)[] {
  * status, so that importing the file twice doesn't publish it. A product that is on sale stays so.
  */
 export function createTaxClassRule({ node }: AppContext): TaxClassRule {
-  const isTaxed = chargesTax(node.quotes.settings().value)
+  const isTaxed = chargesTax(node.quotes.checkoutSettings)
   let rated: (string | null)[] | undefined
   return (change) => {
     const { handle, previousHandle = handle, fields } = change

@@ -92,7 +92,7 @@ export function* listShopTexts(shop: AppContext): Generator<ShopText> {
   const { content, collections, discounts, quotes, records, settings } = shop.node
   const { brand, theme } = shop.branding
   for (const { name } of content.pages) yield* listPageTexts(name, content.findPage(name) ?? {})
-  yield* listCheckoutTexts(quotes.settings().value, settings.read(paymentSetting).value)
+  yield* listCheckoutTexts(quotes.checkoutSettings, settings.read(paymentSetting).value)
   yield* listPromotionTexts(discounts.listPromotions())
   const labels = indexLabels({ brand, theme })
   for (const text of [...listLookTexts('brand', brand), ...listLookTexts('theme', theme)]) {

@@ -98,7 +98,7 @@ function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
     ({ id, number }, index) => html`${index !== 0 && ', '}${textLink(orderHref(id), number)}`,
   )
   const more = uninvoiced.orders - links.length
-  const hasSeller = shop.node.quotes.settings().value.seller !== null
+  const hasSeller = shop.node.quotes.checkoutSettings.seller !== null
   const orders = html`${links}${more > 0 && ` ${t('and {count, number} more', { count: more })}`}`
   const gaps = compact([
     uninvoiced.orders > 0 &&

@@ -80,7 +80,7 @@ function sumsTable(label: string, heads: Cells, rows: readonly Cells[], total?: 
  * includes tax if the shop's prices do, so that it equals the sum of the amounts printed on the documents.
  */
 function listColumns(shop: AppContext, hasReissues: boolean) {
-  const { pricesIncludeTax } = shop.node.quotes.settings().value
+  const { pricesIncludeTax } = shop.node.quotes.checkoutSettings
   const columns: Column[] = [
     [t('Sales'), 'sales'],
     [t('Refunds'), 'refunds'],

@@ -107,7 +107,7 @@ function checkProducts(shop: AppContext): string | null {
 }
 
 function checkSeller(shop: AppContext): string | null {
-  const { seller, country } = shop.node.quotes.settings().value
+  const { seller, country } = shop.node.quotes.checkoutSettings
   if (countSampleItems(shop, 'seller') > 0)
     return t(
       'Invoices still show the sample’s name, address or note. Replace them, and check your country and time zone.',
@@ -126,7 +126,7 @@ function describeSampleRates(count: number): string {
 
 function checkShipping({ node }: AppContext, sample: SampleCounts): string | null {
   if (sample.shippingRates > 0) return describeSampleRates(sample.shippingRates)
-  if (node.quotes.settings().value.shippingRates.length > 0) return null
+  if (node.quotes.checkoutSettings.shippingRates.length > 0) return null
   return t('Without a rate, shipping is free to every country. Skip this if you ship nothing.')
 }
 

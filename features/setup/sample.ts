@@ -99,7 +99,7 @@ function listCurrencies({ node }: AppContext) {
 function listItems(shop: AppContext, part: ContentPart): readonly unknown[] {
   const { node } = shop
   if (part === 'collections') return listFirstCollections(shop)
-  const checkout = node.quotes.settings().value
+  const checkout = node.quotes.checkoutSettings
   const items = {
     home: homeFields.map((name) => readWelcome(shop)[name]),
     seller: sellerFields.map((name) => checkout.seller?.[name]),
@@ -180,7 +180,7 @@ export type SampleCounts = { readonly [part in SamplePart]: number }
 
 /** Counts what `removeSample` would remove. */
 export async function countSample(shop: AppContext): Promise<SampleCounts> {
-  const { seller } = shop.node.quotes.settings().value
+  const { seller } = shop.node.quotes.checkoutSettings
   return {
     products: listProducts(shop).length,
     discounts: (await listDiscounts(shop)).length,

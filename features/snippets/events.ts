@@ -58,7 +58,7 @@ function describeProduct(shop: SharedContext, { product, variant }: ShownProduct
   const { handle, title, vendor } = product
   const { id, sku, price, taxable, taxClass } = variant
   const { node } = shop
-  const hasTax = taxable && (node.quotes.settings().value.pricesIncludeTax || addsTax(node))
+  const hasTax = taxable && (node.quotes.checkoutSettings.pricesIncludeTax || addsTax(node))
   const net = hasTax ? withoutTax(price.amount, node.quotes.homeTaxRate(taxClass)) : price.amount
   const line = { variant: id, title: fullTitle({ title, variantTitle: variant.title }), quantity: 1 }
   const params = describeLine(shop, line, net)
@@ -84,7 +84,7 @@ export const additionMark = additionNotices.fill({
     const { quotes } = shop.node
     const rate = quotes.listHomeTaxRates({ ...cart, items: [item] })[0]!
     const amount = item.unitPrice * quantity
-    const net = quotes.settings().value.pricesIncludeTax ? withoutTax(amount, rate) : amount
+    const net = quotes.checkoutSettings.pricesIncludeTax ? withoutTax(amount, rate) : amount
     const params = JSON.stringify(describeLine(shop, { ...item, quantity }, net))
     return html`<span hidden data-add-to-cart="${params}"></span>`
   },

@@ -57,7 +57,7 @@ type Fact = readonly [label: string, value: string]
 
 function listFacts({ i18n, node, branding }: Sources, { name, order, email, items }: Statement): Fact[] {
   return [
-    [i18n.t('withdraw.to'), node.quotes.settings().value.seller?.name ?? branding.brand.name],
+    [i18n.t('withdraw.to'), node.quotes.checkoutSettings.seller?.name ?? branding.brand.name],
     [i18n.t('withdraw.statement'), i18n.t('withdraw.declaration')],
     [i18n.t('withdraw.name'), name],
     [i18n.t('withdraw.order'), order],
@@ -105,7 +105,7 @@ function reviewView(shop: AppContext, statement: Statement, key: string, failure
  */
 function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean): Html {
   const { i18n, node } = shop
-  const { seller, country } = node.quotes.settings().value
+  const { seller, country } = node.quotes.checkoutSettings
   const imprint = node.content.findLegalPage('imprint')
   // Offer the merchant's own e-mail address. Showing it reveals nothing, because replies to the shop's
   // e-mails already go to that address.

@@ -152,7 +152,7 @@ export type SharedContext = Pick<
     readonly settings: Pick<NodeApi['settings'], 'read'>
     readonly quotes: Pick<
       NodeApi['quotes'],
-      'settings' | 'homeTaxRate' | 'listAdvertised' | 'listAdvertisedShipping'
+      'settings' | 'checkoutSettings' | 'homeTaxRate' | 'listAdvertised' | 'listAdvertisedShipping'
     >
     /**
      * `collections` and `content` are safe to expose whole. They read only through `records` and `settings`,

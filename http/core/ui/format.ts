@@ -64,3 +64,8 @@ export function slugify(title: string, locale: string): string {
 export function formatSignedMoney(i18n: I18n, amount: number, currency: string): string {
   return `${amount < 0 ? '−' : ''}${i18n.money(Math.abs(amount), currency)}`
 }
+
+/** Returns a function that formats minor units in the currency of an order, a cart or a document. */
+export function createMoneyFormat(i18n: Pick<I18n, 'money'>, { currency }: { readonly currency: string }) {
+  return (amount: number): string => i18n.money(amount, currency)
+}

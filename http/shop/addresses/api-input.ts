@@ -49,7 +49,7 @@ function isPartial({ address, city, region, postalCode }: Address): boolean {
  * because a shopper could avoid tax by omitting it.
  */
 export function decidesTax({ node }: AppContext, { country = '', region }: Address, name: string): boolean {
-  const settings = node.quotes.settings().value
+  const settings = node.quotes.checkoutSettings
   const rates = listCountryRates(settings, country)
   if (settings.postalRates?.countries.includes(country) === true)
     return name === 'region' || name === 'postalCode'
@@ -68,7 +68,7 @@ export function decidesTax({ node }: AppContext, { country = '', region }: Addre
  * omitting it.
  */
 function decidesShipping({ node }: AppContext, { country }: Address, name: string): boolean {
-  const { shippingRates } = node.quotes.settings().value
+  const { shippingRates } = node.quotes.checkoutSettings
   return shippingRates
     .flatMap(({ only = [], except = [] }) => [...only, ...except])
     .some(

@@ -51,7 +51,7 @@ export function readSavedDelivery({ shop, context }: AppRequest): SavedDelivery 
 function toPlace({ shop }: AppRequest, contact: Contact) {
   const { country } = contact
   const deciding = placeFields.filter((name) => contact[name] && decidesPrice(shop, contact, name))
-  const isAtHome = country === shop.node.quotes.settings().value.country && deciding.length === 0
+  const isAtHome = country === shop.node.quotes.checkoutSettings.country && deciding.length === 0
   if (country === undefined || isAtHome) return undefined
   return { country, ...fromKeys(deciding, (name) => contact[name]) }
 }

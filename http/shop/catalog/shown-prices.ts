@@ -29,7 +29,7 @@ type Node = SharedContext['node']
  * lowest price of the 30 days before the reduction.
  */
 export function needsPriorPrice(node: Node): boolean {
-  return isInEuropeanUnion(node.quotes.settings().value.country)
+  return isInEuropeanUnion(node.quotes.checkoutSettings.country)
 }
 
 /**
@@ -85,7 +85,7 @@ export function expectsNetPrices(country: string | null): boolean {
 
 /** Returns whether the shop enters prices without tax, but must show them with it. */
 export function addsTax(node: Node): boolean {
-  const { country, pricesIncludeTax } = node.quotes.settings().value
+  const { country, pricesIncludeTax } = node.quotes.checkoutSettings
   return !pricesIncludeTax && country !== null && !expectsNetPrices(country)
 }
 

@@ -28,7 +28,7 @@ export function toPurchase(
   total: number | undefined,
   { destination = {}, shippingMethod, offer }: QuoteChoices,
 ): Purchase {
-  const { country: home, shippingRates } = node.quotes.settings().value
+  const { country: home, shippingRates } = node.quotes.checkoutSettings
   const isPickup =
     shippingRates.some(({ pickup }) => pickup !== undefined) &&
     node.quotes.estimate(cart, { destination, shippingMethod, offer }).quote.shippingMethod?.pickup !==
@@ -46,10 +46,10 @@ export function isForCart(hash: string, cart: CartView): boolean {
  * Returns the total at which an order would be placed, or undefined if the order will be refused for another
  * reason anyway, such as a changed cart.
  */
-async function findTotal({ shop, context }: AppRequest, cart: CartView, body: OrderBody) {
+async function findTotal(request: AppRequest, cart: CartView, body: OrderBody) {
   const { hash } = body
   if (isForCart(hash, cart)) return readShownTotal(hash) ?? cart.total
-  const quoted = hash === '*' ? await bestEffort(quoteCart(shop, context, cart, body)) : null
+  const quoted = hash === '*' ? await bestEffort(quoteCart(request, cart, body)) : null
   if (quoted?.discountRefusal !== null || quoted.shippingProblem !== null) return undefined
   return quoted.unpayableTotal ?? quoted.quote.total
 }

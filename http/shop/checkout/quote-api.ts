@@ -97,16 +97,17 @@ export const quoteRoutes = [
     isBodyOptional: true,
     response: quoteResponse,
     problems: ['no-home', 'no-primary'],
-    handler: async ({ shop, context, user, body }) => {
+    handler: async (request) => {
+      const { shop, user, body } = request
       const { address: contact, errors } = readContact(shop, body.contact ?? {}, { isForQuote: true })
       if (errors.length > 0) throw invalidAddress(errors)
       const cart = await readNextOrder(shop, user)
       requireKnown(cart)
-      const quoted = await quoteCart(shop, context, cart, { ...body, contact })
+      const quoted = await quoteCart(request, cart, { ...body, contact })
       const choices = { destination: contact, shippingMethod: body.shippingMethod, offer: quoted.offer }
       const { total } = quoted.quote
       const codes = body.giftCards
-      const cards = codes && (await findTender(shop)?.planCodes({ shop, context }, cart, total, codes))
+      const cards = codes && (await findTender(shop)?.planCodes(request, cart, total, codes))
       if (codes?.length && !cards) throw invalidField('giftCards', 'no gift card has this code')
       const purchase = toPurchase(shop, cart, getRest(total, cards), choices)
       const currency = getCurrency(shop)
@@ -145,7 +146,7 @@ export const quoteRoutes = [
     cost: costs.local,
     response: countriesResponse,
     handler: ({ shop }) => {
-      const settings = shop.node.quotes.settings().value
+      const settings = shop.node.quotes.checkoutSettings
       const countries = (listShippingCountries(settings) ?? countryCodes).toSorted()
       return { countries, shopCountry: settings.country }
     },

@@ -1,5 +1,4 @@
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
@@ -39,17 +38,10 @@ function toQuoteRequest({ contact, shippingMethod, discountCode }: QuoteBody) {
  * @throws `too-many-requests` after too many wrong discount codes, and `no-primary` if a discount code can't
  * be checked
  */
-export async function quoteCart(
-  shop: AppContext,
-  context: Context,
-  cart: CartView,
-  body: QuoteBody,
-): Promise<CartQuote> {
-  const answer = await askHooks({ shop, context }, cart, body)
-  const quoted = await quoteWithCode({ shop, context }, cart, {
-    ...toQuoteRequest(body),
-    offer: answer.offer,
-  })
+export async function quoteCart(request: AppRequest, cart: CartView, body: QuoteBody): Promise<CartQuote> {
+  const { shop } = request
+  const answer = await askHooks(request, cart, body)
+  const quoted = await quoteWithCode(request, cart, { ...toQuoteRequest(body), offer: answer.offer })
   return translatePromotions(shop, omitDelayedDelivery(shop, cart, { ...quoted, ...answer }))
 }
 
@@ -64,7 +56,7 @@ export function findShippingRefusal(
   if (refusal !== undefined) return { reason: 'declined', message: refusal }
   if (shippingProblem === null) return null
   if (shippingProblem === 'other-method') return { reason: 'method-unavailable' }
-  const settings = node.quotes.settings().value
+  const settings = node.quotes.checkoutSettings
   const isServed = listShippingCountries(settings)?.includes(country ?? settings.country ?? '') ?? true
   return { reason: isServed ? 'no-rate' : 'country-not-served' }
 }

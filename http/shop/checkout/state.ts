@@ -197,14 +197,14 @@ function findAppliedCode(checkout: Checkout): string {
  * that has the shop's location, like the cart's estimate. Extensions get only what the shopper has entered.
  */
 function toPricedContact({ shop }: Checkout, entered: Contact): Contact {
-  const home = getHome(shop.node.quotes.settings().value)
+  const home = getHome(shop.node.quotes.checkoutSettings)
   const isBlank = entered.country === home.country && (entered.region ?? entered.postalCode) === undefined
   return isBlank && quoteHooks.list(shop).length === 0 ? { ...entered, ...home } : entered
 }
 
 /** Prices the cart for the form. A new code replaces the applied one only if it is valid, or adds a gift card. */
 export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout> {
-  const { shop, context, cart, typed } = checkout
+  const { shop, cart, typed } = checkout
   const country = shownCountry(shop.i18n, typed, { countries: listOfferedCountries(checkout) })
   const destination = validateContact({ ...checkout, typed: { ...typed, country } }).contact
   const { metadata } = validateFields(checkout)
@@ -235,7 +235,7 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
   }
   for (const code of new Set([newCode ?? '', applied].filter((text) => text !== ''))) {
     try {
-      const quoted = await quoteCart(shop, context, cart, { ...choices, discountCode: code })
+      const quoted = await quoteCart(checkout, cart, { ...choices, discountCode: code })
       if (quoted.discountRefusal === null) return await toPriced(quoted, code)
       if (code === kept && isFinalRefusal(quoted.discountRefusal)) kept = undefined
       codeError ??= await toRefusalError(checkout, code, quoted.discountRefusal)
@@ -243,7 +243,7 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
       codeError ??= { code, text: uncheckedCodeText(shop.i18n, error), cause: error as SoukError }
     }
   }
-  return await toPriced(await quoteCart(shop, context, cart, choices))
+  return await toPriced(await quoteCart(checkout, cart, choices))
 }
 
 /**

@@ -219,7 +219,7 @@ export function summaryTotals(checkout: PricedCheckout): Html {
     atMs: Math.floor(shop.node.clusterTime.calendarMs()),
   }
   const remark = (text: string): Html => paragraph(text, 'total-remark muted')
-  const homeCountry = (): string => countryName(i18n, shop.node.quotes.settings().value.country ?? '')
+  const homeCountry = (): string => countryName(i18n, shop.node.quotes.checkoutSettings.country ?? '')
   // For a tax-free sale within the EU, show its reason instead of the usual remark about the deducted tax.
   // That remark warns of import duties, which don't apply within the EU.
   const euSale = quote.exemption?.euSale

@@ -237,7 +237,7 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
   // The form then resends the earlier hash and choices in hidden fields, and shows no new total.
   const isRepeat = hash !== checkout.quoted.hash
   const isPriced = !isRepeat && isPricedByAddress(shop)
-  const city = hasRatesByCity(node.quotes.settings().value) ? ' city' : ''
+  const city = hasRatesByCity(node.quotes.checkoutSettings) ? ' city' : ''
   const declared = listCheckoutFields(shop, cart)
   const hookInputs = ['', 'city', 'address', 'company', ...declared.map((one) => toControlName(one.key))]
   const hookFields = quoteHooks.list(shop).length > 0 ? hookInputs.join(' ') : ''

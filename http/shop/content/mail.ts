@@ -84,7 +84,7 @@ export function listLegalTexts({ node, shopUrl, i18n }: AppContext): Block[] {
 export function createFrame(shop: AppContext, isForCustomer: boolean): Frame {
   const { node, i18n, branding, shopUrl } = shop
   const { name, footer } = branding.brand
-  const { seller, country } = node.quotes.settings().value
+  const { seller, country } = node.quotes.checkoutSettings
   const pages = new Set(legalPageKinds.flatMap((kind) => node.content.findLegalPage(kind) ?? []))
   const legal = [
     ...[...pages].map((page) => ({ label: i18n.translate(page.title, 'page'), path: contentPageHref(page) })),

@@ -156,7 +156,7 @@ function toResult(shop: AppContext, discount: Discount, headers: HeaderList = {}
 function toFields({ node }: AppContext, code: string, body: z.output<typeof discountBody>): DiscountFields {
   const { enabled, oncePerCustomer, uses: _uses, status: _status, obstacle: _obstacle, ...rest } = body
   const { collections, excludesReduced, automatic, title, quantityMin, ...fields } = rest
-  const known = listMethodNames(node.quotes.settings().value.shippingRates)
+  const known = listMethodNames(node.quotes.checkoutSettings.shippingRates)
   const named = (body.value.type === 'free-shipping' && body.value.methods) || []
   const unknown = named.findIndex((name) => !known.includes(name))
   if (unknown >= 0) throw invalidField(`value.methods.${unknown}`, 'must be the name of a shipping method')

@@ -43,7 +43,7 @@ export function findObstacle(
   if (collections?.some((handle) => hasProducts(shop, handle)) === false) return 'no-products'
   if (value.type === 'gift') return findGiftObstacle(shop, value.variant)
   if (value.type !== 'free-shipping' || value.methods === undefined) return null
-  const known = listMethodNames(shop.node.quotes.settings().value.shippingRates)
+  const known = listMethodNames(shop.node.quotes.checkoutSettings.shippingRates)
   return value.methods.some((name) => known.includes(name)) ? null : 'no-shipping-method'
 }
 

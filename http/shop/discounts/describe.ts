@@ -18,7 +18,7 @@ export function describeValue(shop: AppContext, { value }: Pick<DiscountFields, 
     return t('a gift: {title}', { title: isDeleted ? t('{name} (deleted)', { name: title }) : title })
   }
   if (value.type === 'free-shipping') {
-    const known = listMethodNames(shop.node.quotes.settings().value.shippingRates)
+    const known = listMethodNames(shop.node.quotes.checkoutSettings.shippingRates)
     const methods = value.methods?.map((name) =>
       known.includes(name) ? name : t('{name} (renamed or deleted)', { name }),
     )
@@ -41,7 +41,7 @@ export function nameCollection({ node }: AppContext, handle: string): string {
 /** Returns a discount's conditions, each as a part of a sentence. */
 export function listConditions(shop: AppContext, discount: Omit<DiscountFields, 'code'>): string[] {
   const { subtotalMin, quantityMin, isOncePerCustomer, startsAt, endsAt, collections } = discount
-  const { timeZone } = shop.node.quotes.settings().value
+  const { timeZone } = shop.node.quotes.checkoutSettings
   const format = (day: string): string => new Date(day).toLocaleDateString(getAdminLanguage(), dayStyle)
   const names = collections?.map((handle) => nameCollection(shop, handle)).join(', ')
   return [

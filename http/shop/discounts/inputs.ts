@@ -63,7 +63,7 @@ function methodsInput(
   stored: Discount['value'] | undefined,
 ): Input<string[] | undefined> {
   const named = (stored?.type === 'free-shipping' && stored.methods) || []
-  const names = new Set([...listMethodNames(node.quotes.settings().value.shippingRates), ...named])
+  const names = new Set([...listMethodNames(node.quotes.checkoutSettings.shippingRates), ...named])
   const prefix = 'method.'
   const explanation = t(
     'Without a method or a highest price, only the cheapest delivery within your country is free.',
@@ -117,7 +117,7 @@ function flagInput(input: InputTypes, name: string, label: string, hint: string)
 
 function valueInput(input: InputTypes, shop: AppContext, stored: Discount['value'] | undefined) {
   const { node } = shop
-  const hint = node.quotes.settings().value.pricesIncludeTax ? t('Including tax.') : t('Before tax.')
+  const hint = node.quotes.checkoutSettings.pricesIncludeTax ? t('Including tax.') : t('Before tax.')
   const isMultiBuy = ({ type }: FormValues): boolean => type === 'multi-buy'
   const parts = {
     type: input.radios(t('discount|Type'), [
@@ -166,7 +166,7 @@ function valueInput(input: InputTypes, shop: AppContext, stored: Discount['value
  * preserved unless the day is changed.
  */
 function dayInput(input: InputTypes, shop: AppContext, end: 'first' | 'last', stored: string | null = null) {
-  const { timeZone } = shop.node.quotes.settings().value
+  const { timeZone } = shop.node.quotes.checkoutSettings
   const format = (instant: string): string => (end === 'first' ? toDay : toLastDay)(instant, timeZone)
   const parse = (day: string): string | Invalid => {
     if (stored !== null && day === format(stored)) return stored

@@ -4,8 +4,8 @@
  */
 
 import { html } from 'hono/html'
-import { hidden, postForm } from '#http/core/ui/components.ts'
-import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { hidden, postForm, submitButton } from '#http/core/ui/components.ts'
+import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { unchecked, shopperForm } from '#http/core/ui/forms/shopper-form.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { type LookupVisit, lookupResponses } from '#http/shop/orders/slots.ts'
@@ -19,7 +19,7 @@ import { downloadOrShow, invoiceListHtml, invoiceView, loadInvoiceHeads } from '
  * Renders a form that submits the order number and email address again, together with the fields in
  * `content`.
  */
-function repeatForm({ number, email }: FormValues, content: Html): Html {
+function repeatForm({ number, email }: FormValues, ...content: Content[]): Html {
   return postForm('/find-order', html`${hidden({ number, email })} ${content}`)
 }
 
@@ -38,8 +38,10 @@ const foundForm = shopperForm({
       const back = html`${hidden({ proof })}<button class="link">← ${label}</button>`
       if (typed['format'] === 'pdf')
         return await downloadOrShow({ shop, context }, invoice, repeatForm(typed, back))
-      const fields = hidden({ proof, invoice: invoice.number, format: 'pdf' })
-      const download = html`${fields}<button>${shop.i18n.t('order.download')}</button>`
+      const download = [
+        hidden({ proof, invoice: invoice.number, format: 'pdf' }),
+        submitButton(shop.i18n.t('order.download')),
+      ]
       return invoiceView(shop, invoice, html`${repeatForm(typed, back)} ${repeatForm(typed, download)}`)
     }),
   errors: { 'not-found': ['proof', 'find.proofWrong'] },

@@ -209,7 +209,7 @@ export function serializeInvoice(invoice: Invoice, own: Currency) {
  * invoice still keeps the name and address. Otherwise returns null.
  */
 export function findBuyerRetainedUntil({ node }: AppContext, { erasure, issuedAt }: Invoice): string | null {
-  return erasure === undefined ? null : getRetainedUntil(issuedAt, node.quotes.settings().value)
+  return erasure === undefined ? null : getRetainedUntil(issuedAt, node.quotes.checkoutSettings)
 }
 
 /**

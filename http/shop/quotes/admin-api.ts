@@ -234,7 +234,7 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
   response: checkoutSettingsResponse,
   read: ({ node }) => node.quotes.settings(),
   write: async ({ shop, context, staff, body }, ifMatch) => {
-    const current = shop.node.quotes.settings().value
+    const current = shop.node.quotes.checkoutSettings
     const value = prepareSettings({ ...body, postalRates: current.postalRates }, current)
     allowSellerNote({ shop, context, staff }, current, value)
     const revision = await shop.node.quotes.configure(value, ifMatch ?? undefined)

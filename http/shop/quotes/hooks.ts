@@ -34,7 +34,7 @@ export const quoteHooks = defineSlot<{
 
 /** Returns whether the total of an order may depend on its address. */
 export function isPricedByAddress(shop: AppContext): boolean {
-  return hasRates(shop.node.quotes.settings().value) || quoteHooks.list(shop).length > 0
+  return hasRates(shop.node.quotes.checkoutSettings) || quoteHooks.list(shop).length > 0
 }
 
 function combine(one: Offer, other: Offer): Offer {

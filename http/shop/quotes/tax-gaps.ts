@@ -100,7 +100,7 @@ function findGaps(settings: CheckoutSettings, isWorldwide: boolean): Gaps {
 
 /** Returns the places that the shop sells to, but for which the merchant has not set the tax. */
 export function findTaxGaps({ node }: AppContext): TaxGaps {
-  const settings = node.quotes.settings().value
+  const settings = node.quotes.checkoutSettings
   const shipped = gapsOfDeliveries.getOrInsertComputed(settings, () => findGaps(settings, false))
   if (!node.quotes.sellsWithoutShipping()) return { ...shipped, note: '' }
   const all = gapsOfWorld.getOrInsertComputed(settings, () => findGaps(settings, true))
@@ -127,7 +127,7 @@ export function describeLocationGap(settings: CheckoutSettings): string {
 
 /** Returns a few sentences that tell the merchant which tax settings are missing, or null if none are. */
 export function describeTaxGaps(shop: AppContext): string | null {
-  const settings = shop.node.quotes.settings().value
+  const settings = shop.node.quotes.checkoutSettings
   if (settings.country === null) return t('Choose your shop’s country, and then its tax rates.')
   const { isEuOpen, countries, note } = findTaxGaps(shop)
   const partial = countries.filter((country) => listCountryRates(settings, country).length > 0)
@@ -152,7 +152,7 @@ export function describeTaxGaps(shop: AppContext): string | null {
  * if the shop has no country yet.
  */
 export function taxGapsNotice(shop: AppContext): Html | '' {
-  const text = shop.node.quotes.settings().value.country === null ? null : describeTaxGaps(shop)
+  const text = shop.node.quotes.checkoutSettings.country === null ? null : describeTaxGaps(shop)
   if (text === null) return ''
   return warningNotice(
     html`${t('Orders may get the wrong tax.')} ${text} ${textLink('/admin/tax', t('Set tax rates'))}`,

@@ -114,6 +114,11 @@ export class QuoteService {
     context.log.handleQuery(quoteQuery, ({ cart, ...request }) => this.#quoteLocally(cart, request))
   }
 
+  /** The value of `settings`, for callers that don't need its revision. */
+  get checkoutSettings(): CheckoutSettings {
+    return this.settings().value
+  }
+
   /**
    * Sets the check of whether any payment method accepts a total. A quote skips promotions while its
    * total fails that check.

@@ -59,14 +59,14 @@ export class Branding {
     currency,
     search,
   }: Pick<NodeApi, 'settings' | 'themes' | 'quotes' | 'currency' | 'search'>) {
-    this.#shopCountry = () => quotes.settings().value.country ?? getLocaleCountry(this.#brand.locale)
+    this.#shopCountry = () => quotes.checkoutSettings.country ?? getLocaleCountry(this.#brand.locale)
     this.#currencyDigits = (code) => currency.resolve(code).digits
     this.#quotes = quotes
     this.#search = search
     this.#themes = themes
     this.#sources = this.#themes.sources()
     ;({ brand: this.#brand, theme: this.#theme } = resolveTheme(this.#sources))
-    const { timeZone } = quotes.settings().value
+    const { timeZone } = quotes.checkoutSettings
     this.#i18n = this.getI18n({ ...this.#brand, timeZone })
     settings.onChange(() => this.#refresh())
     search.setLocale(this.#brand.locale)
@@ -126,7 +126,7 @@ export class Branding {
 
   #refresh(): void {
     const sources = this.#themes.sources()
-    const { timeZone } = this.#quotes.settings().value
+    const { timeZone } = this.#quotes.checkoutSettings
     // Return early if nothing relevant has changed, because this runs after a change to any setting.
     if (isDeepStrictEqual(sources, this.#sources) && timeZone === this.#i18n.timeZone) return
     this.#sources = sources

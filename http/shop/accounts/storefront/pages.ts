@@ -154,7 +154,7 @@ async function accountView({ shop, shopper }: CustomerVisit, message: Content): 
 }
 
 function retentionText({ node, i18n }: AppContext): string {
-  const years = node.quotes.settings().value.invoiceRetentionYears
+  const years = node.quotes.checkoutSettings.invoiceRetentionYears
   return years === 0 ? '' : i18n.t('account.deleteInvoices', { years })
 }
 

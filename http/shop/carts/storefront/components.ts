@@ -138,7 +138,7 @@ export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string
  */
 export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuote, country?: string): Html {
   const { i18n, node } = shop
-  const settings = node.quotes.settings().value
+  const settings = node.quotes.checkoutSettings
   if (!isPricedByAddress(shop)) return totalsHtml(i18n, estimate.quote, cart.currency, undefined, 'total')
   const note =
     estimate.quote.shippingMethod === null

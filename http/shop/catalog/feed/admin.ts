@@ -24,7 +24,7 @@ import { listRefused } from './problems.ts'
 
 /** Renders the reasons for which Google would reject the whole feed. */
 function warningsHtml({ publicUrl, node }: AppContext): Html {
-  const { country, pricesIncludeTax, taxRates } = node.quotes.settings().value
+  const { country, pricesIncludeTax, taxRates } = node.quotes.checkoutSettings
   const expectsTax = !expectsNetPrices(country)
   const isTaxWrong = pricesIncludeTax && !expectsTax && taxRates.some(({ rate }) => rate !== '0')
   const taxWarning = t('Your prices include tax. In the US and Canada, Google requires prices without it.')

@@ -43,7 +43,7 @@ function convertAll(shop: SharedContext, promotions: readonly Advertised[]): Adv
  */
 function findDelivery(shop: SharedContext, variant: Variant, advertised: readonly Advertised[]) {
   const currency = getCurrency(shop)
-  const { country, shippingRates } = shop.node.quotes.settings().value
+  const { country, shippingRates } = shop.node.quotes.checkoutSettings
   const zone =
     country !== null && variant.requiresShipping ? findShippingRates(shippingRates, { country }) : []
   const rates = zone
@@ -86,7 +86,7 @@ export function shipsFreeAtHome(shop: SharedContext, variant: Variant): boolean 
  */
 export function listPromises(shop: SharedContext, variant: Variant): Promises {
   const { i18n, node } = shop
-  const { country } = node.quotes.settings().value
+  const { country } = node.quotes.checkoutSettings
   const advertised = convertAll(shop, node.quotes.listAdvertised(variant.id))
   const money = (amount: number): string =>
     i18n.money(addTax(amount, findAddedRate(node, variant)), getCurrency(shop).code)

@@ -37,7 +37,7 @@ const termsBySettings = new WeakMap<CheckoutSettings, Terms>()
  */
 function getTerms(shop: SharedContext): Terms | null {
   const { node } = shop
-  const settings = node.quotes.settings().value
+  const settings = node.quotes.checkoutSettings
   const { country, shippingRates } = settings
   const pricesIncludeTax = settings.pricesIncludeTax || addsTax(node)
   if (country === null && !hasRates(settings)) return null
@@ -134,7 +134,7 @@ export function listNotes(shop: SharedContext, product: Product, stored: Product
   )
     ? i18n.t('product.inCountry', {
         text: i18n.t('catalog.shippingFree'),
-        country: countryName(i18n, node.quotes.settings().value.country!),
+        country: countryName(i18n, node.quotes.checkoutSettings.country!),
       })
     : i18n.t(`catalog.${terms.shipping}`)
   const text = [i18n.t(`catalog.${taxable ? terms.tax : 'noTax'}`), requiresShipping && shipping]

@@ -13,7 +13,15 @@ import {
   searchForm,
   headedView,
 } from '#http/core/ui/admin-lists.ts'
-import { hidden, nextPageLink, smallText, table, textLink, withDetail } from '#http/core/ui/components.ts'
+import {
+  type Cells,
+  hidden,
+  nextPageLink,
+  smallText,
+  table,
+  textLink,
+  withDetail,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { getAdminLanguage, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -62,7 +70,7 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
   return (await node.invoices.get(number)) === null ? { buyer: q } : { number }
 }
 
-function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
+function invoiceRow(shop: AppContext, invoice: Invoice): Cells {
   const { timeZone, buyer, order, orderNumber, currency } = invoice
   const tax = sumTax(invoice.taxes)
   const taxNote = tax === 0 ? '' : smallText(t('{amount} tax', { amount: shop.i18n.money(tax, currency) }))
@@ -79,7 +87,7 @@ function listHtml(shop: AppContext, { items, next }: InvoicePage, isFiltered: bo
   if (rows.length > 0) return table('list amounts', [t('Number'), t('Customer'), t('Total')], rows)
   if (next !== null) return emptyState(t('Nothing so far. The next page searches older entries.'))
   if (isFiltered) return emptyState(t('No invoices or credit notes found.'))
-  const hasSeller = shop.node.quotes.settings().value.seller !== null
+  const hasSeller = shop.node.quotes.checkoutSettings.seller !== null
   if (hasSeller)
     return emptyState(t('No invoices yet. An order gets its invoice when it is paid or shipped.'))
   return emptyState(

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
+import type { Read } from '#http/core/routes/response-schemas.ts'
 import { breadcrumb, describeError, relativeTime } from '#http/core/ui/admin-components.ts'
 import { selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
 import {
@@ -72,7 +73,7 @@ export const statusLabels = {
 } as const satisfies { [status in OrderStatus]: string }
 
 /** The label of each hold in the admin UI. A hold is a reason why an order must not ship for now. */
-const holdLabels = {
+export const holdLabels = {
   restored: msg('In review'),
   disputed: msg('Disputed'),
   withdrawn: msg('Withdrawn'),
@@ -134,7 +135,7 @@ export function customerHtml(order: OrderRecord): Html {
 
 function nameStatus(shop: AppContext, order: OrderRecord): string {
   const { status } = order
-  if (order.isDeleted === true) return t('Deleted as spam')
+  if (order.isDeleted) return t('Deleted as spam')
   if (status === 'placed' && order.isPaymentProcessing && !order.isShopperActionNeeded)
     return t('Payment processing')
   if (isOpenStatus(status) && order.holds !== undefined)
@@ -411,7 +412,7 @@ export function voidAnywayBox({ errors = {} }: FormState): Html | '' {
 }
 
 /** Renders a warning if the orders were read without a quorum and may be stale. */
-export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
+export function staleNotice({ stale }: Read): Html | '' {
   const text = t('The cluster has no reachable primary right now, so this information may be out of date.')
   return stale ? notice(text) : ''
 }

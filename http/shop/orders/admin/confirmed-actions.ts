@@ -34,6 +34,7 @@ import {
 } from './components.ts'
 import {
   applyToEach,
+  type BulkOutcome,
   type OrderSelection,
   revisionField,
   selectionActions,
@@ -43,11 +44,7 @@ import {
 type Action = {
   readonly permission: Permission
   readonly path: string
-  /**
-   * The name of the query parameter that tells the order list, after the redirect, for how many orders the
-   * action succeeded.
-   */
-  readonly done: 'canceled' | 'confirmed' | 'deleted' | 'paid'
+  readonly done: BulkOutcome
   readonly title: string
   /** The message after a partial failure, with `count` and `total`. */
   readonly failure: string
@@ -60,7 +57,7 @@ type Action = {
 }
 
 function findPaymentObstacle(order: OrderRecord): string | null {
-  if (order.isPaymentProcessing === true) return t('An online payment is being processed.')
+  if (order.isPaymentProcessing) return t('An online payment is being processed.')
   return getAmountDue(order) > 0 ? null : t('Nothing is due for this order.')
 }
 

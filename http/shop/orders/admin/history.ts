@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { capitalize, relativeTime } from '#http/core/ui/admin-components.ts'
 import { smallText } from '#http/core/ui/components.ts'
-import { formatSignedMoney } from '#http/core/ui/format.ts'
+import { createMoneyFormat, formatSignedMoney } from '#http/core/ui/format.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -114,7 +114,7 @@ function describeGoods(
       { title: lines[line]!.title },
     ),
   )
-  const money = (amount: number): string => i18n.money(amount, order.currency)
+  const money = createMoneyFormat(i18n, order)
   const units = omitGifts(credit?.lines ?? [], gifts).map(({ line, quantity, amount }) =>
     quantity === 0
       ? t('{amount} off {title}', { amount: money(amount), title: lines[line]?.title ?? '' })

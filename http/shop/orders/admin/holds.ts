@@ -30,7 +30,7 @@ import { getConfirmationDeadline, isExpired } from '#node/shop/orders/ledger/lif
 import { planTransition } from '#node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
-import { orderHref, stepForm, titledLines } from './components.ts'
+import { holdLabels, orderHref, stepForm, titledLines } from './components.ts'
 
 /**
  * The path of the page on which staff review older orders after the shop was restored from a backup or
@@ -98,53 +98,47 @@ function reopenCard(shop: AppContext, order: OrderRecord, isLimited: boolean): H
 }
 
 /**
- * The texts for each hold (a reason why an order must not ship) that staff can end: its title, advice on what
+ * The texts for each hold (a reason why an order must not ship) that staff can end: advice on what
  * to do, and the label of the button that ends it.
  */
 const holdTexts = {
   disputed: [
-    msg('Disputed'),
     msg(
       'While this hold lasts, the order is not among those to ship, and the customer’s data is not erased. End it once the dispute is settled.',
     ),
     msg('End hold'),
   ],
   withdrawn: [
-    msg('Withdrawn'),
     msg(
       'The customer has withdrawn from this order, or from the one that it replaces. The hold ends when you resolve the withdrawal.',
     ),
     msg('End hold'),
   ],
   'cancellation-requested': [
-    msg('Cancellation requested'),
     msg(
       'The customer wants to cancel this order. If its parcel is still here, cancel it. If it has left, ship the order.',
     ),
     msg('Decline request'),
   ],
   overshipped: [
-    msg('Overshipped'),
     msg(
       'A parcel has left with items that were credited or had shipped already. If they come back, restock them on that shipment. To bill them, restock them and create an order for them.',
     ),
     msg('Let the customer keep them'),
   ],
   'possible-duplicate': [
-    msg('Possible duplicate'),
     msg(
       'The payment provider has reported a refund or a chargeback, and staff have recorded one too. If both are the same money, void the one that staff recorded. Then end the hold.',
     ),
     msg('End hold'),
   ],
   'unverified-buyer': [
-    msg('Unverified buyer'),
     msg(
       'This order is tax-free because of its VAT ID, but anybody can type another company’s VAT ID. End the hold if the name, the billing address and the shipping address fit that company. Otherwise cancel the order, because you would owe the tax.',
     ),
     msg('End hold'),
   ],
-} as const satisfies { [hold in HoldBody['hold']]: readonly [string, string, string] }
+} as const satisfies { [hold in HoldBody['hold']]: readonly [string, string] }
 
 /** Renders the buyer that the order names, beside the proof of its tax exemption, such as the answer of VIES. */
 function buyerComparison({ branding }: AppContext, { contact = {}, quote }: OrderRecord): Html {
@@ -155,10 +149,10 @@ function buyerComparison({ branding }: AppContext, { contact = {}, quote }: Orde
 }
 
 function holdCard(shop: AppContext, order: OrderRecord, hold: HoldBody['hold'], isWriter: boolean): Html {
-  const [title, text, action] = holdTexts[hold]
+  const [text, action] = holdTexts[hold]
   const form = buttonForm(`${orderHref(order.id)}/holds/${hold}/release`, t(action), 'secondary')
   const comparison = hold === 'unverified-buyer' ? buyerComparison(shop, order) : ''
-  return section(t(title), [paragraph(t(text)), comparison, isWriter ? form : ''])
+  return section(t(holdLabels[hold]), [paragraph(t(text)), comparison, isWriter ? form : ''])
 }
 
 function confirmationCard({ branding }: AppContext, order: OrderRecord, isWriter: boolean): Html | '' {

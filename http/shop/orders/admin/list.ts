@@ -380,7 +380,7 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
       ? paragraph(textLink(listHref(filter, { [name]: '' }), `${label} ×`), 'active-filters breakable')
       : [],
   )
-  const { shippingRates } = shop.node.quotes.settings().value
+  const { shippingRates } = shop.node.quotes.checkoutSettings
   const body = html`${pageHead(t('Orders'), headActions(visit, filter))} ${doneNotices(context.req.query())}
   ${staleNotice(found)} ${indexingNotice(found)}
   ${tabsHtml(

@@ -17,6 +17,7 @@ import { findVariant, getCurrentSku, isReadyToShip } from '#http/shop/orders/shi
 import { scannedReturns } from '#http/shop/orders/slots.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { countUnshipped, hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import {
   ordersSubpage,
@@ -106,7 +107,7 @@ function toView(message: string, isRefused: boolean, content: Content = '', orde
 /** Renders the page for an order. `error` says why its form was not saved. */
 async function orderView(
   visit: AdminVisit,
-  { order, stale }: { readonly order: OrderRecord; readonly stale: boolean },
+  { order, stale }: OrderReadResult,
   state: FormState = blankForm,
   error?: string,
 ): Promise<View> {

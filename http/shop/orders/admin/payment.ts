@@ -16,6 +16,7 @@ import {
   totalLine,
   warningNotice,
 } from '#http/core/ui/components.ts'
+import { createMoneyFormat } from '#http/core/ui/format.ts'
 import { disclosure, field, type Field, flagBox, type FormState, pair } from '#http/core/ui/forms/fields.ts'
 import { formatAmount, readAmount } from '#http/core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
@@ -175,7 +176,7 @@ function gatewayRefundForms(
 function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html[] {
   const { paid, refunded, refunding, credited, writtenOff, offset } = getCashLedger(order)
   const { balance } = getExpectedLedger(order)
-  const money = (amount: number): string => i18n.money(amount, order.currency)
+  const money = createMoneyFormat(i18n, order)
   const cancelled = credited - sumCredits(order)
   const rows = factList('totals', [
     [t('Total'), money(getCurrent(order).total)],

@@ -8,6 +8,7 @@ import { readForm } from '#http/core/routes/page.ts'
 import { selectedIds } from '#http/core/ui/admin-lists.ts'
 import { coreAssets } from '#http/core/ui/assets/sources.ts'
 import {
+  type Cells,
   paragraph,
   quietNotice,
   smallText,
@@ -151,7 +152,7 @@ async function slipsView(
 function pickListRow(
   shop: AppContext,
   { releaseDate, quantity, title, sku, backordered, orders }: PickList['items'][number],
-): (Html | string)[] {
+): Cells {
   const backorder =
     backordered > 0 && smallText(t('{count} on backorder when ordered', { count: backordered }))
   const shares = Object.entries(orders).map(

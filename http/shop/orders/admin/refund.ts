@@ -23,7 +23,7 @@ import {
   warningNotice,
   withDetail,
 } from '#http/core/ui/components.ts'
-import { formatSignedMoney } from '#http/core/ui/format.ts'
+import { createMoneyFormat, formatSignedMoney } from '#http/core/ui/format.ts'
 import {
   fieldError,
   flagBox,
@@ -162,7 +162,7 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
   const { i18n } = shop
   const { quantities, values, shipping: shares } = getRemainder(order)
   const quote = getQuote(order)
-  const money = (amount: number): string => i18n.money(amount, order.currency)
+  const money = createMoneyFormat(i18n, order)
   const details = order.lines.map(({ sku, unitPrice, isGift }, line) =>
     [
       sku,
@@ -266,7 +266,7 @@ async function splitDraft(shop: AppContext, order: OrderRecord, { refund, change
 /** Renders how a refund reaches the customer. A refund that staff send themselves needs its reference. */
 function methodHtml(shop: AppContext, order: OrderRecord, state: FormState, route: Route): Html {
   const { amount: refundable, provider, giftCards, money } = route
-  const format = (amount: number): string => shop.i18n.money(amount, order.currency)
+  const format = createMoneyFormat(shop.i18n, order)
   const isManual = money > 0 && (refundable === 0 || !isGatewayRefund(order, state.typed))
   const cards = cardSharesHtml(shop, order, giftCards, isManual ? money : 0)
   if (isManual || money === 0) return html`${cards} ${isManual && referenceField(state, 'refunded')}`

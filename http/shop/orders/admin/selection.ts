@@ -30,6 +30,9 @@ export type OrderSelection = AdminVisit & {
   readonly errors?: ReadonlyMap<OrderId, string>
 }
 
+/** What a bulk action has done. It names the query parameter that tells the list for how many orders. */
+export type BulkOutcome = 'shipped' | 'canceled' | 'confirmed' | 'deleted' | 'paid'
+
 /**
  * The size limits for a bulk action's form. It can be large, because it has an id, a revision and a tracking
  * number for each selected order.
@@ -82,7 +85,7 @@ export function selectionActions({ back }: OrderSelection, button: string, field
  */
 export async function applyToEach(
   selection: OrderSelection,
-  done: 'shipped' | 'canceled' | 'confirmed' | 'deleted' | 'paid',
+  done: BulkOutcome,
   apply: (selection: OrderSelection, order: OrderRecord) => Promise<unknown>,
   showFailed: (failed: OrderSelection, doneCount: number) => View,
 ): Promise<View | Response> {

@@ -6,6 +6,7 @@
 import { orderDetailFields } from '#crdt/order-details.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
+import { createMoneyFormat } from '#http/core/ui/format.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import {
   type Block,
@@ -70,7 +71,7 @@ function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly 
   if (first === undefined) return []
   const { entry, credit } = listExchanges(first).find((one) => one.order === order.id)!
   const then = getOrderAtRevision(first, entry + 1)
-  const money = (amount: number): string => i18n.money(amount, order.currency)
+  const money = createMoneyFormat(i18n, order)
   const value = credit.total
   const offset = sumOffset(order)
   const returned = { number: first.number!, items: formatCredited(first, entry), amount: money(value) }
@@ -134,7 +135,7 @@ function placed(
  * the returned items paid for goes back to the original order.
  */
 function exchangeCancelled(i18n: I18n, order: OrderRecord, { number }: { readonly number: string }): Block[] {
-  const money = (amount: number): string => i18n.money(amount, order.currency)
+  const money = createMoneyFormat(i18n, order)
   const offset = sumOffset(order)
   const paidHere = hasHold(order, 'disputed') ? 0 : -getLedger(order).balance - offset
   const outcome = isUndoneExchange(order)
@@ -228,14 +229,18 @@ function omitTypedText(shop: AppContext, order: OrderRecord): OrderRecord {
   return order.contact === undefined ? rest : { ...rest, contact: {} }
 }
 
+function adminButton({ i18n, adminUrl }: AppContext, { id }: OrderRecord): Block {
+  return { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${adminUrl}/admin/orders/${id}` }
+}
+
 /**
  * Drafts the email that tells the merchant about a new order. It links to the admin, which needs a login, and
  * not to the customer's signed order link, so forwarding the email gives nobody access.
  */
 function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | null {
   if (order === undefined || isByStaff(order)) return null
-  const { i18n, adminUrl, node } = shop
-  const { id, contact = {}, total, currency } = order
+  const { i18n, node } = shop
+  const { contact = {}, total, currency } = order
   const values = { number: order.number ?? '', total: i18n.money(total, currency) }
   const confirmBy = getConfirmationDeadline(order)
   const customer = [contact.name, formatEmail(contact.email ?? ''), contact.phone].filter(Boolean).join('\n')
@@ -248,7 +253,7 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
       ...paragraph(
         confirmBy ? i18n.t('mail.merchant.orderConfirm', { time: formatZonedTime(i18n, confirmBy) }) : '',
       ),
-      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${adminUrl}/admin/orders/${id}` },
+      adminButton(shop, order),
       ...orderSummary(shop, order),
       ...section(i18n.t('mail.merchant.customer'), paragraph(customer)),
       ...orderDetails(shop, order),
@@ -260,7 +265,8 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
  * Drafts the email that tells the merchant that a customer has asked to cancel an order, so that the parcel
  * can be stopped if it has not left.
  */
-function describeCancellationRequest({ i18n, adminUrl }: AppContext, { order }: ShopEvent): MailDraft | null {
+function describeCancellationRequest(shop: AppContext, { order }: ShopEvent): MailDraft | null {
+  const { i18n } = shop
   if (order === undefined) return null
   const title = i18n.t('mail.merchant.cancelTitle', { number: order.number ?? '' })
   return {
@@ -268,9 +274,7 @@ function describeCancellationRequest({ i18n, adminUrl }: AppContext, { order }: 
     subject: title,
     title,
     intro: i18n.t(order.exchangeFor ? 'mail.merchant.cancelExchange' : 'mail.merchant.cancelText'),
-    blocks: [
-      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${adminUrl}/admin/orders/${order.id}` },
-    ],
+    blocks: [adminButton(shop, order)],
   }
 }
 

@@ -23,7 +23,7 @@ export function listOtherMethods({ node }: AppContext, order: OrderRecord): Othe
     total: getAmountToPay(order),
     currency: order.currency,
     requiresShipping: hasParcel(order) && hasRecipient,
-    country: (needsDelivery(order) ? country : undefined) ?? quotes.settings().value.country,
+    country: (needsDelivery(order) ? country : undefined) ?? quotes.checkoutSettings.country,
   })
   return offered.filter((method) => method !== 'online').filter((method) => maySwitchTo(order, method))
 }

@@ -130,8 +130,8 @@ export function paymentNotice(
   const { payment } = order
   if (payment === 'refund-due') return quietNotice(withCardRemark(i18n, order, i18n.t('pay.back')))
   if (payment === 'paid' && isAwaited) return notice(i18n.t('pay.arrived'))
-  if (order.isShopperActionNeeded === true) return actionNotice(shop, order)
-  if (order.isPaymentProcessing === true) return notice(i18n.t('pay.processing'))
+  if (order.isShopperActionNeeded) return actionNotice(shop, order)
+  if (order.isPaymentProcessing) return notice(i18n.t('pay.processing'))
   const ways = listWaysToPay(shop, order)
   const [own] = ways
   if (own === undefined) return getAmountToPay(order) > 0 ? quietNotice(i18n.t('pay.arranged')) : ''

@@ -18,7 +18,7 @@ import { findVariant, getCurrentSku } from './ready.ts'
  * EU's VAT area. So does a parcel to a territory outside that area, such as the Canary Islands.
  */
 export function needsCustoms({ node }: AppContext, { contact = {} }: OrderRecord): boolean {
-  const home = getHome(node.quotes.settings().value)
+  const home = getHome(node.quotes.checkoutSettings)
   const { country = home.country, postalCode = '' } = contact
   const isInTerritory = territories.some(
     ([state, prefixes]) => state === country && prefixes.some((prefix) => postalCode.startsWith(prefix)),

@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
+import type { Read } from '#http/core/routes/response-schemas.ts'
 import {
   addressBlock,
   badge,
@@ -9,10 +10,9 @@ import {
   notice,
   paragraph,
   quietNotice,
+  smallText,
   textLink,
   totalLine,
-  smallText,
-  type Fact,
 } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import type { I18n, MessageKey } from '#http/core/ui/i18n/messages.ts'
@@ -27,7 +27,7 @@ import { translateOrder, withSoldTexts } from '#http/shop/orders/language.ts'
 import { nameMethod } from '#http/shop/orders/payment/brands.ts'
 import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
 import { discountRefusalText } from '#http/shop/quotes/codes.ts'
-import { totalsHtml } from '#http/shop/quotes/totals.ts'
+import { toFact, totalsHtml } from '#http/shop/quotes/totals.ts'
 import { withCustomerTitles } from '#node/shop/orders/customer-texts.ts'
 import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -226,7 +226,7 @@ export function describeLine(
 }
 
 /** Renders a warning if the order was read without a quorum and may be stale. */
-export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }): Html | '' {
+export function staleNotice(i18n: I18n, { stale }: Read): Html | '' {
   return stale ? notice(i18n.t('order.stale')) : ''
 }
 
@@ -261,8 +261,7 @@ export function listBalance(i18n: I18n, order: OrderRecord, isAsking = !isWithdr
 
 function balanceHtml(i18n: I18n, order: OrderRecord): Html[] {
   const { rows, due } = listBalance(i18n, order)
-  const facts = rows.map(({ label, value }): Fact => [label, value])
-  return [factList('totals', facts), ...due.map(({ label, value }) => totalLine(label, value))]
+  return [factList('totals', rows.map(toFact)), ...due.map(({ label, value }) => totalLine(label, value))]
 }
 
 /**

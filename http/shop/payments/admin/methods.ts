@@ -70,7 +70,7 @@ function describeDeadline(minutes: number | null): string {
 }
 
 function deadlineHtml({ node }: AppContext): Html {
-  const { payWithinHours: hours, payOnlineWithinMinutes } = node.quotes.settings().value
+  const { payWithinHours: hours, payOnlineWithinMinutes } = node.quotes.checkoutSettings
   const deadlines = t(
     'An order that awaits an online payment {online}. One that awaits a transfer, or has no payment method and has not shipped, {transfer}.',
     {

@@ -44,7 +44,7 @@ export function storeRate<List extends RateList>(
   }
   return {
     load: (visit: AdminVisit) => {
-      const value = findRate(visit.shop.node.quotes.settings().value, visit)
+      const value = findRate(visit.shop.node.quotes.checkoutSettings, visit)
       return value === undefined ? null : { value }
     },
     save: (rate: Rate<List>, visit: AdminVisit) =>

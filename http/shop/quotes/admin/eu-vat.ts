@@ -62,7 +62,7 @@ export const euVatPages = editPages({
   route: { path: euVatPath, listPath: '/admin/tax', read: 'settings:read', write: 'settings:write' },
   noun: msg('tax settings'),
   load: ({ shop }) => {
-    const { euVat } = shop.node.quotes.settings().value
+    const { euVat } = shop.node.quotes.checkoutSettings
     return { value: { ...(euVat !== null && { euVat }), addsTerritories: euVat === null } }
   },
   inputs: (input) => ({
@@ -96,7 +96,7 @@ export const euVatPages = editPages({
   layout: (fields, { shop }) => ({
     title: t('VAT in the EU'),
     listLabel: t('settings|Tax'),
-    intro: countryReminder(shop.node.quotes.settings().value),
+    intro: countryReminder(shop.node.quotes.checkoutSettings),
     fields: section(
       t('Other EU countries'),
       [fields.euVat, fields.addsTerritories],

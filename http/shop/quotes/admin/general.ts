@@ -169,7 +169,7 @@ function sellerInput(input: InputTypes) {
  * don't meet the law.
  */
 function invoicingHtml({ node }: AppContext): Html {
-  const { country } = node.quotes.settings().value
+  const { country } = node.quotes.checkoutSettings
   const isAffected = ['BE', 'ES', 'FR', 'IT'].includes(country ?? '')
   const eInvoicing = t(
     'A buyer with a VAT ID gets a Factur-X e-invoice by email. That is not enough for sellers in Belgium (Peppol), Italy (SdI) or France (an approved platform, for small sellers from September 2027), and Spain’s Verifactu is due in 2027. Souk connects to none of these. Ask your tax adviser what applies to you.',
@@ -190,7 +190,7 @@ export const generalPages = editPages({
   route: { path, read: 'settings:read', write: 'settings:write' },
   noun: msg('settings'),
   load: ({ shop, context }) => {
-    const general = pickGeneral(shop.node.quotes.settings().value)
+    const general = pickGeneral(shop.node.quotes.checkoutSettings)
     const country = context.req.query('country') ?? general.country
     const region = country === general.country ? general.region : null
     return { value: { ...general, country, region }, revision: getRevision(general) }

@@ -145,7 +145,7 @@ function moveBefore(rates: readonly ShippingRate[], name: string, before: string
 }
 
 function listView({ shop }: AdminVisit, message: Content): View {
-  const settings = shop.node.quotes.settings().value
+  const settings = shop.node.quotes.checkoutSettings
   const zones = Map.groupBy(settings.shippingRates, ({ countries }) => countries.toSorted().join())
   const intro =
     zones.size === 0
@@ -181,7 +181,7 @@ function pickupInput(input: InputTypes) {
 }
 
 function rateInputs(input: InputTypes, { shop }: AdminVisit) {
-  const { country, pricesIncludeTax } = shop.node.quotes.settings().value
+  const { country, pricesIncludeTax } = shop.node.quotes.checkoutSettings
   const weight = (label: string, name: string) =>
     input.decimal(label, { digits: 3, min: 0, max: weightGramsMax }, { name, marker: '' }).optional()
   const days = (label: string, options: InputOptions) =>
@@ -247,7 +247,7 @@ const shippingFormPages = editPages({
   list: listView,
   ...storeRate('shippingRates', placeRate),
   initial: ({ shop, context }) => {
-    const { country, shippingRates } = shop.node.quotes.settings().value
+    const { country, shippingRates } = shop.node.quotes.checkoutSettings
     const like = shippingRates.find((rate) => fingerprint(rate) === context.req.query('like'))
     const countries = like?.countries ?? (country === null || shippingRates.length > 0 ? [] : [country])
     return { value: { countries } }
@@ -257,10 +257,10 @@ const shippingFormPages = editPages({
     title: stored ? t('Edit shipping rate') : t('Add shipping rate'),
     listLabel: t('Shipping'),
     deleteWarning:
-      shop.node.quotes.settings().value.shippingRates.length === 1
+      shop.node.quotes.checkoutSettings.shippingRates.length === 1
         ? msg('This is your last rate. Without one, shipping is free and goes to every country.')
         : msg('Existing orders keep their shipping price.'),
-    intro: countryReminder(shop.node.quotes.settings().value),
+    intro: countryReminder(shop.node.quotes.checkoutSettings),
     fields: [
       section(t('Method and price'), [fields.name, pair(fields.price, fields.freeFrom), fields.pickup]),
       section(t('Countries'), fields.countries),

@@ -69,7 +69,7 @@ function exemptionInputs(input: InputTypes, { node }: AppContext) {
   return {
     reason: input.select(t('Reason'), [['', ''], ...reasons]).optional(),
     note: input.text(t('Text on invoices'), { lengthMax: exemptionNoteLengthMax, hint }).default(''),
-    deductsHomeTax: node.quotes.settings().value.pricesIncludeTax ? deduction : input.fixed(false),
+    deductsHomeTax: node.quotes.checkoutSettings.pricesIncludeTax ? deduction : input.fixed(false),
   }
 }
 

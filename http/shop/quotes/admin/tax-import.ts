@@ -59,7 +59,7 @@ function uploadView(shop: AppContext, message: Content = ''): View {
   const form = html`<form class="box" method="post" action="${path}" enctype="multipart/form-data">
     ${introText(instructions)} ${tableFileInput()} ${submitButton(t('Preview import'))}
   </form>`
-  return toView(t('Import tax rates'), message, countryReminder(shop.node.quotes.settings().value), form)
+  return toView(t('Import tax rates'), message, countryReminder(shop.node.quotes.checkoutSettings), form)
 }
 
 function changeRow(shop: AppContext, { before, after }: RateChange): Cells {

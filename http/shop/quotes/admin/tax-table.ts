@@ -45,7 +45,7 @@ export const taxTablePages = editPages({
   route: { path: `${listPath}/table`, listPath, read: 'settings:read', write: 'settings:write', limits },
   noun: msg('tax rates'),
   load: ({ shop }) => {
-    const part = pickRates(shop.node.quotes.settings().value)
+    const part = pickRates(shop.node.quotes.checkoutSettings)
     return { value: { rates: formatRates(part.taxRates, shop.i18n.locale) }, revision: getRevision(part) }
   },
   inputs: (input) => ({
@@ -66,7 +66,7 @@ export const taxTablePages = editPages({
     return {
       title: t('Edit all tax rates'),
       listLabel: t('settings|Tax'),
-      intro: html`${countryReminder(shop.node.quotes.settings().value)} ${introText(instructions)}`,
+      intro: html`${countryReminder(shop.node.quotes.checkoutSettings)} ${introText(instructions)}`,
       fields: rates,
     }
   },

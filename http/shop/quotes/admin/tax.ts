@@ -147,7 +147,7 @@ function postalRatesHtml({ postalRates }: CheckoutSettings): Html | '' {
 }
 
 function overview(shop: AppContext, message: Content): View {
-  const settings = shop.node.quotes.settings().value
+  const settings = shop.node.quotes.checkoutSettings
   const countries = [
     ...settings.taxRates.map(({ country }) => country),
     ...(settings.postalRates?.countries ?? []),
@@ -285,7 +285,7 @@ const taxFormPages = editPages({
     title: edit.stored ? t('Edit tax rate') : t('Add tax rate'),
     listLabel: t('Tax: {country}', { country: nameCountry(requireCountry(edit)) }),
     deleteWarning: msg('Existing orders keep their tax.'),
-    intro: countryReminder(edit.shop.node.quotes.settings().value),
+    intro: countryReminder(edit.shop.node.quotes.checkoutSettings),
     fields: taxRate ?? '',
   }),
 })

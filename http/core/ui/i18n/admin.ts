@@ -99,5 +99,5 @@ export function nameLanguage(locale: string): string {
 
 /** Like `tHtml`, for a text whose only placeholder is the link `<a>…</a>`. */
 export function tLink(text: string, href: string): Html {
-  return tLink(text, href)
+  return tHtml(text, { a: linkTo(href) })
 }

@@ -222,6 +222,7 @@ export class FaultyDisk {
       if (isTable(value)) wrapped[name] = this.#wrap(store, value)
       else
         Object.defineProperty(wrapped, name, {
+          enumerable: true,
           get: (): unknown => Reflect.get(real, name),
           set: (next: unknown) => {
             Reflect.set(real, name, next)

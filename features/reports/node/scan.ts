@@ -52,7 +52,7 @@ type Entry = {
 }
 
 function readOrder(reader: Reader, id: OrderId): OrderRecord {
-  return parseOrder(reader.one<{ json: string }>('SELECT json FROM orders WHERE id = ?', id)!.json)
+  return parseOrder(reader.oneValue<string>('SELECT json FROM orders WHERE id = ?', id)!)
 }
 
 function toEntry(reader: Reader, order: OrderRecord, hasDiscounts: boolean): Entry {

@@ -43,8 +43,11 @@ export class CatalogDivergenceError extends Error {
  * @throws CatalogDivergenceError, which rolls the transaction back, if the version or a digest does not
  * match.
  */
-export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord): void {
-  const own = tables.versions.current()
+export function applyVersion(
+  { products, variants, versions }: CatalogRows,
+  record: CatalogVersionRecord,
+): void {
+  const own = versions.current()
   if (record.version !== own.version + 1 || record.previousDigest !== own.digest)
     throw new CatalogDivergenceError(
       `version ${record.version} does not follow the local version ${own.version}`,
@@ -53,26 +56,26 @@ export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord):
   for (const change of record.changes) {
     if (change.product !== null && change.product.handle !== change.handle)
       throw new CatalogDivergenceError(`version ${record.version} has a product with a mismatched handle`)
-    const textBefore = tables.products.text(change.handle)
+    const textBefore = products.text(change.handle)
     if (textBefore !== null) digest.remove(textBefore)
     const before = textBefore === null ? null : parseProduct(textBefore)
     const product = change.product && decodeProduct(change.product)
-    tables.variants.recordFormer(before, product)
+    variants.recordFormer(before, product)
     if (product === null) {
-      tables.products.delete(change.handle)
+      products.delete(change.handle)
       continue
     }
     const histories = change.product === null ? undefined : readPriceHistories(change.product)
     const text = JSON.stringify(encodeProduct(product, change.product?.imageCopies, histories))
     digest.add(text)
-    tables.products.put(product, text, before)
+    products.put(product, text, before)
   }
   const result = digest.toDigest()
   if (result !== record.digest)
     throw new CatalogDivergenceError(
       `version ${record.version} claims digest ${record.digest}, but its rows hash to ${result}`,
     )
-  tables.versions.setCurrent({ version: record.version, digest: result })
-  tables.versions.append(record)
-  tables.versions.dropOldest()
+  versions.setCurrent({ version: record.version, digest: result })
+  versions.append(record)
+  versions.dropOldest()
 }

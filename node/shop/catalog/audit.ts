@@ -14,9 +14,11 @@ const createdListedMax = 10
 export function watchProducts({ history }: CatalogRows): () => Audited[] {
   const listAppended = history.watch()
   return () => {
-    const entries = listAppended().map(({ handle, change, fields }): Audited => {
-      return { action: `product.${change}`, subject: handle, changes: fields }
-    })
+    const entries = listAppended().map(({ handle, change, fields }): Audited => ({
+      action: `product.${change}`,
+      subject: handle,
+      changes: fields,
+    }))
     const created = entries.filter(({ action }) => action === 'product.created')
     if (created.length <= createdListedMax) return entries
     return [

@@ -21,6 +21,7 @@ import {
   type ProductChange,
   type CatalogVersionRecord,
 } from './product.ts'
+import type { ProductTable } from './products-table.ts'
 import type { CatalogHistoryPage, CatalogHistoryQuery, VariantInfo, VariantLabel } from './queries.ts'
 import type { CatalogReplicator } from './replicator.ts'
 import type { CatalogRows } from './rows.ts'
@@ -65,31 +66,33 @@ type CatalogOptions = Core<CatalogRows> & {
 /** The catalog service: serves reads from the local replica and proposes changes to the log. */
 export class CatalogService {
   readonly #options: CatalogOptions
+  readonly #products: ProductTable
   readonly version = trackValue(() => this.#options.replicator.state().version)
   /**
    * Returns a local counter that increases whenever the products may have changed. Use it to invalidate
    * cached data that is derived from products.
    */
-  readonly changeCount = trackValue(() => this.#options.shop.products.changeCount)
+  readonly changeCount = trackValue(() => this.#products.changeCount)
   /** Returns the shop's currency and its number of decimal digits. */
   readonly currency = trackValue(() => this.#options.currency())
   readonly #productJson = trackReads({
-    version: () => this.#options.shop.products.changeCount,
-    read: (handle: Handle) => this.#options.shop.products.text(handle),
+    version: () => this.#products.changeCount,
+    read: (handle: Handle) => this.#products.text(handle),
     fingerprint: (json) => json && hash('sha256', json, 'base64'),
   })
   readonly #rangeFingerprint = trackReads({
-    version: () => this.#options.shop.products.changeCount,
-    read: (range: [after: string, count: number]) => this.#options.shop.products.fingerprint(...range),
+    version: () => this.#products.changeCount,
+    read: (range: [after: string, count: number]) => this.#products.fingerprint(...range),
   })
 
   constructor(options: CatalogOptions) {
     this.#options = options
+    this.#products = options.shop.products
     options.log.handleQuery(historyQuery, (request) => options.shop.history.page(omitUndefined(request)))
   }
 
   hasProduct(handle: Handle): boolean {
-    return this.#options.shop.products.has(handle)
+    return this.#products.has(handle)
   }
 
   product(handle: Handle): Product | null {
@@ -135,17 +138,17 @@ export class CatalogService {
 
   /** Iterates over all products in handle order, or over those whose handles follow `after`. */
   *allProducts(after = ''): Iterable<Product> {
-    for (const text of this.#options.shop.products.texts(after)) yield parseProduct(text)
+    for (const text of this.#products.texts(after)) yield parseProduct(text)
   }
 
   /** Iterates over the stored JSON of all products, in handle order. `parseProduct` decodes it. */
   allProductJson(after = ''): Iterable<string> {
-    return this.#options.shop.products.texts(after)
+    return this.#products.texts(after)
   }
 
   /** Iterates over the handles of all products in order, each with a hash that changes with the product. */
   allRowHashes(): Iterable<{ handle: Handle; hash: number }> {
-    return this.#options.shop.products.rowHashes()
+    return this.#products.rowHashes()
   }
 
   /**

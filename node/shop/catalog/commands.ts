@@ -9,7 +9,6 @@ import {
   type CatalogChangeResult,
   type ProductOutcome,
 } from './product.ts'
-import type { CatalogRows } from './rows.ts'
 
 /**
  * A run of equal product outcomes. Run-length encoding shrinks the command result that is stored for retries.
@@ -64,7 +63,7 @@ export const writeCatalog = command('catalog.write', {
     ...catalogOptionsShape,
   }),
   isRepeatableForDay: true,
-  apply: (rows: CatalogRows, body, entry) => applyCatalogChange(rows, body, entry),
+  apply: applyCatalogChange,
   shrink: shrinkResult,
   restore: (_rows, stored, { changes }) => restoreResult(stored, changes),
   author: ({ by }) => by,

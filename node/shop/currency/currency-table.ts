@@ -86,9 +86,15 @@ export class CurrencyTable {
     if (code === own.code) return own
     const further = this.findFurther(code)
     if (further === null) return toIdentity(initialCurrency(code))
-    return this.#selling.getOrInsertComputed(further, ({ rate, step, less, bookRate, digits }) => {
-      return { code, rate, step, less, bookRate, digits, ownDigits: own.digits }
-    })
+    return this.#selling.getOrInsertComputed(further, ({ rate, step, less, bookRate, digits }) => ({
+      code,
+      rate,
+      step,
+      less,
+      bookRate,
+      digits,
+      ownDigits: own.digits,
+    }))
   }
 
   /** Returns a currency in which the shop takes new orders, or null. */

@@ -49,7 +49,7 @@ export type ErasureReport = {
    * The oldest orders that are erased immediately although the customer still owes money for them, at most
    * `openOrdersListedMax`.
    */
-  unpaid: Pick<z.infer<typeof foundOrderSchema>, 'id' | 'number'>[]
+  unpaid: ErasureReport['pending']
   /** For each module that declares `personalData`, by its name: the number of rows with the e-mail address. */
   rowsByModule: Partial<Record<string, number>>
   /** The number of personal records, which include the queued e-mails of extensions. */

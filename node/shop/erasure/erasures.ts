@@ -85,28 +85,29 @@ export class ErasureService {
   #purgedAtMs: number
 
   constructor(context: Core<OrderRows & RecordRows>, users: UserService, records: RecordService) {
+    const { log, reports, shop } = context
     this.#context = context
     this.#users = users
     this.#records = records
     this.#purgedAtMs = context.clock.monotonicMs()
     const limit = ordersPerCommandMax
-    context.log.handleQuery(ordersOfPerson, async (request) =>
-      describeOrders(context, await context.reports.run(personOrdersReport, { ...request, limit })),
+    log.handleQuery(ordersOfPerson, async (request) =>
+      describeOrders(context, await reports.run(personOrdersReport, { ...request, limit })),
     )
-    context.log.handleQuery(ordersOfContact, async (request) =>
-      describeOrders(context, await context.reports.run(contactOrdersReport, { ...request, limit })),
+    log.handleQuery(ordersOfContact, async (request) =>
+      describeOrders(context, await reports.run(contactOrdersReport, { ...request, limit })),
     )
-    context.log.handleQuery(claimedOrders, ({ user }) => {
-      const { accounts, orders } = context.shop
+    log.handleQuery(claimedOrders, ({ user }) => {
+      const { accounts, orders } = shop
       const account = accounts.get(user)
       return account?.isEmailVerified ? orders.findGuestOrders(account.email, ordersPerCommandMax) : []
     })
-    context.log.handleQuery(lostContact, (request) => {
-      const order = context.shop.orders.get(request.order)
-      return order !== null && hasLostContact(context.shop, order)
+    log.handleQuery(lostContact, (request) => {
+      const order = shop.orders.get(request.order)
+      return order !== null && hasLostContact(shop, order)
     })
-    context.log.handleQuery(changesFromEmail, ({ email }) =>
-      context.shop.emailChanges.findByPrevious(email, previousEmailsPerCommandMax),
+    log.handleQuery(changesFromEmail, ({ email }) =>
+      shop.emailChanges.findByPrevious(email, previousEmailsPerCommandMax),
     )
   }
 

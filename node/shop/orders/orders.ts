@@ -1,4 +1,5 @@
 import type { OrderIntent } from '#crdt/types.ts'
+import type { LogClient } from '#node/core/log/client.ts'
 import type { AppliedEntry } from '#node/core/log/commands.ts'
 import { collectEffects } from '#node/core/module.ts'
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
@@ -88,6 +89,7 @@ const counters: ByName<CounterName> = {
  */
 export class OrderService {
   readonly #context: OrderContext
+  readonly #log: LogClient
   readonly #carts: CartService
   readonly #quotes: QuoteService
   readonly #outbox: Outbox
@@ -104,6 +106,7 @@ export class OrderService {
   constructor(context: OrderContext, carts: CartService, quotes: QuoteService) {
     this.#quotes = quotes
     this.#context = context
+    this.#log = context.log
     this.#carts = carts
     this.#outbox = new Outbox(context, carts, (order) => this.#notify(order))
     this.#reads = new OrderReads(context, (user) => this.#pendingIntents(user))
@@ -307,13 +310,12 @@ export class OrderService {
     // reopenings and canceled shipments, because after either the shopper may cancel again, and must not get
     // the earlier result.
     const reopenings = listEventsOf(before, 'reopened', 'shipment-cancelled', 'overshipment-restocked').length
-    const { log } = this.#context
     // If canceling needs the consent of staff, use a fresh command id. Staff may have declined an earlier
     // request, and the new request must not be deduplicated as its retry.
     const command = needsConsentToCancel(before)
-      ? log.freshCommandId()
+      ? this.#log.freshCommandId()
       : (`order-cancel:${id}:${user}:${reopenings}` as CommandId)
-    const after = await log.propose(transitionOrder, command, {
+    const after = await this.#log.propose(transitionOrder, command, {
       order: id,
       to: 'cancelled',
       user,
@@ -329,7 +331,7 @@ export class OrderService {
    */
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
     const body = { order: id, ...change }
-    return await this.#addContact(await this.#context.log.propose(transitionOrder, command, body))
+    return await this.#addContact(await this.#log.propose(transitionOrder, command, body))
   }
 
   /**
@@ -341,7 +343,7 @@ export class OrderService {
     const unmarked = orders.filter(({ packedAt }) => packedAt === undefined)
     const changed = new Set<OrderRecord>()
     for (const batch of chunks(unmarked, packedOrdersMax)) {
-      const revisions = await this.#context.log.submit(packOrders, { orders: batch.map(({ id }) => id) })
+      const revisions = await this.#log.submit(packOrders, { orders: batch.map(({ id }) => id) })
       for (const [index, order] of batch.entries())
         if (revisions[index] !== getRevision(order)) changed.add(order)
     }
@@ -353,7 +355,7 @@ export class OrderService {
    * @throws `conflict` unless it is open
    */
   async confirm(id: OrderId): Promise<void> {
-    await this.#context.log.submit(confirmOrder, { order: id })
+    await this.#log.submit(confirmOrder, { order: id })
   }
 
   /**
@@ -361,12 +363,12 @@ export class OrderService {
    * @throws `not-found`, `no-primary`
    */
   async releaseHold(id: OrderId, hold: HoldBody['hold']): Promise<void> {
-    await this.#context.log.submit(releaseHold, { order: id, hold })
+    await this.#log.submit(releaseHold, { order: id, hold })
   }
 
   /** Records that the customer has collected all that is ready for pickup. Throws like `change`. */
   async collect(id: OrderId, change: Pick<OrderChange, 'by' | 'revision'>): Promise<OrderRecord> {
-    return await this.#addContact(await this.#context.log.submit(collectOrder, { order: id, ...change }))
+    return await this.#addContact(await this.#log.submit(collectOrder, { order: id, ...change }))
   }
 
   /** Returns the release date that a new order of a variant would be promised, if it is a pre-order. */
@@ -383,7 +385,7 @@ export class OrderService {
 
   /** Replaces an order's contact. Throws like `change`. */
   async correctContact(id: OrderId, correction: Omit<CorrectionBody, 'order'>): Promise<OrderRecord> {
-    return await this.#addContact(await this.#context.log.submit(correctOrder, { order: id, ...correction }))
+    return await this.#addContact(await this.#log.submit(correctOrder, { order: id, ...correction }))
   }
 
   /**
@@ -391,7 +393,7 @@ export class OrderService {
    * @throws `not-found`, `precondition-failed`, `invalid-request`
    */
   async updateMetadata(body: MetadataBody): Promise<void> {
-    await this.#context.log.submit(updateOrderMetadata, body)
+    await this.#log.submit(updateOrderMetadata, body)
   }
 
   /**
@@ -399,7 +401,7 @@ export class OrderService {
    * @throws `conflict` if it has a payment or an invoice, or has shipped
    */
   async delete(id: OrderId, by: string): Promise<void> {
-    await this.#context.log.submit(deleteOrder, { order: id, by })
+    await this.#log.submit(deleteOrder, { order: id, by })
   }
 
   /**
@@ -408,7 +410,7 @@ export class OrderService {
    * @throws `not-found`, `conflict` if the order was never placed, `no-primary`, `outcome-unknown`
    */
   async issueInvoice(id: OrderId, shopName: string): Promise<string[]> {
-    return await this.#context.log.submit(invoiceOrder, { order: id, shopName })
+    return await this.#log.submit(invoiceOrder, { order: id, shopName })
   }
 
   /**
@@ -416,7 +418,7 @@ export class OrderService {
    * issues no further invoice. Throws the same errors as `issueInvoice`.
    */
   async reissueInvoice(id: OrderId, invoice: string): Promise<string> {
-    return await this.#context.log.submit(reissueOrderInvoice, { order: id, invoice })
+    return await this.#log.submit(reissueOrderInvoice, { order: id, invoice })
   }
 
   /**

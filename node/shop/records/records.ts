@@ -14,13 +14,13 @@ import { getId, type Codec, type RecordKind, type Stored } from './kind.ts'
 import { recordChanges } from './messages.ts'
 import { personalRecordSchema, type PersonalRecord } from './personal-table.ts'
 import { productIdsKind } from './product-ids.ts'
-import type { RecordRows } from './records-table.ts'
+import type { RecordRows, RecordsTable } from './records-table.ts'
 import { Replica } from './replica.ts'
 
 /** How long to wait for a committed change to reach the local replica. */
 const localWaitMs = 2_000
 /** The most attempts at a write. A write is retried if another write changed the records that it had read. */
-export const attemptsMax = 8
+const attemptsMax = 8
 /** The records that `readAll` parses in one turn of the event loop. */
 const recordsPerTick = 20
 /**
@@ -48,6 +48,7 @@ export class RecordService {
    */
   readonly written = new Emitter<[write: RecordsWrite]>()
   readonly #core: Core<RecordRows>
+  readonly #table: RecordsTable
   readonly #changed = new Emitter()
   readonly #replicas = new WeakMap<object, Replica<unknown>>()
   readonly #followers = new Map<string, Follower[]>()
@@ -67,6 +68,7 @@ export class RecordService {
 
   constructor(core: Core<RecordRows>) {
     this.#core = core
+    this.#table = core.shop.records
     const { shop, announcer, changes, clock, log } = core
     this.#newest = new Watermark(clock, () => this.newestRevision())
     this.#puller = changes.replicate(recordChanges, shop.records, () => this.#refresh())
@@ -107,7 +109,7 @@ export class RecordService {
    * and caches none, so it suits a large kind. The read is not tracked by the response cache or by a batch.
    */
   *scan<Summary>({ kind, summarySchema }: RecordKind<unknown, Summary>): Iterable<Summary> {
-    for (const json of this.#core.shop.records.scan(kind)) {
+    for (const json of this.#table.scan(kind)) {
       const { success, data } = summarySchema.safeParse(JSON.parse(json))
       if (success) yield data
     }
@@ -178,7 +180,7 @@ export class RecordService {
 
   /** Returns the log index at which a product last got a new handle, or 0. */
   renameRevision(): LogIndex {
-    const revision = this.#core.shop.records.kindRevision(productIdsKind)
+    const revision = this.#table.kindRevision(productIdsKind)
     this.#batch?.require({ kind: productIdsKind, revision }, revision)
     return revision
   }
@@ -188,7 +190,7 @@ export class RecordService {
    * result is not invalidated when the position changes.
    */
   findPosition({ kind }: RecordKind<unknown>, id: string): number | null {
-    return this.#core.shop.records.findPosition(kind, id)
+    return this.#table.findPosition(kind, id)
   }
 
   /**
@@ -211,12 +213,17 @@ export class RecordService {
         await this.waitForRevision(index)
         return { value, revision: index }
       } catch (error) {
-        const revision = hasErrorCode(error, 'precondition-failed') && error.data['revision']
-        if (typeof revision !== 'number' || attempt === attemptsMax) throw error
-        await this.waitForRevision(revision)
+        await this.waitToRetry(error, attempt)
         built = this.#build(build)
       }
     }
+  }
+
+  /** Waits for the newer revision that made a write fail. Rethrows any other error, and that of the last attempt. */
+  async waitToRetry(error: unknown, attempt: number): Promise<void> {
+    const revision = hasErrorCode(error, 'precondition-failed') && error.data['revision']
+    if (typeof revision !== 'number' || attempt === attemptsMax) throw error
+    await this.waitForRevision(revision)
   }
 
   async #submit(body: RecordsWrite): Promise<LogIndex> {
@@ -249,7 +256,7 @@ export class RecordService {
 
   #build<Result>(build: (batch: Batch) => Result): { value: Result; body: RecordsWrite; newestRead: number } {
     const batch = new Batch({
-      table: this.#core.shop.records,
+      table: this.#table,
       getReplica: (codec) => this.#getReplica(codec),
       followers: this.#followers,
       supports: (feature) => this.#core.log.supports(feature),
@@ -273,7 +280,7 @@ export class RecordService {
 
   /** Returns the revision of the latest change of any record or setting that the local replica has. */
   newestRevision(): LogIndex {
-    return this.#core.shop.records.newestIndex()
+    return this.#table.newestIndex()
   }
 
   /** Returns a revision above that of every record that the local replica has. See `PutOptions.newSince`. */
@@ -283,7 +290,7 @@ export class RecordService {
 
   /** Like `newestRevision`, but ignores the records of extensions, on which no built-in feature depends. */
   newestBuiltInRevision(): LogIndex {
-    return this.#core.shop.records.newestBuiltInIndex()
+    return this.#table.newestBuiltInIndex()
   }
 
   /** Waits up to two seconds for the local replica to have a committed revision. */
@@ -314,7 +321,7 @@ export class RecordService {
     const known = this.#replicas.get(codec)
     if (known !== undefined) return known as Replica<Value>
     const replica = new Replica(codec, {
-      table: this.#core.shop.records,
+      table: this.#table,
       logger: this.#core.logger,
       version: () => this.#version,
       onRead: (condition, revision) => this.#batch?.require(condition, revision),

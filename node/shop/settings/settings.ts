@@ -1,9 +1,8 @@
 import type { Batch } from '#node/shop/records/batch.ts'
 import { settingsKind } from '#node/shop/records/commands.ts'
 import type { Codec } from '#node/shop/records/kind.ts'
-import { attemptsMax, type RecordService } from '#node/shop/records/records.ts'
+import type { RecordService } from '#node/shop/records/records.ts'
 import { describeChange } from '#util/audit.ts'
-import { hasErrorCode } from '#util/errors.ts'
 import { isIdenticalJson } from '#util/json.ts'
 import type { Setting, SettingValue } from './setting.ts'
 
@@ -93,9 +92,7 @@ export function createSettingsService(records: RecordService) {
         try {
           return await write(read())
         } catch (error) {
-          const revision = hasErrorCode(error, 'precondition-failed') && error.data['revision']
-          if (typeof revision !== 'number' || attempt === attemptsMax) throw error
-          await records.waitForRevision(revision)
+          await records.waitToRetry(error, attempt)
         }
       }
     },

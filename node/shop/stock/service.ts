@@ -12,7 +12,7 @@ import { conflict } from '#util/errors.ts'
 import { boundedText, positiveInt, variantIdSchema } from '#util/id-schemas.ts'
 import type { CommandId, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
-import { availabilityChanges } from './availability-table.ts'
+import { availabilityChanges, type AvailabilityTable } from './availability-table.ts'
 import { importProducts, updateStock } from './commands.ts'
 import type { StockRows } from './stock-table.ts'
 import {
@@ -40,7 +40,7 @@ const levelsQuery = query('stock-levels', {
 
 const editsQuery = query('stock-edits', {
   level: 4,
-  request: z.object({ variants: z.array(variantIdSchema).max(variantsMax) }),
+  request: levelsQuery.request,
   response: z.array(z.array(stockEditSchema)),
 })
 
@@ -78,35 +78,33 @@ function omitUnsupported(product: ImportedProduct): ImportedProduct {
  */
 export class StockService {
   readonly #context: Core<StockRows>
+  readonly #availability: AvailabilityTable
   readonly #catalog: CatalogService
   /**
    * Returns whether a variant is sold out. It reads the local replica, which normally lags by under a second.
    */
-  readonly isSoldOut = this.#trackAvailability((variant: VariantId) =>
-    this.#context.shop.availability.isSoldOut(variant),
-  )
+  readonly isSoldOut = this.#trackAvailability((variant: VariantId) => this.#availability.isSoldOut(variant))
   /** Returns whether a variant sells although none are in stock. It reads the local replica. */
   readonly isBackordered = this.#trackAvailability(
-    (variant: VariantId) => this.#context.shop.availability.getBackorderThreshold(variant) === 0,
+    (variant: VariantId) => this.#availability.getBackorderThreshold(variant) === 0,
   )
   /**
    * Returns whether a variant has one to five units left, and can't be oversold. It reads the local replica.
    */
-  readonly isLow = this.#trackAvailability((variant: VariantId) =>
-    this.#context.shop.availability.isLow(variant),
-  )
+  readonly isLow = this.#trackAvailability((variant: VariantId) => this.#availability.isLow(variant))
   readonly #outOfStockJson = this.#trackAvailability((variantsJson: string) =>
-    this.#context.shop.availability.findOutOfStock(variantsJson),
+    this.#availability.findOutOfStock(variantsJson),
   )
   /**
    * Returns whether any variant was ever sold out, low in stock, or allowed to be oversold. If not, no
    * variant is sold out or on backorder.
    */
-  readonly wasAnySoldOut = trackValue(() => this.#context.shop.availability.newestIndex() > 0)
+  readonly wasAnySoldOut = trackValue(() => this.#availability.newestIndex() > 0)
 
   constructor(context: Core<StockRows>, catalog: CatalogService) {
     this.#catalog = catalog
     this.#context = context
+    this.#availability = context.shop.availability
     const { changes, log, shop } = context
     changes.replicate(availabilityChanges, shop.availability)
     log.handleQuery(levelsQuery, ({ variants }) =>
@@ -121,7 +119,7 @@ export class StockService {
    * read changes.
    */
   #trackAvailability<Key, Value>(read: (key: Key) => Value): (key: Key) => Value {
-    return trackReads({ version: () => this.#context.shop.availability.version, read })
+    return trackReads({ version: () => this.#availability.version, read })
   }
 
   /** Like `isSoldOut` and `isBackordered`, for many variants in one read that fills no cache. */
@@ -134,7 +132,7 @@ export class StockService {
    * cached pages.
    */
   countBackordered(variant: VariantId, quantity: number): number {
-    return countBackordered(this.#context.shop.availability.getBackorderThreshold(variant), quantity)
+    return countBackordered(this.#availability.getBackorderThreshold(variant), quantity)
   }
 
   /**

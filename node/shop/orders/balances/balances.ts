@@ -42,7 +42,7 @@ export const balancesSchema = owedSchema.extend({
 /** What was owed at an instant, in minor units, and the orders that lack documents. */
 export type Balances = z.infer<typeof balancesSchema>
 
-const kindSchema = z.enum(['unpaid', 'shippedUnpaid', 'cancelledUnpaid', 'refundsDue'])
+const kindSchema = owedSchema.keyof()
 /** The field of `Balances` in which an order's open balance is summed. */
 export type BalanceKind = z.infer<typeof kindSchema>
 

@@ -39,35 +39,40 @@ import { completeErasure } from './pending-erasure.ts'
  * if the order ends unshipped. It also removes the payment deadline and the order's share of the limits on
  * unpaid orders, once they no longer apply.
  */
-function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): void {
+function release(
+  { deadlines, discounts, stock, unpaid }: OrderRows,
+  before: OrderRecord,
+  after: OrderRecord,
+  index: LogIndex,
+): void {
   const earlier = countRestocked(before)
   for (const [line, units] of countRestocked(after).entries())
-    if (units !== earlier[line]) tables.stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
+    if (units !== earlier[line]) stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
   const code = after.quote?.discountCode ?? null
   if (isAborted(before.status, after.status) && !hasShipment(after)) {
-    if (code !== null) tables.discounts.release(code, after.id)
-    if (!after.exchangeFor) tables.discounts.addUses(after.quote?.promotions, -1)
+    if (code !== null) discounts.release(code, after.id)
+    if (!after.exchangeFor) discounts.addUses(after.quote?.promotions, -1)
   }
   const isShipping = isShipment(getLatest(after))
   // Stop counting the order as unpaid once it ships, or changes to any status other than `placed`. Don't
   // require the old status to be `placed`: a reopened order can go straight from `cancelled` to `paid`.
   if (isShipping || (before.status !== after.status && after.status !== 'placed')) {
-    tables.unpaid.delete(after.id)
-    if (code !== null) tables.discounts.confirm(after.id)
+    unpaid.delete(after.id)
+    if (code !== null) discounts.confirm(after.id)
   }
   if (isShipping || after.status !== 'placed' || (after.payment !== undefined && !canExpire(after)))
-    tables.deadlines.delete(after.id)
+    deadlines.delete(after.id)
 }
 
 /**
  * Publishes the event of an order's latest history entry, and a second event if that entry implies a new
  * status. `before` is the order's status before the entry.
  */
-export function publishEntry(tables: OrderRows, before: OrderRecord['status'], order: OrderRecord): void {
-  tables.orders.appendEvent(order, getPublishedName(order))
-  if (getLatest(order).kind === 'collected') tables.orders.appendEvent(order, 'collected')
+export function publishEntry({ orders }: OrderRows, before: OrderRecord['status'], order: OrderRecord): void {
+  orders.appendEvent(order, getPublishedName(order))
+  if (getLatest(order).kind === 'collected') orders.appendEvent(order, 'collected')
   const implied = order.status === before ? null : findImpliedStatus(order)
-  if (implied !== null) tables.orders.appendEvent(order, implied)
+  if (implied !== null) orders.appendEvent(order, implied)
 }
 
 /**

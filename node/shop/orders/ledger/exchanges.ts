@@ -29,9 +29,13 @@ export type OffsetChange = { readonly exchange: OrderId; readonly amount: number
  * voided.
  */
 export function listExchanges(order: OrderRecord) {
-  return listEventsOf(order, 'exchanged').map(({ exchange, index, credit, isVoided }) => {
-    return { ...exchange, entry: index, credit, isVoided, value: isVoided ? 0 : credit.total }
-  })
+  return listEventsOf(order, 'exchanged').map(({ exchange, index, credit, isVoided }) => ({
+    ...exchange,
+    entry: index,
+    credit,
+    isVoided,
+    value: isVoided ? 0 : credit.total,
+  }))
 }
 
 /** Returns a reader that returns the given `versions` of some orders, and uses `read` for all others. */

@@ -22,7 +22,7 @@ export class OutboxTable extends Table {
   /** Returns the number of rows and the creation time of the oldest (null if there are none). */
   summary(): { count: number; oldestAtMs: number | null } {
     const sql = 'SELECT count(*) AS count, min(created_at_ms) AS oldestAtMs FROM outbox'
-    return this.connection.one(sql) ?? { count: 0, oldestAtMs: null }
+    return this.connection.one(sql)!
   }
 
   get(order: OrderId): OutboxRow | null {

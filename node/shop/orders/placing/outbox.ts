@@ -174,8 +174,8 @@ export class Outbox {
   }
 
   #runPlan(): void {
-    if (this.#context.clock.isStopped) return
     const { clock } = this.#context
+    if (clock.isStopped) return
     const nowMs = clock.monotonicMs()
     const plan = planOutbox(this.#tasks.values(), nowMs)
     for (const order of plan.send) this.#startStage(order, 'proposing')
@@ -236,8 +236,8 @@ export class Outbox {
   #onFailure(task: Task, stage: 'proposing' | 'completing', error: unknown): void {
     // Ignore the failure if the task is at a later stage: its result arrived through the log during this
     // attempt.
-    if (this.#context.clock.isStopped || task.stage !== stage) return
     const { clock, random, logger } = this.#context
+    if (clock.isStopped || task.stage !== stage) return
     const { order } = task
     if (isSoukError(error)) logger.debug({ order, code: error.code }, 'an order is still pending')
     else logger.error({ order, reason: String(error) }, 'failed to complete a pending order; retrying')

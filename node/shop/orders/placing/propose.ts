@@ -26,11 +26,7 @@ export async function proposeOrder(
   timeoutMs: number,
   evidence: OrderIntent | null = null,
 ): Promise<OrderResult> {
-  const {
-    log,
-    clock,
-    stores: { shop },
-  } = context
+  const { clock, log, shop } = context
   // If this node already has the order, return it. An earlier attempt may have committed although its
   // response was lost.
   const own = shop.replicationMode() === 'log' ? shop.orders.get(intent.id) : null

@@ -13,7 +13,7 @@ import { changeHost } from './change.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, Host, type Changes } from './host.ts'
 import type { Machine } from './machine.ts'
-import { OtherHosts } from './other-hosts.ts'
+import { connectOtherHosts } from './other-hosts.ts'
 import { fetchOwnStatus, settle, toResult, type Outcome } from './service.ts'
 
 /**
@@ -33,7 +33,7 @@ export type ConfigureCall = HostCall<{ readonly local: boolean; readonly sync: b
  * (`skipped`).
  */
 type Plan = {
-  readonly others: OtherHosts
+  readonly others: ReturnType<typeof connectOtherHosts>
   readonly reachable: readonly MemberStatus[]
   readonly skipped: readonly string[]
 }
@@ -69,7 +69,7 @@ async function planOthers(host: Host, changes: Changes, isConfirmed: boolean): P
   const members = view.members.filter(({ node }) => node !== view.node)
   if (members.length === 0) return null
   const secrets = [host.read(['SOUK_SECRET_FILE']), changes].flatMap((one) => one['SOUK_SECRET_FILE'] || [])
-  const others = new OtherHosts(
+  const others = connectOtherHosts(
     host.machine,
     secrets.map((text) => new Keyring(text)),
     async (member) => (await fetchView())?.members.find(({ peerId }) => peerId === member.peerId) ?? member,

@@ -3,7 +3,7 @@ import type { CommandResult } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
 import { splitHostPort } from '#server/flags/flag-values.ts'
 import {
-  EnrollmentClient,
+  createEnrollmentClient,
   findUnreachable,
   parseJoinToken,
   type Enrollment,
@@ -63,7 +63,7 @@ function planSettings(host: Host, { node, settings, members }: Enrollment): Chan
 /** Fetches the cluster's settings, runs the checks, and returns the settings of this host. */
 async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCall): Promise<Changes> {
   const given = toChanges(variables)
-  const client = new EnrollmentClient(token, requestEnrollment)
+  const client = createEnrollmentClient(token, requestEnrollment)
   const enrollment = await client.enroll()
   const aheadMs = Date.now() - enrollment.wallMs
   const { members } = enrollment

@@ -8,7 +8,7 @@ import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { addLink, listTable, headedView } from '#http/core/ui/admin-lists.ts'
 import { badge, itemList, notice, quietNotice, textLink } from '#http/core/ui/components.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
-import { pair, section } from '#http/core/ui/forms/fields.ts'
+import { pair, section, toChoices } from '#http/core/ui/forms/fields.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { Invalid } from '#http/core/ui/forms/input.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -17,15 +17,7 @@ import { invalidRequest } from '#util/field-errors.ts'
 import { unique } from '#util/lists.ts'
 import { writeSnippets, readSnippets } from './actions.ts'
 import { listWarnings } from './inspect.ts'
-import {
-  countMax,
-  htmlLengthMax,
-  isOrigin,
-  nameLengthMax,
-  placements,
-  purposes,
-  type Snippet,
-} from './schemas.ts'
+import { countMax, htmlLengthMax, isOrigin, nameLengthMax, type Snippet } from './schemas.ts'
 import { listConsentPurposes } from './storefront.ts'
 
 const path = '/admin/snippets'
@@ -132,20 +124,14 @@ const formPages = editPages({
   }),
   inputs: (input) => ({
     name: input.text(t('Name'), { lengthMax: nameLengthMax }),
-    placement: input.select(
-      t('Position'),
-      placements.map((placement) => [placement, t(placementLabels[placement])] as const),
-    ),
+    placement: input.select(t('Position'), toChoices(placementLabels)),
     html: input.text(t('HTML'), {
       rows: 12,
       lengthMax: htmlLengthMax,
       hint: t('Paste the code as its provider gives it to you.'),
       attributes: html`spellcheck="false"`,
     }),
-    purpose: input.radios(
-      t('Purpose'),
-      purposes.map((purpose) => [purpose, t(purposeLabels[purpose])] as const),
-    ),
+    purpose: input.radios(t('Purpose'), toChoices(purposeLabels)),
     origins: input
       .text(t('Allowed origins'), {
         rows: 3,

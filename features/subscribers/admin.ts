@@ -17,7 +17,7 @@ import {
 import { buttonLink, nextPageLink, notice, toolbar } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { settingPages } from '#http/core/ui/forms/editor.ts'
-import { section } from '#http/core/ui/forms/fields.ts'
+import { section, toChoices } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -64,7 +64,6 @@ async function listView(visit: AdminVisit): Promise<View> {
       'secondary outline',
     ),
   )
-  const tabs = Object.entries(statuses).map(([value, label]) => [value, t(label)] as const)
   const search = searchInput(q, { placeholder: t('Whole email address'), label: t('Email'), lengthMax: 254 })
   const rows = items.map((one) => subscriberRow(shop, one))
   const off = t('Shoppers can’t subscribe. Turn the list on in its settings, and set up email.')
@@ -73,7 +72,13 @@ async function listView(visit: AdminVisit): Promise<View> {
     [
       doneNotice(visit, msg('Subscriber'), { left: msg('The address was unsubscribed.') }),
       isListOffered(shop) ? '' : notice(off),
-      filterTabs(t('Status'), path, { status: q === '' ? query.status : undefined }, 'status', tabs),
+      filterTabs(
+        t('Status'),
+        path,
+        { status: q === '' ? query.status : undefined },
+        'status',
+        toChoices(statuses),
+      ),
       searchForm(path, t('Mailing list'), search),
       listTable('list subscribers', [t('Email'), t('Consent')], rows, t('No addresses found.')),
       nextPageLink(path, { status: query.status }, next),

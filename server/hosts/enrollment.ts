@@ -157,30 +157,12 @@ export function createEnrollmentHandler(ports: MemberPorts): EnrollmentHandler {
  * Sends a new host's enrollment requests. Each method tries the token's addresses in turn, and if all fail,
  * throws `conflict` with the reason for each.
  */
-export class EnrollmentClient {
-  readonly #token: JoinToken
-  readonly #send: typeof requestEnrollment
-
-  constructor(token: JoinToken, send: typeof requestEnrollment) {
-    this.#token = token
-    this.#send = send
-  }
-
-  async enroll(): Promise<Enrollment> {
-    return enrollmentSchema.parse(await this.#request(null))
-  }
-
-  /** Returns those of the `HOST:PORT` addresses to which a member can't connect. */
-  async findUnreachable(addresses: readonly string[]): Promise<string[]> {
-    return z.array(z.string()).parse(await this.#request(addresses))
-  }
-
-  async #request(probes: readonly string[] | null): Promise<unknown> {
-    const { id, secret, addresses } = this.#token
+export function createEnrollmentClient({ id, secret, addresses }: JoinToken, send: typeof requestEnrollment) {
+  async function request(probes: readonly string[] | null): Promise<unknown> {
     const reasons: string[] = []
     for (const address of addresses) {
       try {
-        const { response, binding } = await this.#send(address, (own) =>
+        const { response, binding } = await send(address, (own) =>
           JSON.stringify({ id, proof: prove(secret, 'host', own), probes }),
         )
         const reply = responseSchema.parse(JSON.parse(response))
@@ -197,5 +179,16 @@ export class EnrollmentClient {
     }
     const remedy = '`sudo souk token create` on a member prints a new token.'
     throw conflict(`no member accepted this host:\n  ${reasons.join('\n  ')}\n${remedy}`)
+  }
+
+  return {
+    async enroll(): Promise<Enrollment> {
+      return enrollmentSchema.parse(await request(null))
+    },
+
+    /** Returns those of the `HOST:PORT` addresses to which a member can't connect. */
+    async findUnreachable(probes: readonly string[]): Promise<string[]> {
+      return z.array(z.string()).parse(await request(probes))
+    },
   }
 }

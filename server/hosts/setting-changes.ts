@@ -108,48 +108,46 @@ export function createChangeHandler(ports: NodePorts): EnrollmentHandler {
   }
 }
 
-/** Sends the requests of `souk configure` to the other members. */
-export class ChangeClient {
-  readonly #keyrings: readonly Keyring[]
-  readonly #send: typeof requestEnrollment
-
-  /**
-   * `keyrings` are the cluster secrets from before and after the change. Requests are signed with both,
-   * because a member may have either.
-   */
-  constructor(keyrings: readonly Keyring[], send: typeof requestEnrollment) {
-    this.#keyrings = keyrings
-    this.#send = send
-  }
-
-  /**
-   * Sends a request to a member. For a `poll` request, returns the change's progress if there is any;
-   * otherwise returns null.
-   * @throws `conflict` if the request had no effect, or `outcome-unknown` if it was sent but no response
-   * came.
-   */
-  async request(
-    { p2p, peerId }: { readonly p2p: string; readonly peerId: string },
-    body: z.infer<typeof requestSchema>,
-  ): Promise<Progress | null> {
-    const request = JSON.stringify(body)
-    let isSent = false
-    const createRequest = (binding: string): string => {
-      // Check the peer's id before sending. The request contains secrets, and another machine may have the
-      // member's address by now.
-      if (!binding.endsWith(` ${peerId}`)) throw new Error('another node has that address')
-      const signatures = this.#keyrings.flatMap((one) => one.sign('configure', `${binding} ${request}`))
-      const text = JSON.stringify({ request, signatures })
-      if (Buffer.byteLength(text) >= requestSizeBytesMax.configure) throw new Error('the files are too large')
-      isSent = true
-      return text
-    }
-    const { response } = await this.#send(p2p, createRequest, 'configure').catch((error: unknown) => {
-      const cause = getErrorMessage(error)
-      throw new SoukError(isSent ? 'outcome-unknown' : 'conflict', `the request to ${p2p} failed (${cause})`)
-    })
-    const reply = responseSchema.parse(JSON.parse(response))
-    if ('refusal' in reply) throw conflict(reply.refusal)
-    return reply.progress
+/**
+ * Sends the requests of `souk configure` to the other members.
+ * @param keyrings the cluster secrets from before and after the change. Requests are signed with both,
+ * because a member may have either.
+ */
+export function createChangeClient(keyrings: readonly Keyring[], send: typeof requestEnrollment) {
+  return {
+    /**
+     * Sends a request to a member. For a `poll` request, returns the change's progress if there is any;
+     * otherwise returns null.
+     * @throws `conflict` if the request had no effect, or `outcome-unknown` if it was sent but no response
+     * came.
+     */
+    async request(
+      { p2p, peerId }: { readonly p2p: string; readonly peerId: string },
+      body: z.infer<typeof requestSchema>,
+    ): Promise<Progress | null> {
+      const request = JSON.stringify(body)
+      let isSent = false
+      const createRequest = (binding: string): string => {
+        // Check the peer's id before sending. The request contains secrets, and another machine may have the
+        // member's address by now.
+        if (!binding.endsWith(` ${peerId}`)) throw new Error('another node has that address')
+        const signatures = keyrings.flatMap((one) => one.sign('configure', `${binding} ${request}`))
+        const text = JSON.stringify({ request, signatures })
+        if (Buffer.byteLength(text) >= requestSizeBytesMax.configure)
+          throw new Error('the files are too large')
+        isSent = true
+        return text
+      }
+      const { response } = await send(p2p, createRequest, 'configure').catch((error: unknown) => {
+        const cause = getErrorMessage(error)
+        throw new SoukError(
+          isSent ? 'outcome-unknown' : 'conflict',
+          `the request to ${p2p} failed (${cause})`,
+        )
+      })
+      const reply = responseSchema.parse(JSON.parse(response))
+      if ('refusal' in reply) throw conflict(reply.refusal)
+      return reply.progress
+    },
   }
 }

@@ -33,40 +33,36 @@ export type FinishedCheck = {
  * Computes the pauses before integrity checks, and remembers the last clean check of large databases in
  * `checked.json`.
  */
-export class CheckSchedule {
-  readonly #clock: Pick<Clock, 'wallMs'>
-  readonly #path: string
+export function openCheckSchedule(clock: Pick<Clock, 'wallMs'>, directory: string) {
+  const path = join(directory, 'checked.json')
 
-  constructor(clock: Pick<Clock, 'wallMs'>, directory: string) {
-    this.#clock = clock
-    this.#path = join(directory, 'checked.json')
-  }
+  return {
+    /**
+     * Returns the delay before the first integrity check after a start. That is what remains of the pause that
+     * was scheduled before the restart, but at least `firstDelaysMs`. `checked.json` is ignored if it is
+     * unreadable or dated in the future. `sizeBytes` is the size of all databases.
+     */
+    async readFirstPauseMs(sizeBytes: number): Promise<number> {
+      const firstDelayMs = firstDelaysMs[sizeBytes > smallSizeBytesMax ? 'large' : 'small']
+      try {
+        const { endedAtMs, pauseMs } = recordSchema.parse(JSON.parse(await readFile(path, 'utf8')))
+        const elapsedMs = clock.wallMs() - endedAtMs
+        return elapsedMs < 0 ? firstDelayMs : Math.max(firstDelayMs, pauseMs - elapsedMs)
+      } catch {
+        return firstDelayMs
+      }
+    },
 
-  /**
-   * Returns the delay before the first integrity check after a start. That is what remains of the pause that
-   * was scheduled before the restart, but at least `firstDelaysMs`. `checked.json` is ignored if it is
-   * unreadable or dated in the future. `sizeBytes` is the size of all databases.
-   */
-  async readFirstPauseMs(sizeBytes: number): Promise<number> {
-    const firstDelayMs = firstDelaysMs[sizeBytes > smallSizeBytesMax ? 'large' : 'small']
-    try {
-      const { endedAtMs, pauseMs } = recordSchema.parse(JSON.parse(await readFile(this.#path, 'utf8')))
-      const elapsedMs = this.#clock.wallMs() - endedAtMs
-      return elapsedMs < 0 ? firstDelayMs : Math.max(firstDelayMs, pauseMs - elapsedMs)
-    } catch {
-      return firstDelayMs
-    }
-  }
-
-  /**
-   * Records a check, and returns the pause before the next. A failure to write the record is ignored, because
-   * it only causes an early check after a restart.
-   */
-  async record({ durationMs, sizeBytes, isClean }: FinishedCheck): Promise<number> {
-    const pauseMs = Math.max(intervalMs, pauseFactor * durationMs)
-    const text = JSON.stringify({ endedAtMs: this.#clock.wallMs(), pauseMs })
-    const isKept = isClean && sizeBytes > smallSizeBytesMax
-    await (isKept ? writeFile(this.#path, text, { mode: ownerOnly }) : rm(this.#path)).catch(() => undefined)
-    return pauseMs
+    /**
+     * Records a check, and returns the pause before the next. A failure to write the record is ignored, because
+     * it only causes an early check after a restart.
+     */
+    async record({ durationMs, sizeBytes, isClean }: FinishedCheck): Promise<number> {
+      const pauseMs = Math.max(intervalMs, pauseFactor * durationMs)
+      const text = JSON.stringify({ endedAtMs: clock.wallMs(), pauseMs })
+      const isKept = isClean && sizeBytes > smallSizeBytesMax
+      await (isKept ? writeFile(path, text, { mode: ownerOnly }) : rm(path)).catch(() => undefined)
+      return pauseMs
+    },
   }
 }

@@ -24,7 +24,7 @@ import { CorruptDatabaseError, SoukError, UnlinkedFileError, type StorageError }
 import { sum } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import { every, pause } from '#util/timing.ts'
-import { CheckSchedule } from './check-schedule.ts'
+import { openCheckSchedule } from './check-schedule.ts'
 
 const verifyIntervalMs = 1_000
 /**
@@ -162,7 +162,7 @@ export class StorageGuard {
 
   async #runIntegrityChecks(node: GuardedNode): Promise<void> {
     const { connections, shop } = node.stores
-    const schedule = new CheckSchedule(this.#clock, dirname(connections.shop.file))
+    const schedule = openCheckSchedule(this.#clock, dirname(connections.shop.file))
     for (let pauseMs = await schedule.readFirstPauseMs(readSizeBytes(node.stores)); ;) {
       await pause(this.#clock, pauseMs)
       // Check first that the database files are still in place, because the integrity check opens them by

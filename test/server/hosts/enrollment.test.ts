@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { UsageError } from '#server/flags/command-line.ts'
 import {
   createEnrollmentHandler,
-  EnrollmentClient,
+  createEnrollmentClient,
   formatJoinToken,
   parseJoinToken,
 } from '#server/hosts/enrollment.ts'
@@ -33,8 +33,8 @@ async function startMember() {
   })
   const responses: string[] = []
   /** The token's first address is down. The member sees the peer ids `seen`, and the host `host member`. */
-  const connect = (signer = keyring, seen = 'host member'): EnrollmentClient =>
-    new EnrollmentClient(
+  const connect = (signer = keyring, seen = 'host member') =>
+    createEnrollmentClient(
       parseJoinToken(formatJoinToken({ ...record, addresses }, signer)),
       async (address, create) => {
         if (address === addresses[0]) throw new Error('refused')
@@ -71,7 +71,7 @@ test('a join request gets nothing if its token has the wrong secret, or if it is
 const text = formatJoinToken({ id: 'a'.repeat(12), cluster: 'b'.repeat(32), addresses }, keyring)
 
 test('a joining host rejects a server that only echoes the host’s own proof', async () => {
-  const client = new EnrollmentClient(parseJoinToken(text), async (_, create) => ({
+  const client = createEnrollmentClient(parseJoinToken(text), async (_, create) => ({
     response: JSON.stringify({ ...JSON.parse(create('ids')), body: [] }),
     binding: 'ids',
   }))

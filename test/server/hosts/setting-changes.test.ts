@@ -5,7 +5,7 @@ import { createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
-import { ChangeClient, createChangeHandler } from '#server/hosts/setting-changes.ts'
+import { createChangeClient, createChangeHandler } from '#server/hosts/setting-changes.ts'
 import { systemLogger } from '#server/runtime/system.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
@@ -24,8 +24,8 @@ function createMember(socketPath: string | null) {
   const logger = systemLogger({ level: 'error', base: {} })
   const handle = createChangeHandler({ keyring: toKeyring('k1'), logger, socketPath })
   const sent: string[] = []
-  const connect = (keyrings: Keyring[], binding = 'command member'): ChangeClient =>
-    new ChangeClient(keyrings, async (_, create) => {
+  const connect = (keyrings: Keyring[], binding = 'command member') =>
+    createChangeClient(keyrings, async (_, create) => {
       sent.push(create(binding))
       return { response: await handle(sent.at(-1)!, { binding, host: '' }), binding }
     })

@@ -3,11 +3,11 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { CheckSchedule } from '#server/storage/check-schedule.ts'
+import { openCheckSchedule } from '#server/storage/check-schedule.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
 
 const large = { durationMs: 60_000, sizeBytes: 2 ** 30, isClean: true }
-const startAt = (wallMs: number, directory: string) => new CheckSchedule({ wallMs: () => wallMs }, directory)
+const startAt = (wallMs: number, directory: string) => openCheckSchedule({ wallMs: () => wallMs }, directory)
 
 test.each([
   ['waits for the rest of its pause', 1_000_000, 2_000_000],

@@ -278,3 +278,8 @@ export function toChecked(values: readonly string[], prefix: string): FormValues
 export function hasErrors(errors: Errors): boolean {
   return hasFields(errors)
 }
+
+/** Returns a choice for each value, with its `msg` label in the admin's language. */
+export function toChoices<Value extends string>(labels: Readonly<Record<Value, string>>): Choice<Value>[] {
+  return Object.entries<string>(labels).map(([value, label]) => [value as Value, t(label)])
+}

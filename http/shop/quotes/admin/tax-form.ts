@@ -1,7 +1,7 @@
 /** The inputs of a tax rate. */
 
 import type { AppContext } from '#http/core/context.ts'
-import { disclosure, pair, section, type Choice } from '#http/core/ui/forms/fields.ts'
+import { type Choice, disclosure, pair, section, toChoices } from '#http/core/ui/forms/fields.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -65,7 +65,7 @@ function exemptionInputs(input: InputTypes, { node }: AppContext) {
   const deduction = input.checkbox(t('Take my own tax off the products’ prices'), {
     hint: t('A product at 119.00 with 19% included then costs 100.00. Shipping costs what its rate says.'),
   })
-  const reasons = Object.entries(exemptionLabels).map(([reason, label]): Choice => [reason, t(label)])
+  const reasons = toChoices(exemptionLabels)
   return {
     reason: input.select(t('Reason'), [['', ''], ...reasons]).optional(),
     note: input.text(t('Text on invoices'), { lengthMax: exemptionNoteLengthMax, hint }).default(''),

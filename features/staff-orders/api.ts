@@ -3,7 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { optionalString, optionalBoolean } from '#http/core/routes/field-schemas.ts'
+import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId, idempotencyKey } from '#http/core/routes/input.ts'
 import {
   createMoneyCodec,
@@ -48,7 +48,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { conflict } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { nonNegativeInt, omitUndefined, positiveInt } from '#util/id-schemas.ts'
+import { nonNegativeInt, omitUndefined, positiveInt, optionalBoolean } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { currencySchema } from '#util/money.ts'
 import {

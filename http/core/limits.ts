@@ -63,7 +63,7 @@ export const defaultTimeouts = {
 /** The shape of `defaultTimeouts`. */
 export type Timeouts = Readonly<typeof defaultTimeouts>
 /** The minimum interval between repeats of a warning that clients can trigger. */
-export const throttledLogIntervalMs = 10_000
+const throttledLogIntervalMs = 10_000
 
 /** Reads the monotonic clock, on which the timeouts and rate limits run. */
 export const monotonicNowMs = (): number => performance.now()

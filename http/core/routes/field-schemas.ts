@@ -2,8 +2,6 @@
 
 import { z } from '@hono/zod-openapi'
 
-export { nullableInt, optionalBoolean, optionalInt } from '#util/id-schemas.ts'
-
 /** A string that may be absent. */
 export const optionalString = z.string().optional()
 /** A string or null. */

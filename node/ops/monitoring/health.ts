@@ -15,15 +15,6 @@ import type { Trouble } from '#util/troubles.ts'
 import type { SelfReport } from './event.ts'
 import { findLagIssues, findReplicationIssues } from './replication-issues.ts'
 
-/** Issues that block orders. */
-const blockingKinds = [
-  'not-a-member',
-  'on-hold',
-  'no-majority',
-  'faulty-voter',
-  'electing',
-  'upgrading',
-] as const
 /** Per-member issues that don't block orders, most severe first. */
 const memberIssueKinds = [
   'storage-failed',
@@ -178,7 +169,6 @@ export function listTroubles(input: HealthInput): Trouble[] {
     ...findReplicationIssues(collectReports(input.members)),
     ...(input.added ?? []).filter((trouble) => !isCanceledRemoval(input, trouble)),
     findFailedCommand(input),
-    findBackupRepair(input),
   ]
     .filter((trouble) => trouble !== null)
     .sort(byRank)
@@ -250,7 +240,7 @@ function describeHold(cause: HoldCause, dead: readonly string[]): HealthIssue {
 }
 
 function blockingIssue(
-  kind: (typeof blockingKinds)[number],
+  kind: Trouble['kind'],
   nodes: readonly string[],
   why: string,
   remedy: string | null,
@@ -395,24 +385,22 @@ function findBackupLag({ bucket }: HealthInput): HealthIssue | null {
 }
 
 function findBackupDamage({ backupDamage: damage }: HealthInput): HealthIssue | null {
-  if (damage?.repairedAtMs !== null) return null
+  if (!damage) return null
+  if (damage.repairedAtMs !== null)
+    return {
+      kind: 'backup-repaired',
+      nodes: [],
+      sentence: `The backup was damaged, and has been repaired. Cause: ${damage.reason}.`,
+      remedy:
+        'The newest state can be restored again, but earlier ones may be lost. Find out what ' +
+        'changed --backup-to. This is shown for an hour.',
+    }
+
   return {
     kind: 'backup-damaged',
     nodes: [],
     sentence: `The backup is damaged. Cause: ${damage.reason}.`,
     remedy: 'The nodes are replacing it. Meanwhile, save a copy with souk backup FILE.',
-  }
-}
-
-function findBackupRepair({ backupDamage: damage = null }: HealthInput): HealthIssue | null {
-  if (damage === null || damage.repairedAtMs === null) return null
-  return {
-    kind: 'backup-repaired',
-    nodes: [],
-    sentence: `The backup was damaged, and has been repaired. Cause: ${damage.reason}.`,
-    remedy:
-      'The newest state can be restored again, but earlier ones may be lost. Find out what ' +
-      'changed --backup-to. This is shown for an hour.',
   }
 }
 

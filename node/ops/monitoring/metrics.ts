@@ -7,6 +7,7 @@ export function statusCollector(cluster: { view(): ClusterView }): Collector {
   return ({ gauge }) => {
     const view = cluster.view()
     const { primary, members, condition } = view
+    const count = (kind: string): number => condition.troubles.filter((one) => one.kind === kind).length
     gauge('term', 'The latest Raft term that this node knows.', view.term)
     gauge('primary_known', '1 while this node knows a primary, which orders need.', primary ? 1 : 0)
     gauge('is_primary', '1 while this node holds the lease.', Number(primary?.node === view.node))
@@ -15,17 +16,19 @@ export function statusCollector(cluster: { view(): ClusterView }): Collector {
     gauge('applied_index', 'The highest log index applied.', view.appliedIndex)
     gauge('halted', '1 while this node has stopped applying the log.', Number(view.halted !== null))
     gauge('feature_level', 'The cluster’s feature level.', view.upgrade.featureLevel ?? 0)
-    for (const [kind, { severity, page }] of Object.entries(troubleKinds)) {
-      const count = condition.troubles.filter((trouble) => trouble.kind === kind).length
-      gauge('troubles', 'The troubles that souk status lists, by kind.', count, { kind, severity, page })
-    }
+    for (const [kind, { severity, page }] of Object.entries(troubleKinds))
+      gauge('troubles', 'The troubles that souk status lists, by kind.', count(kind), {
+        kind,
+        severity,
+        page,
+      })
     gauge('catalog_version', 'The version of this node’s catalog replica.', view.catalog.version)
     gauge('members', 'Members of the cluster.', members.length)
     const aliveCount = members.filter(({ alive }) => alive).length
     gauge('members_alive', 'Members that this node considers alive.', aliveCount)
-    const hasSibling = condition.troubles.some(({ kind }) => kind === 'second-shop')
+    const hasSibling = count('second-shop') > 0
     gauge('second_shop', '1 while another shop with the same origin is running.', Number(hasSibling))
-    const hasJumped = condition.troubles.some(({ kind }) => kind === 'wrong-clock')
+    const hasJumped = count('wrong-clock') > 0
     gauge('clock_jumped', '1 while invoices are on hold because the clocks have jumped.', Number(hasJumped))
     const cutLinks = condition.troubles.filter(
       ({ kind, nodes }) => kind === 'cut-link' && nodes.includes(view.node),

@@ -7,16 +7,10 @@ import {
   type BacklogReport,
   type DataKind,
 } from '#node/core/cluster/backlog.ts'
-
-type ReplicationIssue = {
-  kind: 'replicating' | 'unavailable'
-  nodes: string[]
-  sentence: string
-  remedy: string
-}
+import type { Trouble } from '#util/troubles.ts'
 
 /** Returns one health issue for all members that are behind, or none if no member is. */
-export function findLagIssues(reports: readonly BacklogReport[]): ReplicationIssue[] {
+export function findLagIssues(reports: readonly BacklogReport[]): Trouble[] {
   const behind = findBehind(reports)
   if (behind.length === 0) return []
   const sentence = `Data is still being copied: ${formatReports(behind)}.`
@@ -25,7 +19,7 @@ export function findLagIssues(reports: readonly BacklogReport[]): ReplicationIss
 }
 
 /** Returns the replication issues of the whole cluster, most severe first. */
-export function findReplicationIssues(reports: readonly BacklogReport[]): ReplicationIssue[] {
+export function findReplicationIssues(reports: readonly BacklogReport[]): Trouble[] {
   const everywhere = countUnavailable(reports)
   // Data that one member can't fetch counts as lost only if no member can fetch it. Otherwise, count it as
   // data that the member still has to copy.
@@ -38,7 +32,7 @@ export function findReplicationIssues(reports: readonly BacklogReport[]): Replic
   )
   const missing = formatUnavailable(reports)
   if (missing === null) return replicating
-  const unavailable: ReplicationIssue = {
+  const unavailable: Trouble = {
     kind: 'unavailable',
     nodes: [],
     sentence: `Some data is on no live member (${missing}).`,

@@ -3,41 +3,40 @@ import type { Core } from '#node/core/core.ts'
 import { withValues } from '#util/message.ts'
 import type { Trouble } from '#util/troubles.ts'
 
-const texts: Record<SlowCause | 'packets', (node: string) => Pick<Trouble, 'sentence' | 'remedy'>> = {
-  disk: (node) => ({
+const texts: Record<
+  SlowCause | 'packets',
+  (values: { node: string }) => Pick<Trouble, 'sentence' | 'remedy'>
+> = {
+  disk: (values) => ({
     sentence: withValues(
       '{node} has handed off its shoppers, because its disk is far slower than the others’.',
-      { node },
+      values,
     ),
-    remedy: withValues('Check the volume and its limits at {node}. It serves again once it is fast.', {
-      node,
-    }),
+    remedy: withValues('Check the volume and its limits at {node}. It serves again once it is fast.', values),
   }),
-  cpu: (node) => ({
-    sentence: withValues('{node} has handed off its shoppers, because it gets too little CPU time.', {
-      node,
-    }),
+  cpu: (values) => ({
+    sentence: withValues('{node} has handed off its shoppers, because it gets too little CPU time.', values),
     remedy: withValues(
       'Check the CPU limits, steal time and swapping at {node}. It serves again once it is fast.',
-      {
-        node,
-      },
+      values,
     ),
   }),
-  network: (node) => ({
-    sentence: withValues('{node} has handed off its shoppers, because its network loses or delays packets.', {
-      node,
-    }),
+  network: (values) => ({
+    sentence: withValues(
+      '{node} has handed off its shoppers, because its network loses or delays packets.',
+      values,
+    ),
     remedy: withValues(
       'Check the packet loss and the bandwidth at {node}. It serves again once it is fast.',
-      { node },
+      values,
     ),
   }),
-  packets: (node) => ({
-    sentence: withValues('{node} has handed off its shoppers, because its network drops full-size packets.', {
-      node,
-    }),
-    remedy: withValues('Check the MTU at {node}. It serves again once its packets arrive.', { node }),
+  packets: (values) => ({
+    sentence: withValues(
+      '{node} has handed off its shoppers, because its network drops full-size packets.',
+      values,
+    ),
+    remedy: withValues('Check the MTU at {node}. It serves again once its packets arrive.', values),
   }),
 }
 
@@ -46,6 +45,6 @@ export function findSlowNodes({ members, failureDetector, links }: Core): Troubl
   return members.list().flatMap(({ id, node }) => {
     const reported = failureDetector.alive(id) ? failureDetector.lastHeartbeat(id)?.slow : undefined
     const cause = links.isBehindBlackHole(id) ? 'packets' : reported
-    return cause === undefined ? [] : { kind: 'slow', nodes: [node], ...texts[cause](node) }
+    return cause === undefined ? [] : { kind: 'slow', nodes: [node], ...texts[cause]({ node }) }
   })
 }

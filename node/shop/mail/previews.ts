@@ -18,7 +18,8 @@ const mailsPerPageMin = 15
 
 /** An e-mail as it would be sent now, with its event. */
 type Preview = { readonly event: FeedEvent; readonly audience: Audience; readonly mail: Mail }
-type Page<Item> = { readonly items: Item[]; readonly next: number | null }
+type PreviewPage = { readonly items: Preview[]; readonly next: number | null }
+type EventPage = { readonly events: FeedEvent[]; readonly next: number | null }
 
 /**
  * Renders the e-mails of past events on demand, at any node. Nothing is stored, so erased data never appears.
@@ -28,7 +29,9 @@ export function createMailPreviews(context: MailContext) {
   const eventsQuery = defineMailEventsQuery(feed.eventSchema)
   log.handleQuery(eventsQuery, ({ before, limit }) => readLocal(before, limit))
 
-  /** Like `render`, but reports an e-mail that fails and returns null, so that the list has the other e-mails. */
+  /**
+   * Like `render`, but reports an e-mail that fails and returns null, so that the list has the other e-mails.
+   */
   async function tryRender(event: FeedEvent, audience: Audience): Promise<Preview | null> {
     try {
       return await render(event, audience)
@@ -46,12 +49,7 @@ export function createMailPreviews(context: MailContext) {
     return mail && { event, audience, mail }
   }
 
-  async function read(before: number, limit: number): Promise<Page<FeedEvent>> {
-    const { events, next } = await log.query(eventsQuery, { before, limit })
-    return { items: events, next }
-  }
-
-  function readLocal(before: number, limit: number): { events: FeedEvent[]; next: number | null } {
+  function readLocal(before: number, limit: number): EventPage {
     const types = Object.values(mailedEvents).flat()
     const rows = shop.events.before(before, rowsPerQuery)
     const wanted = rows.filter(({ type }) => matchesTypeFilter(types, type))
@@ -67,7 +65,7 @@ export function createMailPreviews(context: MailContext) {
      *
      * @throws SoukError `no-primary`
      */
-    async list(before = Number.MAX_SAFE_INTEGER): Promise<Page<Preview>> {
+    async list(before = Number.MAX_SAFE_INTEGER): Promise<PreviewPage> {
       const items: Preview[] = []
       let next: number | null = before
       for (
@@ -75,8 +73,8 @@ export function createMailPreviews(context: MailContext) {
         next !== null && count < queriesPerPageMax && items.length < mailsPerPageMin;
         count += 1
       ) {
-        const page: Page<FeedEvent> = await read(next, eventsPerQuery)
-        for (const event of page.items) {
+        const page: EventPage = await log.query(eventsQuery, { before: next, limit: eventsPerQuery })
+        for (const event of page.events) {
           const previews = await Promise.all(audiences.map((audience) => tryRender(event, audience)))
           items.push(...previews.filter((preview) => preview !== null))
           await yieldToEventLoop(clock)
@@ -92,7 +90,7 @@ export function createMailPreviews(context: MailContext) {
      * @throws SoukError `not-found` if the event has none for the audience, or `no-primary`.
      */
     async get(number: number, audience: Audience): Promise<Preview> {
-      const [event] = (await read(number + 1, 1)).items
+      const [event] = (await log.query(eventsQuery, { before: number + 1, limit: 1 })).events
       const preview = event?.number === number ? await render(event, audience) : null
       if (preview !== null) return preview
       throw notFound('there is no such email, or its link has expired or its recipient was erased')

@@ -1,3 +1,4 @@
+import type { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import type { BackupService } from '#node/ops/backup/backups.ts'
 import type { BackupDamage } from '#node/ops/backup/damage.ts'
@@ -8,10 +9,11 @@ import type { ImageInventory } from '#node/shop/images/inventory.ts'
 import type { ImageMaintenance } from '#node/shop/images/maintenance.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { pause } from '#util/timing.ts'
-import { createKey, type WriterId } from './keys.ts'
+import { TimeSlice, pause } from '#util/timing.ts'
+import { createKey, matchesKey, type WriterId } from './keys.ts'
+import { decodeObject } from './objects.ts'
 import type { BucketPeers } from './peers.ts'
-import type { BucketSettings } from './port.ts'
+import { ignoreRefused, type BucketSettings } from './port.ts'
 import type { BucketProgress } from './progress.ts'
 import type { TaskStates } from './tasks.ts'
 
@@ -20,6 +22,7 @@ import type { TaskStates } from './tasks.ts'
  * restart a backup of thousands of parts.
  */
 const retryDelaysMs = [200, 1_000]
+const itemsPerTurn = 2_000
 
 /** The dependencies of the tasks that write to the bucket. */
 export type BucketContext = Core<AccountRows> &
@@ -71,4 +74,24 @@ export function findEndIndex({ log, shop }: Core['stores']): LogIndex {
   // Return 0 unless the log contains the applied entry. Just after a snapshot is installed, the log may still
   // hold entries that were never committed.
   return log.termAt(index) === term ? shop.lastChange().index : 0
+}
+
+/**
+ * Downloads an object and calls `visit` with each of its items, without blocking the event loop. Returns
+ * false if the object is missing, unreadable or damaged.
+ */
+export async function visitItems<Item>(
+  { bucket, clock }: BucketContext,
+  key: string,
+  schema: z.ZodType<Item>,
+  visit: (item: Item) => unknown,
+): Promise<boolean> {
+  const bytes = await bucket.get(key).catch(ignoreRefused)
+  if (bytes === null || !matchesKey(key, bytes)) return false
+  const slice = new TimeSlice(clock, itemsPerTurn)
+  for (const item of decodeObject(bytes, schema)) {
+    visit(item)
+    await slice.step()
+  }
+  return true
 }

@@ -8,10 +8,9 @@ import { CartExport } from '#node/ops/backup/cart-export.ts'
 import type { CartCopy } from '#node/ops/backup/messages.ts'
 import { TimeSlice } from '#util/timing.ts'
 import { CartChunker, cartListItemSchema, type CartChunk, type CartListItem } from './cart-chunks.ts'
-import { getTimelineId, upload, type BucketContext } from './context.ts'
-import { formatStem, matchesKey, type Stored } from './keys.ts'
-import { decodeObject, encodeBlock, encodeObject } from './objects.ts'
-import { ignoreRefused } from './port.ts'
+import { getTimelineId, upload, visitItems, type BucketContext } from './context.ts'
+import { formatStem, type Stored } from './keys.ts'
+import { encodeBlock, encodeObject } from './objects.ts'
 
 /** The size limit of a cart list. A list is one object, and is hashed in one turn of the event loop. */
 const listSizeBytesMax = 8 * 1024 * 1024
@@ -56,22 +55,6 @@ export class CartListEncoder {
 }
 
 /**
- * Downloads a cart list, and returns the digests of the full backup's chunks that it still refers to. Returns
- * null if the list is missing or damaged.
- */
-async function readDigests({ bucket, clock }: BucketContext, key: string): Promise<Set<string> | null> {
-  const bytes = await bucket.get(key).catch(ignoreRefused)
-  if (bytes === null || !matchesKey(key, bytes)) return null
-  const digests = new Set<string>()
-  const slice = new TimeSlice(clock, itemsPerTurn)
-  for (const item of decodeObject(bytes, cartListItemSchema)) {
-    if (typeof item === 'string') digests.add(item)
-    await slice.step()
-  }
-  return digests
-}
-
-/**
  * Returns whether this node lacks an image that is in use. If so, a full backup is needed, because its
  * manifest lists the images that the shop has. From that list, a restore can tell that the image was already
  * missing, and doesn't report the backup as damaged.
@@ -98,8 +81,11 @@ export async function uploadDifferential(
 ): Promise<boolean> {
   const { backups, clusterTime, logger, metrics, raftDriver, shop } = context
   const start = { index: raftDriver.appliedIndex, atMs: getTrustedMs(clusterTime) }
-  const digests = await readDigests(context, previous.key)
-  if (digests === null || (await lacksImage(context))) return false
+  const digests = new Set<string>()
+  const isRead = await visitItems(context, previous.key, cartListItemSchema, (item) => {
+    if (typeof item === 'string') digests.add(item)
+  })
+  if (!isRead || (await lacksImage(context))) return false
   const list = new CartListEncoder((digest) => digests.has(digest))
   const cartExport = new CartExport(context)
   for await (const batch of cartExport.pages()) {

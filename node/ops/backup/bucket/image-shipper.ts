@@ -1,10 +1,10 @@
 import { mapConcurrently } from '#util/concurrency.ts'
 import { imageNameSchema, type ImageName } from '#util/image.ts'
 import { TimeSlice, yieldToEventLoop } from '#util/timing.ts'
-import { getTimelineId, upload, type BucketContext } from './context.ts'
-import { formatImageStem, matchesKey, type StoredImage, type StoredObject } from './keys.ts'
-import { decodeObject, encodeBlock, encodeObject } from './objects.ts'
-import { concurrentRequestsMax, ignoreRefused } from './port.ts'
+import { getTimelineId, upload, visitItems, type BucketContext } from './context.ts'
+import { formatImageStem, type StoredImage, type StoredObject } from './keys.ts'
+import { encodeBlock, encodeObject } from './objects.ts'
+import { concurrentRequestsMax } from './port.ts'
 
 const namesPerTurn = 2_000
 
@@ -35,7 +35,7 @@ export function createImageShipper(context: BucketContext) {
 
     /** Uploads the images that the bucket lacks. */
     async ship(): Promise<void> {
-      const { imageInventory, images, clock, peers, tasks } = context
+      const { images, peers, tasks } = context
       await imageInventory.load()
       if (isRescanDue) cursor = null
       isRescanDue = false
@@ -77,11 +77,11 @@ export function createImageShipper(context: BucketContext) {
     ): Promise<Set<ImageName>> {
       await imageInventory.load()
       const unused = new Set<ImageName>()
-      for (const manifest of expired)
-        await readManifest(context, manifest, (name) => imageInventory.has(name) || unused.add(name))
-      for (const manifest of kept)
-        if (unused.size > 0 && !(await readManifest(context, manifest, (name) => unused.delete(name))))
-          unused.clear()
+      const read = (key: string, visit: (name: ImageName) => unknown) =>
+        visitItems(context, key, imageNameSchema, visit)
+      for (const { key } of expired) await read(key, (name) => imageInventory.has(name) || unused.add(name))
+      for (const { key } of kept)
+        if (unused.size > 0 && !(await read(key, (name) => unused.delete(name)))) unused.clear()
       for (const name of unused) seenTimesMs.delete(name)
       return unused
     },
@@ -106,23 +106,4 @@ async function encodeManifest({ clock, imageInventory }: BucketContext): Promise
     await yieldToEventLoop(clock)
   }
   return encodeObject([...blocks, encodeBlock(names)])
-}
-
-/**
- * Calls `visit` for each image that a manifest names. Returns false if the manifest is missing or damaged.
- */
-async function readManifest(
-  context: BucketContext,
-  { key }: StoredObject,
-  visit: (name: ImageName) => unknown,
-): Promise<boolean> {
-  const { bucket, clock } = context
-  const bytes = await bucket.get(key).catch(ignoreRefused)
-  if (bytes === null || !matchesKey(key, bytes)) return false
-  const slice = new TimeSlice(clock, namesPerTurn)
-  for (const name of decodeObject(bytes, imageNameSchema)) {
-    visit(name)
-    await slice.step()
-  }
-  return true
 }

@@ -365,27 +365,13 @@ export class BucketWriter {
   }
 
   async #prune(): Promise<void> {
-    const { bucket, clock, clusterTime, logger, shop, keep, keepDays, everyMs } = this.#context
+    const { bucket, clock, clusterTime, logger, shop } = this.#context
     const listing = this.#unpruned
     if (listing === null) return
     const { own, others, abandoned, foreign, images } = listing
     const { replaces } = shop.timelines.current() ?? {}
-    const {
-      objects: expired,
-      logThrough,
-      replaced,
-    } = findExpired({
-      own,
-      others,
-      abandoned,
-      foreign,
-      replaces,
-      keep,
-      keepDays,
-      everyMs,
-      directory: this.#context.directory,
-      nowMs: getTrustedMs(clusterTime),
-    })
+    const input = { ...this.#context, ...listing, replaces, nowMs: getTrustedMs(clusterTime) }
+    const { objects: expired, logThrough, replaced } = findExpired(input)
     const manifests = [own, foreign, ...others].flatMap(({ full }) => full)
     const { old = [], kept = [] } = Object.groupBy(manifests, (manifest) =>
       expired.delete(manifest) ? 'old' : 'kept',

@@ -1,16 +1,15 @@
 /** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
 
 import { z } from 'zod'
+import { trimmed } from '#util/content-fields.ts'
 import type { FieldError } from '#util/field-errors.ts'
-import { omitUndefined, text as cleanText } from '#util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { findTypeMismatch } from '#util/image-types.ts'
 import { isSameJson } from '#util/json.ts'
 import { presets } from './presets.ts'
 
-const text = (lengthMax: number): z.ZodString =>
-  cleanText('contains invalid characters').trim().max(lengthMax)
 /** Validates a color such as `#1f6f6b`. */
-export const hexColor = text(7).regex(/^#[0-9a-fA-F]{6}$/, 'expected a color such as #1f6f6b')
+export const hexColor = trimmed(7).regex(/^#[0-9a-fA-F]{6}$/, 'expected a color such as #1f6f6b')
 
 function isLocale(name: string): boolean {
   try {
@@ -57,9 +56,9 @@ function defineBrand(object: typeof z.object) {
       base64: z.base64().max(Math.ceil(logoFiles[field].sizeBytesMax / 3) * 4),
     })
   return object({
-    name: text(60).min(1),
-    description: text(300).describe('One or two sentences for search engines'),
-    locale: text(35)
+    name: trimmed(60).min(1),
+    description: trimmed(300).describe('One or two sentences for search engines'),
+    locale: trimmed(35)
       .refine(isLocale, 'expected a locale such as en, en-GB or de-AT')
       .describe('The locale of texts, money and dates, such as `de-AT`'),
     accent: hexColor.describe('The color of buttons and links. Readable shades are derived from it'),
@@ -70,12 +69,12 @@ function defineBrand(object: typeof z.object) {
       'Replaces `logo` in dark mode, and on a dark `paper`. Without it, `logo` is shown on the color `paper`',
     ),
     footer: object({
-      text: text(1_000).optional(),
+      text: trimmed(1_000).optional(),
       links: z
         .array(
           object({
-            label: text(60).min(1),
-            href: text(500).regex(
+            label: trimmed(60).min(1),
+            href: trimmed(500).regex(
               /^(\/|(https?:\/\/|mailto:|tel:|\/[^\s/])\S*)$/,
               'expected a URL such as /about, https://… or mailto:…',
             ),
@@ -85,7 +84,7 @@ function defineBrand(object: typeof z.object) {
         .default([]),
     }),
     texts: z
-      .record(text(60), text(2_000))
+      .record(trimmed(60), trimmed(2_000))
       .describe('Overrides of the built-in texts, by their keys in `http/i18n/en.json`'),
   }).partial()
 }

@@ -3,7 +3,7 @@ import { monitoringModule } from '#node/ops/monitoring/module.ts'
 import { mailModule } from '#node/shop/mail/module.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
 import { webhooksModule } from '#node/shop/webhooks/module.ts'
-import { AlertService } from './alerts.ts'
+import { createAlertService } from './alerts.ts'
 import { alertDetailsRpc, alertsHeartbeat } from './messages.ts'
 import type { NoticeRow } from './notifier.ts'
 import type { AlertPorts } from './port.ts'
@@ -26,19 +26,7 @@ export const alertsModule = defineModule({
     alerts_failed_total: 'Attempts of this node to send an e-mail about alerts that failed.',
     heartbeat_requests_failed_total: 'Requests of this node to --heartbeat-url that failed.',
   },
-  create: (core, { settings, mail, cluster }, ports: AlertPorts) => {
-    const { post, alertAfterMs, heartbeatUrl, readShopProfile } = ports
-    const alerts = new AlertService({
-      ...core,
-      settings,
-      mail,
-      cluster,
-      post,
-      alertAfterMs,
-      heartbeatUrl,
-      readShopProfile,
-    })
-    core.troubles.add(() => alerts.listIssues())
-    return { alerts }
-  },
+  create: (core, services, ports: AlertPorts) => ({
+    alerts: createAlertService({ ...ports, ...core, ...services }),
+  }),
 })

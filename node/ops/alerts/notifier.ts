@@ -18,7 +18,7 @@ import {
 import { createNotice, isDeliveryDue, isLater, isNoticeDue, toVersion, type Situation } from './notice.ts'
 import type { AlertPorts } from './port.ts'
 import { renderNotice } from './text.ts'
-import { toTroubles, TroubleTracker } from './troubles.ts'
+import { toTroubles, createTroubleTracker, type TroubleTracker } from './troubles.ts'
 
 /**
  * When an alert e-mail is due, each member waits this many ticks longer than the member before it in the
@@ -60,7 +60,7 @@ export class Notifier {
   constructor(context: NotifierContext) {
     const { alertAfterMs, clock, mail, rpc, stores, tickMs } = context
     this.#context = context
-    this.#tracker = new TroubleTracker(alertAfterMs)
+    this.#tracker = createTroubleTracker(alertAfterMs)
     this.#notice = noticeSchema.safeParse(stores.local.alertNotice.get()).data ?? null
     this.#tickedAtMs = clock.monotonicMs()
     this.duty = createDuty(context, {

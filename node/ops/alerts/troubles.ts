@@ -85,94 +85,90 @@ type Entry = {
   lastedCount: number
 }
 
-/** Tracks, by key, how long each trouble has been present or absent. */
-export class TroubleTracker {
-  readonly #afterMs: number
-  readonly #entries = new Map<string, Entry>()
+/**
+ * Tracks, by key, how long each trouble has been present or absent.
+ *
+ * `afterMs` is how long a trouble must be present before it counts as lasting, and how long it must be absent
+ * before it counts as ended.
+ */
+export function createTroubleTracker(afterMs: number) {
+  const entries = new Map<string, Entry>()
 
-  /**
-   * `afterMs` is how long a trouble must be present before it counts as lasting, and how long it must be
-   * absent before it counts as ended.
-   */
-  constructor(afterMs: number) {
-    this.#afterMs = afterMs
-  }
-
-  /**
-   * Records which troubles (health issues) were present during the last `elapsedMs`. `open` has the keys of
-   * the troubles that the latest alert e-mail lists as unresolved. Those are tracked even while they are
-   * absent.
-   */
-  observe(present: ReadonlySet<string>, open: readonly string[], elapsedMs: number): void {
-    for (const [key, entry] of this.#entries) {
-      const thresholdMs = this.#thresholdMs(key)
-      // Restart the timing of a health issue if the latest alert e-mail no longer lists it as unresolved. For
-      // example, during a network partition each group of nodes writes its own e-mails. Afterward, this node
-      // may adopt another group's e-mail that doesn't list the issue. Without the reset, the owners would be
-      // alerted about the same issue again at once.
-      if (entry.isOpen && !open.includes(key)) Object.assign(entry, { scoreMs: 0, hasLasted: false })
-      entry.isOpen = open.includes(key)
-      entry.ageMs = entry.scoreMs === 0 && !entry.hasLasted ? elapsedMs : entry.ageMs + elapsedMs
-      entry.quietMs = present.has(key) ? 0 : entry.quietMs + elapsedMs
-      const scoreMs = entry.scoreMs + (present.has(key) ? elapsedMs : -elapsedMs / 2)
-      entry.scoreMs = Math.max(0, Math.min(thresholdMs, scoreMs))
-      if (entry.scoreMs === thresholdMs && !entry.hasLasted)
-        Object.assign(entry, { hasLasted: true, lastedCount: entry.lastedCount + 1 })
-      if (entry.quietMs >= this.#afterMs) Object.assign(entry, { scoreMs: 0, hasLasted: false })
-      if (entry.quietMs >= flappingFactor * this.#afterMs && !entry.isOpen) this.#entries.delete(key)
-    }
-    for (const key of [...present, ...open])
-      this.#entries.getOrInsertComputed(key, () => ({
-        scoreMs: 0,
-        ageMs: 0,
-        quietMs: present.has(key) ? 0 : 1,
-        hasLasted: false,
-        isOpen: open.includes(key),
-        lastedCount: 0,
-      }))
-  }
-
-  /** Returns the keys of the troubles that have lasted long enough for an alert, and have not ended. */
-  listLasting(): string[] {
-    return [...this.#entries].flatMap(([key, { hasLasted }]) => (hasLasted ? key : []))
-  }
-
-  /**
-   * Returns the keys of the present troubles that are at least halfway to their alert threshold. They cause
-   * no e-mail yet, but are included in an e-mail that is sent for another reason.
-   */
-  listImminent(): string[] {
-    return [...this.#entries].flatMap(([key, { scoreMs, quietMs }]) =>
-      quietMs === 0 && scoreMs >= this.#thresholdMs(key) / 2 ? key : [],
-    )
-  }
-
-  /**
-   * Returns the state of a trouble. `ending` and `flapping` mean that it is absent, but not yet for long
-   * enough to count as ended.
-   */
-  getState(key: string): 'present' | 'ending' | 'flapping' | 'ended' {
-    const { quietMs = 1, lastedCount = 0 } = this.#entries.get(key) ?? {}
-    if (quietMs === 0) return 'present'
-    if (lastedCount >= flappingCountMin)
-      return quietMs < flappingFactor * this.#afterMs ? 'flapping' : 'ended'
-    return quietMs < this.#afterMs ? 'ending' : 'ended'
-  }
-
-  /** Returns how long ago a trouble began, and how long ago it was last present. */
-  getTimes(key: string): { readonly ageMs: number; readonly quietMs: number } {
-    const { ageMs = 0, quietMs = 0 } = this.#entries.get(key) ?? {}
-    return { ageMs: Math.round(ageMs), quietMs: Math.round(quietMs) }
-  }
-
-  /** Returns whether a trouble is still tracked. */
-  has(key: string): boolean {
-    return this.#entries.has(key)
-  }
-
-  #thresholdMs(key: string): number {
+  function getThresholdMs(key: string): number {
     if (key === holdKey) return 1
     const [kind = ''] = key.split(' ')
-    return this.#afterMs * (isTroubleKind(kind) && troubleKinds[kind].severity === 'info' ? slowFactor : 1)
+    return afterMs * (isTroubleKind(kind) && troubleKinds[kind].severity === 'info' ? slowFactor : 1)
+  }
+
+  return {
+    /**
+     * Records which troubles (health issues) were present during the last `elapsedMs`. `open` has the keys of
+     * the troubles that the latest alert e-mail lists as unresolved. Those are tracked even while they are
+     * absent.
+     */
+    observe(present: ReadonlySet<string>, open: readonly string[], elapsedMs: number): void {
+      for (const [key, entry] of entries) {
+        const thresholdMs = getThresholdMs(key)
+        // Restart the timing of a health issue if the latest alert e-mail no longer lists it as unresolved.
+        // For example, during a network partition each group of nodes writes its own e-mails. Afterward, this
+        // node may adopt another group's e-mail that doesn't list the issue. Without the reset, the owners
+        // would be alerted about the same issue again at once.
+        if (entry.isOpen && !open.includes(key)) Object.assign(entry, { scoreMs: 0, hasLasted: false })
+        entry.isOpen = open.includes(key)
+        entry.ageMs = entry.scoreMs === 0 && !entry.hasLasted ? elapsedMs : entry.ageMs + elapsedMs
+        entry.quietMs = present.has(key) ? 0 : entry.quietMs + elapsedMs
+        const scoreMs = entry.scoreMs + (present.has(key) ? elapsedMs : -elapsedMs / 2)
+        entry.scoreMs = Math.max(0, Math.min(thresholdMs, scoreMs))
+        if (entry.scoreMs === thresholdMs && !entry.hasLasted)
+          Object.assign(entry, { hasLasted: true, lastedCount: entry.lastedCount + 1 })
+        if (entry.quietMs >= afterMs) Object.assign(entry, { scoreMs: 0, hasLasted: false })
+        if (entry.quietMs >= flappingFactor * afterMs && !entry.isOpen) entries.delete(key)
+      }
+      for (const key of [...present, ...open])
+        entries.getOrInsertComputed(key, () => ({
+          scoreMs: 0,
+          ageMs: 0,
+          quietMs: present.has(key) ? 0 : 1,
+          hasLasted: false,
+          isOpen: open.includes(key),
+          lastedCount: 0,
+        }))
+    },
+
+    /** Returns the keys of the troubles that have lasted long enough for an alert, and have not ended. */
+    listLasting: (): string[] => [...entries].flatMap(([key, { hasLasted }]) => (hasLasted ? key : [])),
+
+    /**
+     * Returns the keys of the present troubles that are at least halfway to their alert threshold. They cause
+     * no e-mail yet, but are included in an e-mail that is sent for another reason.
+     */
+    listImminent(): string[] {
+      return [...entries].flatMap(([key, { scoreMs, quietMs }]) =>
+        quietMs === 0 && scoreMs >= getThresholdMs(key) / 2 ? key : [],
+      )
+    },
+
+    /**
+     * Returns the state of a trouble. `ending` and `flapping` mean that it is absent, but not yet for long
+     * enough to count as ended.
+     */
+    getState(key: string): 'present' | 'ending' | 'flapping' | 'ended' {
+      const { quietMs = 1, lastedCount = 0 } = entries.get(key) ?? {}
+      if (quietMs === 0) return 'present'
+      if (lastedCount >= flappingCountMin) return quietMs < flappingFactor * afterMs ? 'flapping' : 'ended'
+      return quietMs < afterMs ? 'ending' : 'ended'
+    },
+
+    /** Returns how long ago a trouble began, and how long ago it was last present. */
+    getTimes(key: string): { readonly ageMs: number; readonly quietMs: number } {
+      const { ageMs = 0, quietMs = 0 } = entries.get(key) ?? {}
+      return { ageMs: Math.round(ageMs), quietMs: Math.round(quietMs) }
+    },
+
+    /** Returns whether a trouble is still tracked. */
+    has: (key: string): boolean => entries.has(key),
   }
 }
+
+/** The object that `createTroubleTracker` returns. */
+export type TroubleTracker = ReturnType<typeof createTroubleTracker>

@@ -3,7 +3,7 @@ import type { Core } from '#node/core/core.ts'
 import { runSchema, type Checkpoint, type ReceiverResponse } from '#node/shop/events/delivery/delivery.ts'
 import type { Attempt, Channel, Reader } from '#node/shop/events/delivery/dispatcher.ts'
 import type { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
-import type { DeliveryOutcome, NextStep, QueuePolicy } from '#node/shop/events/delivery/queue.ts'
+import type { DeliveryOutcome, NextStep } from '#node/shop/events/delivery/queue.ts'
 import type { Prepared } from '#node/shop/events/delivery/senders.ts'
 import { matchesTypeFilter, type FeedEvent } from '#node/shop/events/event.ts'
 import type { FeedRows } from '#node/shop/events/events-table.ts'
@@ -51,74 +51,9 @@ type Members = {
 const statuses = { handled: 200, thrown: 500, unfinished: null }
 
 /** Connects the extensions' event handlers to a dispatcher. */
-export class HandlerChannel implements Channel<ReceiverResponse> {
-  readonly name = 'extensions'
-  readonly policy: QueuePolicy = {
-    connectionsMax: 8,
-    receiverBackoff: { minMs: 1_000, maxMs: 300_000 },
-    droppedEventsMax,
-    outlastsOutages: true,
-    isOrdered: () => true,
-  }
-  readonly rpcs = handlerSenderRpcs
-  readonly transmitTimeoutMs = handlerTimeoutMs
-  readonly attemptsPerTick = 200
-  readonly #context: ExtensionContext
-  readonly #members: Members
-
-  constructor(context: ExtensionContext, members: Members) {
-    this.#context = context
-    this.#members = members
-  }
-
-  readers(): Reader[] {
-    const { records, fence } = this.#context
-    return records.list(subscriptions).map((subscription) => ({
-      ...subscription,
-      mode: !fence.isCopy() && this.#members.isLoadedAnywhere(subscription.name) ? 'on' : 'off',
-    }))
-  }
-
-  table(): ProgressTable {
-    return this.#context.shop.extensions
-  }
-
-  saveCheckpoint(checkpoint: Checkpoint): Promise<boolean> {
-    return this.#context.log.submit(saveHandlerProgress, checkpoint, { waitLocal: true })
-  }
-
-  connectionLimit() {
-    return { connectionsMax: Infinity, countsSlow: false }
-  }
-
-  canSend(): boolean {
-    return true
-  }
-
-  async prepare(name: string, event: FeedEvent): Promise<Prepared<ReceiverResponse> | 'declined'> {
-    const own = this.#context.extensions.loaded.find((one) => one.name === name)
-    if (own === undefined) return 'declined'
-    const handles = ({ eventTypes = [] }: { readonly eventTypes?: readonly string[] | undefined }) =>
-      eventTypes.length > 0 && matchesTypeFilter(eventTypes, event.type)
-    // Decline the event if only another member's version of the extension handles it, which can happen while
-    // the extension is being updated.
-    if (!handles(own) && this.#members.list().some((one) => one.name === name && handles(one)))
-      return 'declined'
-    return { recipient: '', transmit: async () => ({ status: await this.#run(name, event), answer: '' }) }
-  }
-
-  conclude({ delivery: { status } }: Attempt<ReceiverResponse>): DeliveryOutcome {
-    return status === statuses.handled ? 'accepted' : status === statuses.thrown ? 'rejected' : 'unavailable'
-  }
-
-  onAttempt({ reader, event }: Attempt<ReceiverResponse>, next: NextStep): void {
-    if (next !== 'drop') return
-    const error = new Error(`dropped the event ${event.number} (${event.type}), which has failed for days`)
-    this.#members.reportFailure(reader, handlersPart, error)
-  }
-
-  async #run(name: string, event: FeedEvent): Promise<number | null> {
-    const { clock, extensions, fence } = this.#context
+export function createHandlerChannel(context: ExtensionContext, members: Members): Channel<ReceiverResponse> {
+  const { clock, extensions, fence, log, records, shop } = context
+  async function run(name: string, event: FeedEvent): Promise<number | null> {
     if ((await fence.permit()) !== null) return statuses.unfinished
     const timeout = new AbortController()
     try {
@@ -129,8 +64,56 @@ export class HandlerChannel implements Channel<ReceiverResponse> {
       })
       return statuses.handled
     } catch (error) {
-      this.#members.reportFailure(name, handlersPart, error)
+      members.reportFailure(name, handlersPart, error)
       return timeout.signal.aborted ? statuses.unfinished : statuses.thrown
     }
+  }
+
+  return {
+    name: 'extensions',
+    policy: {
+      connectionsMax: 8,
+      receiverBackoff: { minMs: 1_000, maxMs: 300_000 },
+      droppedEventsMax,
+      outlastsOutages: true,
+      isOrdered: () => true,
+    },
+    rpcs: handlerSenderRpcs,
+    transmitTimeoutMs: handlerTimeoutMs,
+    attemptsPerTick: 200,
+
+    readers(): Reader[] {
+      return records.list(subscriptions).map((subscription) => ({
+        ...subscription,
+        mode: !fence.isCopy() && members.isLoadedAnywhere(subscription.name) ? 'on' : 'off',
+      }))
+    },
+
+    table: (): ProgressTable => shop.extensions,
+    saveCheckpoint: (checkpoint: Checkpoint): Promise<boolean> =>
+      log.submit(saveHandlerProgress, checkpoint, { waitLocal: true }),
+    connectionLimit: () => ({ connectionsMax: Infinity, countsSlow: false }),
+
+    async prepare(name: string, event: FeedEvent): Promise<Prepared<ReceiverResponse> | 'declined'> {
+      const own = extensions.loaded.find((one) => one.name === name)
+      if (own === undefined) return 'declined'
+      const handles = ({ eventTypes = [] }: { readonly eventTypes?: readonly string[] | undefined }) =>
+        eventTypes.length > 0 && matchesTypeFilter(eventTypes, event.type)
+      // Decline the event if only another member's version of the extension handles it, which can happen
+      // while the extension is being updated.
+      if (!handles(own) && members.list().some((one) => one.name === name && handles(one))) return 'declined'
+      return { recipient: '', transmit: async () => ({ status: await run(name, event), answer: '' }) }
+    },
+
+    conclude({ delivery: { status } }: Attempt<ReceiverResponse>): DeliveryOutcome {
+      if (status === statuses.handled) return 'accepted'
+      return status === statuses.thrown ? 'rejected' : 'unavailable'
+    },
+
+    onAttempt({ reader, event }: Attempt<ReceiverResponse>, next: NextStep): void {
+      if (next !== 'drop') return
+      const error = new Error(`dropped the event ${event.number} (${event.type}), which has failed for days`)
+      members.reportFailure(reader, handlersPart, error)
+    },
   }
 }

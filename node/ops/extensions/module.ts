@@ -3,7 +3,7 @@ import { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
 import { eventsModule } from '#node/shop/events/module.ts'
 import { recordsModule } from '#node/shop/records/module.ts'
 import { saveHandlerProgress } from './commands.ts'
-import { ExtensionService } from './extensions.ts'
+import { createExtensionService } from './extensions.ts'
 import { extensionsHeartbeat, handlerSenderRpcs } from './messages.ts'
 import type { ExtensionPorts } from './port.ts'
 
@@ -19,14 +19,7 @@ export const extensionsModule = defineModule({
   rpcs: [handlerSenderRpcs.assign, handlerSenderRpcs.permit],
   commands: [saveHandlerProgress],
   counters: { extension_failures_total: 'Errors and timeouts in the code of extensions on this node.' },
-  create: (core, { records, feed }, ports: ExtensionPorts) => {
-    const extensions = new ExtensionService({
-      ...core,
-      records,
-      feed,
-      extensions: ports.extensionCode ?? none,
-    })
-    core.troubles.add(() => extensions.listIssues())
-    return { extensions }
-  },
+  create: (core, { records, feed }, ports: ExtensionPorts) => ({
+    extensions: createExtensionService({ ...core, records, feed, extensions: ports.extensionCode ?? none }),
+  }),
 })

@@ -48,7 +48,7 @@ import {
 } from './commands.ts'
 import { accountByEmail, accountById, accountOrSuccessor, accountsAfter, emailLengthMax } from './queries.ts'
 import { followRevocations } from './revocation-puller.ts'
-import { Revocations } from './revocations.ts'
+import { createRevocations, type Revocations } from './revocations.ts'
 
 /** Most guest cart merges that wait for a retry. */
 const pendingMergesMax = 1_000
@@ -98,7 +98,7 @@ export class UserService {
   constructor(context: AccountContext, carts: CartService) {
     this.#context = context
     this.#carts = carts
-    this.#revocations = new Revocations(context)
+    this.#revocations = createRevocations(context)
     followRevocations(context, carts)
     const { accounts, emailChanges } = context.shop
     context.log.handleQuery(accountByEmail, ({ email }) => accounts.byEmail(email))

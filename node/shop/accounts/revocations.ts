@@ -25,117 +25,108 @@ const lifetimeMaxMs = 400 * 86_400_000
  * number of revoked tokens is not limited: each takes 100 bytes until it expires, and creating a session
  * costs more than that.
  */
-export class Revocations {
-  readonly #context: AccountContext
-  #isProposing = false
+export function createRevocations(context: AccountContext) {
+  const { clock, clusterTime, homes, log, logger, rpc, stores } = context
+  const { local } = stores
+  let isProposing = false
   /**
    * The id of the last revoked token sent. The next batch starts after it, so that gossip cycles through all
    * uncommitted revocations while there is no primary.
    */
-  #cursor = ''
-  #isScheduled = false
+  let cursor = ''
+  let isScheduled = false
 
-  constructor(context: AccountContext) {
-    this.#context = context
-    context.rpc.subscribe(revocationsTopic, (message) => this.#onGossip(message))
-  }
-
-  start(): void {
-    this.#proposeBatch()
-    this.#purgeExpired()
-  }
-
-  /** Resolves once the revocation is durable on this node, then spreads it in the background. */
-  async revoke(token: RevokedToken): Promise<void> {
-    const { clock, clusterTime, homes, stores } = this.#context
-    // An expired token needs no revocation. Compare with the stored cluster time, because `nowMs` is only the
-    // wall clock, which may be wrong, until this node has joined the cluster.
-    if (token.expiresAtMs <= clusterTime.persistedMs()) return
-    await homes.commit.write(() => stores.local.revocations.revoke([token], { isInLog: false }))
-    if (!clock.isStopped) this.#proposeBatch()
-  }
-
-  async #store(tokens: readonly RevokedToken[], options: { isInLog: boolean }): Promise<void> {
-    const { local } = this.#context.stores
-    await writeDurably(local, () => local.revocations.revoke(tokens, options))
-  }
+  rpc.subscribe(revocationsTopic, onGossip)
 
   /** Gossips the next batch of revoked tokens and proposes it to the log, unless a proposal is in flight. */
-  #proposeBatch(): void {
-    if (this.#isProposing) return
-    const tokens = this.#nextBatch()
+  function proposeBatch(): void {
+    if (isProposing) return
+    const next = local.revocations.listUncommitted(cursor, revokedTokensMax)
+    const tokens = next.length > 0 ? next : local.revocations.listUncommitted('', revokedTokensMax)
+    cursor = tokens.at(-1)?.id ?? ''
     if (tokens.length === 0) return
-    this.#isProposing = true
-    const { rpc, log, logger } = this.#context
+    isProposing = true
     rpc.publish(revocationsTopic, { tokens })
     log
       .submit(revokeTokens, { tokens })
-      .then(() => this.#onCommitted(tokens))
+      .then(() => onCommitted(tokens))
       .catch((error: unknown) => {
         if (isSoukError(error)) logger.debug({ code: error.code }, 'revocations did not commit; retrying')
         else logger.error({ reason: String(error) }, 'failed to propose revocations; retrying')
-        this.#retry()
+        isProposing = false
+        schedule(retryDelayMs)
       })
   }
 
-  #nextBatch(): RevokedToken[] {
-    const { local } = this.#context.stores
-    const tokens = local.revocations.listUncommitted(this.#cursor, revokedTokensMax)
-    const batch = tokens.length > 0 ? tokens : local.revocations.listUncommitted('', revokedTokensMax)
-    this.#cursor = batch.at(-1)?.id ?? ''
-    return batch
-  }
-
-  async #onCommitted(tokens: readonly RevokedToken[]): Promise<void> {
-    const { clock } = this.#context
-    if (!clock.isStopped) await this.#store(tokens, { isInLog: true })
+  async function onCommitted(tokens: readonly RevokedToken[]): Promise<void> {
+    if (!clock.isStopped) await store(stores, tokens, { isInLog: true })
     if (clock.isStopped) return
-    this.#isProposing = false
-    this.#proposeBatch()
+    isProposing = false
+    proposeBatch()
   }
 
-  #retry(): void {
-    this.#isProposing = false
-    this.#schedule(retryDelayMs)
-  }
-
-  #schedule(delayMs: number): void {
-    if (this.#isScheduled) return
-    this.#isScheduled = true
-    this.#context.clock.timer(delayMs, () => {
-      this.#isScheduled = false
-      this.#proposeBatch()
+  function schedule(delayMs: number): void {
+    if (isScheduled) return
+    isScheduled = true
+    clock.timer(delayMs, () => {
+      isScheduled = false
+      proposeBatch()
     })
   }
 
   /**
    * Stores token revocations received by gossip, which is faster than the log and works without a primary.
    */
-  #onGossip({ tokens }: MessageOf<typeof revocationsTopic>): GossipVerdict {
-    const { clusterTime, logger } = this.#context
+  function onGossip({ tokens }: MessageOf<typeof revocationsTopic>): GossipVerdict {
     const nowMs = clusterTime.nowMs()
     const useful = tokens.filter(
       ({ expiresAtMs }) => expiresAtMs > nowMs && expiresAtMs <= nowMs + lifetimeMaxMs,
     )
     if (useful.length === 0) return 'ignore'
-    this.#store(useful, { isInLog: false }).catch(
+    store(stores, useful, { isInLog: false }).catch(
       logFailure(logger, 'warn', 'failed to store logouts from a peer; the log will deliver them again'),
     )
-    this.#schedule(fallbackProposeDelayMs)
+    schedule(fallbackProposeDelayMs)
     return 'accept'
   }
 
-  #purgeExpired(): void {
-    const { stores, clock, clusterTime, logger } = this.#context
-    const beforeMs = clusterTime.persistedMs() - revokedGraceMs
-    let dropped = 0
-    const drop = (): number =>
-      (dropped = stores.local.revocations.dropRevokedBefore(beforeMs, purgeBatchSize))
-    if (stores.local.pendingRestart() === null)
-      ignoreDiskFull(logger, 'the records of expired logouts are not deleted yet', () =>
-        stores.local.transaction(drop, { isFlushed: false }),
-      )
-    const delayMs = dropped === purgeBatchSize ? purgeBatchDelayMs : purgeIntervalMs
-    clock.timer(delayMs, () => this.#purgeExpired())
+  return {
+    start(): void {
+      proposeBatch()
+      purgeExpired(context)
+    },
+
+    /** Resolves once the revocation is durable on this node, then spreads it in the background. */
+    async revoke(token: RevokedToken): Promise<void> {
+      // An expired token needs no revocation. Compare with the stored cluster time, because `nowMs` is only
+      // the wall clock, which may be wrong, until this node has joined the cluster.
+      if (token.expiresAtMs <= clusterTime.persistedMs()) return
+      await homes.commit.write(() => local.revocations.revoke([token], { isInLog: false }))
+      if (!clock.isStopped) proposeBatch()
+    },
   }
+}
+
+/** The object that `createRevocations` returns. */
+export type Revocations = ReturnType<typeof createRevocations>
+
+async function store(
+  { local }: AccountContext['stores'],
+  tokens: readonly RevokedToken[],
+  options: { isInLog: boolean },
+): Promise<void> {
+  await writeDurably(local, () => local.revocations.revoke(tokens, options))
+}
+
+function purgeExpired(context: AccountContext): void {
+  const { clock, clusterTime, logger, stores } = context
+  const beforeMs = clusterTime.persistedMs() - revokedGraceMs
+  let dropped = 0
+  const drop = (): number => (dropped = stores.local.revocations.dropRevokedBefore(beforeMs, purgeBatchSize))
+  if (stores.local.pendingRestart() === null)
+    ignoreDiskFull(logger, 'the records of expired logouts are not deleted yet', () =>
+      stores.local.transaction(drop, { isFlushed: false }),
+    )
+  const delayMs = dropped === purgeBatchSize ? purgeBatchDelayMs : purgeIntervalMs
+  clock.timer(delayMs, () => purgeExpired(context))
 }

@@ -15,8 +15,10 @@ const cacheSizeBytesMax = 8 * 1024 * 1024
 /** Estimated overhead of a cache entry, so that empty results count toward the capacity. */
 const emptyListSizeBytes = 1_000
 
+type ListCache = ResultCache<Int32Array>
+
 /** Creates the cache of each query's full result, which serves the requests for the query's later pages. */
-export function createListCache(): ResultCache<Int32Array> {
+export function createListCache(): ListCache {
   return new ResultCache(cacheSizeBytesMax, (ids, key) => emptyListSizeBytes + key.length + ids.byteLength)
 }
 
@@ -95,103 +97,90 @@ function selectFirst(
 }
 
 /** Lists and searches products. Keyset pagination keeps pages stable while the catalog changes. */
-export class ProductLists {
-  readonly #columns: ProductColumns
-  readonly #ranking: ProductRanking
-  readonly #lists: ResultCache<Int32Array>
-
-  constructor(columns: ProductColumns, ranking: ProductRanking, lists: ResultCache<Int32Array>) {
-    this.#lists = lists
-    this.#columns = columns
-    this.#ranking = ranking
-  }
-
-  /** Loads the next batch of products into memory. Returns false when none are left to load. */
-  prepare(isTimeUp?: () => boolean): boolean {
-    return this.#columns.prepare(isTimeUp)
-  }
-
-  /**
-   * Returns a page of products.
-   * @throws SoukError `invalid-request` for a cursor from another list.
-   */
-  page(query: ProductQuery): ProductPage {
-    const isSearch = query.q !== undefined && query.q.trim() !== ''
-    // Sort by title if relevance is requested without a search text, because there are no scores then.
-    const sort = query.sort === 'relevance' && !isSearch ? 'title' : query.sort
-    const name = `${isSearch ? 'search' : 'list'}:${sort}`
-    const keyType = sort === 'title' ? 'string' : 'number'
-    const after = query.cursor === undefined ? null : decodeCursor(name, keyType, query.cursor)
-    const columns = this.#columns
-    const { key, isDescending } = sorts[sort]
-    // The price index can't be used if only some variants match, because it sorts by each product's cheapest
-    // variant, which may not be among them. The lowest matching price is then computed per product. So is
-    // the price with an added tax, because the index has the entered prices.
-    const isByMatchingPrice =
-      key === 'price' && (isSearch || narrowsVariants(query) || query.addedTax !== undefined)
-    const ids = this.#list(query, isByMatchingPrice ? 'handle' : key)
-    const ranking = this.#ranking.search(query)
-    const getKey = isByMatchingPrice
-      ? this.#ranking.createPriceFinder(query)
-      : findSortKey(columns, sort, query.scope, ranking?.scores)
-    const getBound = (id: number): number =>
-      isDescending ? columns.variants.getPrices(query.addedTax).getMax(id) : columns.price[id]!
-    const order = columns.orders[key]
-    const found =
-      getKey === null
-        ? order.page(ids, after, query.limit + 1, isDescending)
-        : selectFirst(
-            columns,
-            getKey,
-            ids,
-            after,
-            query.limit + 1,
-            isDescending,
-            // An entered price is no lower bound of a converted one.
-            isByMatchingPrice && !isFurther(query.addedTax?.currency) ? getBound : null,
-          )
-    const getPosition = (id: number): CursorPosition =>
-      getKey === null ? order.getPosition(id) : { key: getKey(id), id: columns.getHandle(id) }
-    const items = columns.getTexts(found.slice(0, query.limit), pageLengthMax)
-    const shown = found.slice(0, items.length)
-    const last = shown.at(-1)
-    return {
-      items,
-      total: ids.length,
-      next:
-        last === undefined || found.length === shown.length ? null : encodeCursor(name, getPosition(last)),
-      nearest: ranking?.nearest ?? null,
-      matchingVariants: this.#ranking.matchVariants(query, shown, items),
-    }
-  }
-
-  /** Returns up to `count` handles of active products in title order, starting at offset `first`. */
-  handles(first: number, count: number): string[] {
-    const ids = this.#list({ status: 'active', sort: 'title', limit: 1 }, 'title')
-    return Array.from(ids.subarray(first, first + count), (id) => this.#columns.getHandle(id))
-  }
-
-  /**
-   * Returns the handles of related products. It uses the columns as they are, without loading pending
-   * changes.
-   */
-  related(product: RelatedQuery): string[] {
-    return findRelated(this.#columns, product)
-  }
-
-  /** A value that changes whenever loading rows may have changed a result of `related`. */
-  get relatedVersion(): string {
-    const { changeCount, isConsistent, soldOut } = this.#columns
-    return `${changeCount} ${isConsistent} ${soldOut.versions.products}`
-  }
-
+export function createProductLists(columns: ProductColumns, ranking: ProductRanking, cache: ListCache) {
   /** Returns all results of a query, in the order of an index. */
-  #list(query: ProductQuery, order: keyof ProductColumns['orders']): Int32Array {
-    const columns = this.#columns
+  function list(query: ProductQuery, order: keyof ProductColumns['orders']): Int32Array {
     columns.refresh()
-    const key = JSON.stringify([order, this.#ranking.getKey(query), filtersKey(columns, query)])
-    return this.#lists.get(columns, key, () =>
-      selectIds(columns.orders[order].ids, this.#ranking.filter(query)).slice(),
-    )
+    const key = JSON.stringify([order, ranking.getKey(query), filtersKey(columns, query)])
+    return cache.get(columns, key, () => selectIds(columns.orders[order].ids, ranking.filter(query)).slice())
+  }
+
+  return {
+    /** Loads the next batch of products into memory. Returns false when none are left to load. */
+    prepare: (isTimeUp?: () => boolean): boolean => columns.prepare(isTimeUp),
+
+    /**
+     * Returns a page of products.
+     * @throws SoukError `invalid-request` for a cursor from another list.
+     */
+    page(query: ProductQuery): ProductPage {
+      const isSearch = query.q !== undefined && query.q.trim() !== ''
+      // Sort by title if relevance is requested without a search text, because there are no scores then.
+      const sort = query.sort === 'relevance' && !isSearch ? 'title' : query.sort
+      const name = `${isSearch ? 'search' : 'list'}:${sort}`
+      const keyType = sort === 'title' ? 'string' : 'number'
+      const after = query.cursor === undefined ? null : decodeCursor(name, keyType, query.cursor)
+      const { key, isDescending } = sorts[sort]
+      // The price index can't be used if only some variants match, because it sorts by each product's
+      // cheapest variant, which may not be among them. The lowest matching price is then computed per
+      // product. So is the price with an added tax, because the index has the entered prices.
+      const isByMatchingPrice =
+        key === 'price' && (isSearch || narrowsVariants(query) || query.addedTax !== undefined)
+      const ids = list(query, isByMatchingPrice ? 'handle' : key)
+      const ranked = ranking.search(query)
+      const getKey = isByMatchingPrice
+        ? ranking.createPriceFinder(query)
+        : findSortKey(columns, sort, query.scope, ranked?.scores)
+      const getBound = (id: number): number =>
+        isDescending ? columns.variants.getPrices(query.addedTax).getMax(id) : columns.price[id]!
+      const order = columns.orders[key]
+      const found =
+        getKey === null
+          ? order.page(ids, after, query.limit + 1, isDescending)
+          : selectFirst(
+              columns,
+              getKey,
+              ids,
+              after,
+              query.limit + 1,
+              isDescending,
+              // An entered price is no lower bound of a converted one.
+              isByMatchingPrice && !isFurther(query.addedTax?.currency) ? getBound : null,
+            )
+      const getPosition = (id: number): CursorPosition =>
+        getKey === null ? order.getPosition(id) : { key: getKey(id), id: columns.getHandle(id) }
+      const items = columns.getTexts(found.slice(0, query.limit), pageLengthMax)
+      const shown = found.slice(0, items.length)
+      const last = shown.at(-1)
+      return {
+        items,
+        total: ids.length,
+        next:
+          last === undefined || found.length === shown.length ? null : encodeCursor(name, getPosition(last)),
+        nearest: ranked?.nearest ?? null,
+        matchingVariants: ranking.matchVariants(query, shown, items),
+      }
+    },
+
+    /** Returns up to `count` handles of active products in title order, starting at offset `first`. */
+    handles(first: number, count: number): string[] {
+      const ids = list({ status: 'active', sort: 'title', limit: 1 }, 'title')
+      return Array.from(ids.subarray(first, first + count), (id) => columns.getHandle(id))
+    },
+
+    /**
+     * Returns the handles of related products. It uses the columns as they are, without loading pending
+     * changes.
+     */
+    related: (product: RelatedQuery): string[] => findRelated(columns, product),
+
+    /** A value that changes whenever loading rows may have changed a result of `related`. */
+    get relatedVersion(): string {
+      const { changeCount, isConsistent, soldOut } = columns
+      return `${changeCount} ${isConsistent} ${soldOut.versions.products}`
+    },
   }
 }
+
+/** The object that `createProductLists` returns. */
+export type ProductLists = ReturnType<typeof createProductLists>

@@ -5,7 +5,7 @@ import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
 import { createTextCache, ProductColumns } from './columns.ts'
 import { createFacetCache, createProductFacetCounts } from './facets.ts'
 import { TextIndex } from './index/text-index.ts'
-import { createListCache, ProductLists } from './lists.ts'
+import { createListCache, createProductLists } from './lists.ts'
 import { createRankingCache, ProductRanking } from './ranking.ts'
 import type { ProductSource } from './source.ts'
 
@@ -39,7 +39,7 @@ export function createStructuresFactory(connection: Connection, availability: Av
       productColumns,
       textIndex,
       ranking,
-      lists: new ProductLists(productColumns, ranking, caches.lists),
+      lists: createProductLists(productColumns, ranking, caches.lists),
       facets: createProductFacetCounts(productColumns, ranking, caches.facets),
     }
   }

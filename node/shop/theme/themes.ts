@@ -1,16 +1,13 @@
-import { collectionRecords } from '#node/shop/collections/collection.ts'
-import { pageRecords } from '#node/shop/content/content-page.ts'
 import type { Batch } from '#node/shop/records/batch.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
-import { SoukError } from '#util/errors.ts'
+import { SoukError, forbidden } from '#util/errors.ts'
 import type { FieldError } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isSameJson } from '#util/json.ts'
 import { withValues } from '#util/message.ts'
 import { hasFields } from '#util/objects.ts'
-import { followCollection, followPage } from './handles.ts'
 import type { Brand } from './schema/brand.ts'
 import { listChangedPaymentTexts } from './schema/payment-texts.ts'
 import {
@@ -67,30 +64,14 @@ function dropUnchanged(theme: Theme, fields: ThemeFields): ThemeFields {
  * Manages the published theme and its draft. The draft holds only the fields that differ from the published
  * theme. Each change is one log entry, and can also throw the errors of `RecordService.write`.
  */
-export class ThemeService {
-  readonly #records: RecordService
-  readonly #settings: SettingsService
-
-  constructor(records: RecordService, settings: SettingsService) {
-    this.#records = records
-    this.#settings = settings
-    for (const [kind, follow] of [
-      [collectionRecords, followCollection],
-      [pageRecords, followPage],
-    ] as const)
-      records.follow(kind, (batch, from, to) => {
-        for (const setting of [themeSetting, draftSetting])
-          settings.edit(batch, setting, (fields) => follow(fields, from, to))
-      })
-  }
-
+export function createThemeService(records: RecordService, settings: SettingsService) {
   /**
    * Returns the brand (name, logo, colors and so on) and its revision. The values of `brandDefaultsSetting`
    * are included as defaults, so that an upgraded shop keeps its name, language and logo.
    */
-  readBrand(): SettingValue<Brand> {
-    const { value: own, revision } = this.#settings.read(brandSetting)
-    const value = { ...this.#settings.read(brandDefaultsSetting).value }
+  function readBrand(): SettingValue<Brand> {
+    const { value: own, revision } = settings.read(brandSetting)
+    const value = { ...settings.read(brandDefaultsSetting).value }
     // If staff have uploaded their own logo, drop the dark-mode logo that `--theme` stored, because it
     // belongs to the old logo.
     if (own.logo !== undefined) delete value.darkLogo
@@ -98,96 +79,103 @@ export class ThemeService {
     return { value: { ...value, ...own, ...texts }, revision }
   }
 
-  /**
-   * Replaces the whole brand, and clears the defaults that the former flag `--theme` stored.
-   * @throws like `SettingsService.write`
-   */
-  async writeBrand(brand: Brand, revision: number): Promise<void> {
-    await this.#settings.write(brandSetting, brand, revision)
-    if (!isSameJson(this.#settings.read(brandDefaultsSetting).value, {}))
-      await this.#settings.update(brandDefaultsSetting, () => ({}))
-  }
-
   /** Returns the brand and the other fields of the published theme, without Souk's defaults. */
-  sources(): ThemeSources {
-    const { value: fromDirectory } = this.#settings.read(themeDefaultsSetting)
-    return [this.readBrand().value, { ...fromDirectory, ...this.#settings.read(themeSetting).value }]
+  function sources(): ThemeSources {
+    const { value: fromDirectory } = settings.read(themeDefaultsSetting)
+    return [readBrand().value, { ...fromDirectory, ...settings.read(themeSetting).value }]
   }
 
-  /**
-   * Returns the unpublished changes, the theme with those changes applied, and the draft's revision, which
-   * `publishDraft` and `discardDraft` take.
-   */
-  readDraft() {
-    const { value, revision } = this.#settings.read(draftSetting)
-    const published = this.#published()
-    const changes = dropUnchanged(published, value)
-    return { changes, theme: applyFields(published, changes), revision }
+  function readPublished(): Theme {
+    return resolveTheme(sources()).theme
   }
 
-  /**
-   * Edits the draft. `change` receives the current draft theme and returns the fields to change. It is called
-   * again if a concurrent write conflicts.
-   *
-   * @throws `forbidden`, `invalid-request`, and the errors of `change`
-   */
-  async editDraft(editor: ThemeEditor, change: (theme: Theme) => ThemeFields): Promise<void> {
-    await this.#settings.update(draftSetting, (draft) => {
-      const published = this.#published()
-      const theme = applyFields(published, draft)
-      const changes = change(theme)
-      const forbidden = Object.keys(
-        filterFields(dropUnchanged(theme, changes), (name) => !editor.mayChange(name)),
-      )
-      if (forbidden.length > 0)
-        throw new SoukError(
-          'forbidden',
-          withValues('only an owner or a manager may change {fields}', { fields: forbidden }),
+  return {
+    sources,
+    readBrand,
+
+    /**
+     * Replaces the whole brand, and clears the defaults that the former flag `--theme` stored.
+     * @throws like `SettingsService.write`
+     */
+    async writeBrand(brand: Brand, revision: number): Promise<void> {
+      await settings.write(brandSetting, brand, revision)
+      if (!isSameJson(settings.read(brandDefaultsSetting).value, {}))
+        await settings.update(brandDefaultsSetting, () => ({}))
+    },
+
+    /**
+     * Returns the unpublished changes, the theme with those changes applied, and the draft's revision, which
+     * `publishDraft` and `discardDraft` take.
+     */
+    readDraft() {
+      const { value, revision } = settings.read(draftSetting)
+      const published = readPublished()
+      const changes = dropUnchanged(published, value)
+      return { changes, theme: applyFields(published, changes), revision }
+    },
+
+    /**
+     * Edits the draft. `change` receives the current draft theme and returns the fields to change. It is
+     * called again if a concurrent write conflicts.
+     *
+     * @throws `forbidden`, `invalid-request`, and the errors of `change`
+     */
+    async editDraft(editor: ThemeEditor, change: (theme: Theme) => ThemeFields): Promise<void> {
+      await settings.update(draftSetting, (draft) => {
+        const published = readPublished()
+        const theme = applyFields(published, draft)
+        const changes = change(theme)
+        const fields = Object.keys(dropUnchanged(theme, changes)).filter(
+          (name) => !editor.mayChange(name as ThemeField),
         )
-      const checked = checkChanges(editor, theme, changes)
-      return dropUnchanged(published, { ...draft, ...checked })
-    })
-  }
+        if (fields.length > 0)
+          throw forbidden(withValues('only an owner or a manager may change {fields}', { fields }))
+        const checked = checkChanges(editor, theme, changes)
+        return dropUnchanged(published, { ...draft, ...checked })
+      })
+    },
 
-  /**
-   * Publishes those changes in the draft that `editor` is allowed to make. The others stay in the draft. A
-   * null `revision` accepts any draft.
-   *
-   * @throws `precondition-failed`, `forbidden`, `invalid-request`
-   */
-  async publishDraft(editor: ThemeEditor, revision: number | null): Promise<void> {
-    await this.#records.write((batch) => {
-      const changes = this.#takeChanges(batch, editor, revision)
-      const checked = checkChanges(editor, this.#published(), changes)
-      const [ofBrand, others] = splitFields(checked)
-      this.#settings.edit(batch, brandSetting, (brand) => ({ ...brand, ...ofBrand }))
-      this.#settings.edit(batch, themeSetting, (theme) => ({ ...theme, ...others }))
-    })
-  }
+    /**
+     * Publishes those changes in the draft that `editor` is allowed to make. The others stay in the draft. A
+     * null `revision` accepts any draft.
+     *
+     * @throws `precondition-failed`, `forbidden`, `invalid-request`
+     */
+    async publishDraft(editor: ThemeEditor, revision: number | null): Promise<void> {
+      await records.write((batch) => {
+        const changes = takeChanges(settings, batch, editor, revision)
+        const checked = checkChanges(editor, readPublished(), changes)
+        const [ofBrand, others] = splitFields(checked)
+        settings.edit(batch, brandSetting, (brand) => ({ ...brand, ...ofBrand }))
+        settings.edit(batch, themeSetting, (theme) => ({ ...theme, ...others }))
+      })
+    },
 
-  /**
-   * Discards those changes in the draft that `editor` is allowed to make. The others stay in the draft.
-   *
-   * @throws `precondition-failed`
-   */
-  async discardDraft(editor: ThemeEditor, revision: number | null): Promise<void> {
-    await this.#records.write((batch) => this.#takeChanges(batch, editor, revision))
+    /**
+     * Discards those changes in the draft that `editor` is allowed to make. The others stay in the draft.
+     *
+     * @throws `precondition-failed`
+     */
+    async discardDraft(editor: ThemeEditor, revision: number | null): Promise<void> {
+      await records.write((batch) => takeChanges(settings, batch, editor, revision))
+    },
   }
+}
 
-  #published(): Theme {
-    return resolveTheme(this.sources()).theme
-  }
-
-  /** Removes from the draft the changes that `editor` may make, and returns them. */
-  #takeChanges(batch: Batch, { mayChange }: ThemeEditor, revision: number | null): ThemeFields {
-    const draft = this.#settings.read(draftSetting)
-    const own = filterFields(draft.value, mayChange)
-    // Check the revision only if the draft still has changes that this editor may make. If it has none, this
-    // request is a retry, or somebody else has already published or discarded those changes. The request then
-    // succeeds without doing anything.
-    if (revision !== null && revision !== draft.revision && hasFields(own))
-      throw new SoukError('precondition-failed', 'the draft has changed since you saw it')
-    this.#settings.edit(batch, draftSetting, (fields) => filterFields(fields, (name) => !mayChange(name)))
-    return own
-  }
+/** Removes from the draft the changes that `editor` may make, and returns them. */
+function takeChanges(
+  settings: SettingsService,
+  batch: Batch,
+  { mayChange }: ThemeEditor,
+  revision: number | null,
+): ThemeFields {
+  const draft = settings.read(draftSetting)
+  const own = filterFields(draft.value, mayChange)
+  // Check the revision only if the draft still has changes that this editor may make. If it has none, this
+  // request is a retry, or somebody else has already published or discarded those changes. The request then
+  // succeeds without doing anything.
+  if (revision !== null && revision !== draft.revision && hasFields(own))
+    throw new SoukError('precondition-failed', 'the draft has changed since you saw it')
+  settings.edit(batch, draftSetting, (fields) => filterFields(fields, (name) => !mayChange(name)))
+  return own
 }

@@ -31,98 +31,90 @@ type Change = { readonly number: number; readonly event: DeferredEvent | null }
 /**
  * The events that wait for a retry, for one reader (a consumer of the event feed, such as a webhook). It
  * combines the replicated rows with the in-memory changes that have not been saved in a checkpoint yet.
+ *
+ * `size` is the number of stored rows. The caller passes it in, because counting the rows would be slow for a
+ * long queue.
  */
-export class DeferredQueue {
-  readonly #rows: DeferredRows
-  readonly #changes = new Map<number, Change>()
-  #size: number
+export function createDeferredQueue(rows: DeferredRows, size: number) {
+  const unsaved = new Map<number, Change>()
 
-  /**
-   * `size` is the number of stored rows. The caller passes it in, because counting the rows would be slow for
-   * a long queue.
-   */
-  constructor(rows: DeferredRows, size: number) {
-    this.#rows = rows
-    this.#size = size
-  }
-
-  get size(): number {
-    return this.#size
-  }
-
-  /**
-   * Whether the queue can take more changes before they are saved in the next checkpoint. It turns false at
-   * half of a checkpoint's limit, which leaves room for the changes that the delivery attempts in flight will
-   * make.
-   */
-  get hasCapacity(): boolean {
-    return this.#changes.size < deferredChangesMax / 2
-  }
-
-  /** Adds an event that is not in the queue. */
-  add(event: DeferredEvent): void {
-    this.#size += 1
-    this.#changes.set(event.number, { number: event.number, event })
-  }
-
-  /** Removes an event that is in the queue. */
-  remove({ number }: DeferredEvent): void {
-    this.#size -= 1
-    this.#changes.set(number, { number, event: null })
-  }
-
-  /** Returns the first event whose number is above `after`. */
-  findAfter(after: number): DeferredEvent | null {
-    return this.#find('after', after, ({ number }) => number > after)
-  }
-
-  /**
-   * Returns the first event whose number is above `after` and that is scheduled for a retry, as opposed to
-   * waiting for an earlier event.
-   */
-  findScheduledAfter(after: number): DeferredEvent | null {
-    return this.#find('scheduledAfter', after, ({ number, dueMs }) => number > after && dueMs !== null)
-  }
-
-  /** Returns the first event of a subject. */
-  findOfSubject(subject: string): DeferredEvent | null {
-    return this.#find('ofSubject', subject, (event) => event.subject === subject)
-  }
-
-  /** Returns the event that has been due for the longest time. */
-  findDue(nowMs: number): DeferredEvent | null {
-    return this.#find('due', nowMs, ({ dueMs }) => dueMs !== null && dueMs <= nowMs)
-  }
-
-  #find<Read extends keyof DeferredRows>(
+  function find<Read extends keyof DeferredRows>(
     read: Read,
     value: Parameters<DeferredRows[Read]>[0],
     matches: (event: DeferredEvent) => boolean,
   ): DeferredEvent | null {
-    if (this.#size === 0) return null
+    if (size === 0) return null
     const rank = (event: DeferredEvent): number => (read === 'due' ? (event.dueMs ?? 0) : event.number)
-    const stored = this.#rows[read](value as never, this.#changes.size + 1)
-    let found = stored.find(({ number }) => !this.#changes.has(number)) ?? null
-    for (const { event } of this.#changes.values())
+    const stored = rows[read](value as never, unsaved.size + 1)
+    let found = stored.find(({ number }) => !unsaved.has(number)) ?? null
+    for (const { event } of unsaved.values())
       if (event !== null && matches(event) && (found === null || rank(event) < rank(found))) found = event
     return found
   }
 
-  /**
-   * Returns the unsaved changes, to be saved in a checkpoint. Call the returned `confirm` once this node has
-   * applied that checkpoint.
-   */
-  listChanges(): Pick<ReaderCheckpoint, 'deferred' | 'removed'> & { readonly confirm: () => void } {
-    const changes = [...this.#changes.values()]
-    return {
-      deferred: changes.flatMap(({ event }) =>
-        event === null ? [] : [[event.number, event.sinceMs, event.dueMs]],
-      ),
-      removed: changes.flatMap(({ number, event }) => (event === null ? [number] : [])),
-      confirm: () => {
-        for (const change of changes)
-          if (this.#changes.get(change.number) === change) this.#changes.delete(change.number)
-      },
-    }
+  return {
+    get size(): number {
+      return size
+    },
+
+    /**
+     * Whether the queue can take more changes before they are saved in the next checkpoint. It turns false at
+     * half of a checkpoint's limit, which leaves room for the changes that the delivery attempts in flight
+     * will make.
+     */
+    get hasCapacity(): boolean {
+      return unsaved.size < deferredChangesMax / 2
+    },
+
+    /** Adds an event that is not in the queue. */
+    add(event: DeferredEvent): void {
+      size += 1
+      unsaved.set(event.number, { number: event.number, event })
+    },
+
+    /** Removes an event that is in the queue. */
+    remove({ number }: DeferredEvent): void {
+      size -= 1
+      unsaved.set(number, { number, event: null })
+    },
+
+    /** Returns the first event whose number is above `after`. */
+    findAfter: (after: number): DeferredEvent | null => find('after', after, ({ number }) => number > after),
+
+    /**
+     * Returns the first event whose number is above `after` and that is scheduled for a retry, as opposed to
+     * waiting for an earlier event.
+     */
+    findScheduledAfter: (after: number): DeferredEvent | null =>
+      find('scheduledAfter', after, ({ number, dueMs }) => number > after && dueMs !== null),
+
+    /** Returns the first event of a subject. */
+    findOfSubject: (subject: string): DeferredEvent | null =>
+      find('ofSubject', subject, (event) => event.subject === subject),
+
+    /** Returns the event that has been due for the longest time. */
+    findDue: (nowMs: number): DeferredEvent | null =>
+      find('due', nowMs, ({ dueMs }) => dueMs !== null && dueMs <= nowMs),
+
+    /**
+     * Returns the unsaved changes, to be saved in a checkpoint. Call the returned `confirm` once this node
+     * has applied that checkpoint.
+     */
+    listChanges(): Pick<ReaderCheckpoint, 'deferred' | 'removed'> & { readonly confirm: () => void } {
+      const changes = [...unsaved.values()]
+      return {
+        deferred: changes.flatMap(({ event }) =>
+          event === null ? [] : [[event.number, event.sinceMs, event.dueMs]],
+        ),
+        removed: changes.flatMap(({ number, event }) => (event === null ? [number] : [])),
+        confirm: () => {
+          for (const change of changes)
+            if (unsaved.get(change.number) === change) unsaved.delete(change.number)
+        },
+      }
+    },
   }
 }
+
+/** The object that `createDeferredQueue` returns. */
+export type DeferredQueue = ReturnType<typeof createDeferredQueue>

@@ -12,7 +12,14 @@ import { timeAttempt } from './history.ts'
 import type { ProgressTable } from './progress-table.ts'
 import { DeliveryQueue, type DeliveryOutcome, type NextStep, type QueuePolicy } from './queue.ts'
 import { SenderChoice } from './sender-choice.ts'
-import { Senders, type SenderContext, type SendingChannel } from './senders.ts'
+import {
+  createSenders,
+  listOtherSenders,
+  serveAttempts,
+  type Senders,
+  type SenderContext,
+  type SendingChannel,
+} from './senders.ts'
 
 /** How often deliveries are retried and their progress is saved to the log, where a new primary resumes. */
 export const tickIntervalMs = 1_000
@@ -106,6 +113,11 @@ type Subscription = {
  * (the sender), and saves its progress as checkpoints in the log.
  */
 export class Dispatcher<Result extends ReceiverResponse> {
+  /**
+   * Waits up to two seconds for the delivery attempts that this node is making, so that they need not be
+   * repeated after it stops.
+   */
+  readonly finishAttempts: () => Promise<void>
   readonly #context: DispatcherContext
   readonly #channel: Channel<Result>
   readonly #senders: Senders<Result>
@@ -134,7 +146,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
   constructor(context: DispatcherContext, channel: Channel<Result>, writer?: string) {
     this.#context = context
     this.#channel = channel
-    this.#senders = new Senders(context, channel)
+    this.finishAttempts = serveAttempts(context, channel)
+    this.#senders = createSenders(context, channel)
     this.#writer = writer ?? context.random.bytes(8).toHex()
     this.#dispatchTask = new CoalescedTask(context.clock, async () => this.#dispatch())
     context.raftDriver.applied.on(() => this.#scheduleDispatch())
@@ -154,14 +167,6 @@ export class Dispatcher<Result extends ReceiverResponse> {
       const data = { channel: this.#channel.name, reason: String(error) }
       this.#context.logger.debug(data, 'failed to checkpoint deliveries')
     })
-  }
-
-  /**
-   * Waits up to two seconds for the delivery attempts that this node is making, so that they need not be
-   * repeated after it stops.
-   */
-  async finishAttempts(): Promise<void> {
-    await this.#senders.finish()
   }
 
   /** Ends every backoff, because the cause of the failures may be gone. */
@@ -341,7 +346,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
    */
   #deliverDue(subscriptions: readonly Subscription[]): void {
     const nowMs = this.#context.clusterTime.nowMs()
-    const others = this.#senders.listOthers()
+    const others = listOtherSenders(this.#context)
     const { connectionsMax, countsSlow } = this.#channel.connectionLimit()
     const attemptsMax = (this.#channel.attemptsPerTick * (others.length || 1)) / this.#subscriptions.size
     const waiting = subscriptions.map((own) => ({ own, busyCount: own.queue.countBusy(nowMs, countsSlow) }))

@@ -1,7 +1,7 @@
 import { dayMs } from '#util/durations.ts'
 import { sumBy } from '#util/lists.ts'
 import { backoffMs } from '#util/timing.ts'
-import { DeferredQueue, type DeferredEvent, type DeferredRows } from './deferred.ts'
+import { createDeferredQueue, type DeferredQueue, type DeferredEvent, type DeferredRows } from './deferred.ts'
 import { activeEventsMax, type Progress } from './delivery.ts'
 
 /** How a queue treats its receiver. */
@@ -123,7 +123,7 @@ export class DeliveryQueue {
     this.#dropped = progress.dropped
     this.#failingSinceMs = progress.failingSinceMs
     this.#windowStartMs = progress.windowStartMs
-    this.deferred = new DeferredQueue(rows, progress.deferredCount)
+    this.deferred = createDeferredQueue(rows, progress.deferredCount)
     for (const [number, sinceMs] of progress.active)
       this.#activate({ number, subject: findSubject(number) ?? '', sinceMs }, false)
   }

@@ -64,9 +64,9 @@ export type SendingChannel<Result extends object> = {
   readonly transmitTimeoutMs: number
   /**
    * Returns whether this node is configured to send on the primary's behalf, for example whether it has an
-   * SMTP server.
+   * SMTP server. Without this method, every node is.
    */
-  canSend(): boolean
+  canSend?(): boolean
   /**
    * Renders a message on the sender, without side effects. Instead of a message it may return a final result
    * for the attempt, `skipped` if there is nothing to send, or `declined` to leave the attempt to another
@@ -80,7 +80,7 @@ export type SendingChannel<Result extends object> = {
   admit?(reader: string, event: FeedEvent, recipient: string): Result | null
 }
 
-/** The dependencies of `Senders`. */
+/** The dependencies of both sides of an attempt. */
 export type SenderContext = Core & {
   readonly feed: EventFeed
   readonly records: {
@@ -103,7 +103,7 @@ type Assignment<Result> = {
   readonly sender: MemberId
   readonly reader: string
   readonly event: FeedEvent
-  /** The value of `#readVersion` when the event was loaded. */
+  /** The value of `readVersion` when the event was loaded. */
   readonly version: string
   /**
    * Set once the permit is granted. `endsAtMs` is the monotonic time after which the sender can't be
@@ -113,156 +113,161 @@ type Assignment<Result> = {
   readonly resolve: (ending: Ending<Result>) => void
 }
 
-/** Both sides of an attempt: the primary's assignment and permit, and the sender's work. */
-export class Senders<Result extends object> {
-  readonly #context: SenderContext
-  readonly #channel: SendingChannel<Result>
-  readonly #assignments = new Map<string, Assignment<Result>>()
-  #assignedCount = 0
-  /** The attempts that this node is making on behalf of the primary. */
-  readonly #running = new Set<Promise<unknown>>()
-  #isStopping = false
+/** The primary's side of attempts: it assigns them, and grants their permits. */
+export function createSenders<Result extends object>(
+  context: SenderContext,
+  channel: SendingChannel<Result>,
+) {
+  const { clock, failureDetector, incarnationId, log, records, rpc: router, shop } = context
+  const assignments = new Map<string, Assignment<Result>>()
+  let assignedCount = 0
 
-  constructor(context: SenderContext, channel: SendingChannel<Result>) {
-    this.#context = context
-    this.#channel = channel
-    context.rpc.handle(channel.rpcs.assign, async (from, { id, reader, event, settingsRevision }) => {
-      if (from === context.selfId) return { result: await this.#attempt(from, id, reader, event) }
-      const { data } = compiled(context.feed.eventSchema).safeParse(event)
-      if (data === undefined) throw invalidRequest('not a valid event')
-      if (!(await this.#prepareToSend(settingsRevision)) || this.#isStopping) return { result: 'declined' }
-      const attempt = this.#attempt(from, id, reader, data)
-      this.#running.add(attempt)
-      return { result: await attempt.finally(() => this.#running.delete(attempt)) }
-    })
-    context.rpc.handle(channel.rpcs.permit, async (from, { id, recipient }) => ({
-      isGranted: this.#decide(from, id, recipient),
-    }))
-  }
+  router.handle(channel.rpcs.permit, async (from, { id, recipient }) => ({
+    isGranted: decide(from, id, recipient),
+  }))
 
-  /** Returns the other members that may send, always in the same order. */
-  listOthers(): MemberId[] {
-    const { failureDetector, members } = this.#context
-    return failureDetector
-      .livePeers()
-      .filter((id) => members.get(id)?.draining === false && !failureDetector.isSlow(id))
-  }
-
-  /** Returns how many attempts a member is making. */
-  countAttempts(sender: MemberId): number {
-    return sumBy(this.#assignments.values(), (one) => Number(one.sender === sender))
-  }
-
-  /**
-   * Makes the member `sender` perform one delivery attempt, and returns how it ended. `recipient` is null if
-   * the primary never permitted the transmission.
-   *
-   * The caller must load `event` in the same turn of the event loop, so that the event is as current as the
-   * `#readVersion` value that is stored here.
-   */
-  async run(sender: MemberId, reader: string, event: FeedEvent) {
-    const { rpc: router, records, incarnationId } = this.#context
-    const { rpcs, transmitTimeoutMs } = this.#channel
-    const id = `${incarnationId} ${(this.#assignedCount += 1)}`
-    const { promise, resolve, reject } = Promise.withResolvers<Ending<Result>>()
-    const version = this.#readVersion()
-    const assignment: Assignment<Result> = { sender, reader, event, version, permit: null, resolve }
-    this.#assignments.set(id, assignment)
-    const request = { id, reader, event, settingsRevision: records.newestRevision() }
-    const options = { timeoutMs: prepareTimeoutMs + transmitTimeoutMs, lane: 'bulk' } as const
-    router.request(sender, rpcs.assign, request, options).then(
-      ({ result }) => this.#end(id, result === 'declined' ? 'lost' : result),
-      (error: unknown) => {
-        if (!isSoukError(error)) reject(error)
-        // The request failed, so count the attempt as lost, unless the sender already has permission to
-        // transmit. Such a sender may still be transmitting, so `expire` ends its attempt later, once the
-        // transmission must be over.
-        else if (assignment.permit === null) this.#end(id, 'lost')
-      },
-    )
-    return { ending: await promise, recipient: assignment.permit?.recipient ?? null }
-  }
-
-  /**
-   * Ends the attempts of senders that have disappeared. An attempt with a permit ends only when its sender
-   * can't be transmitting any more. Otherwise its message could arrive after a later message about the same
-   * subject.
-   */
-  expire(): void {
-    const { failureDetector, clock } = this.#context
-    for (const [id, { sender, permit }] of this.#assignments) {
-      const absence = failureDetector.absence(sender)
-      const hasExited = absence === 'dead' || absence === 'stopped'
-      const isLost = permit === null ? absence !== null : hasExited || clock.monotonicMs() > permit.endsAtMs
-      if (isLost) this.#end(id, 'lost')
-    }
-  }
-
-  /** Declines further attempts, and waits briefly for those that this node is making. */
-  async finish(): Promise<void> {
-    const { clock } = this.#context
-    this.#isStopping = true
-    if (this.#running.size === 0) return
-    await Promise.race([Promise.allSettled(this.#running), pause(clock, finishTimeoutMs)])
-    // Let the responses with the results be written to the network before the connections close.
-    await yieldToEventLoop(clock)
-    await new Promise<void>((resolve) => afterBurst(clock, resolve))
-  }
-
-  #end(id: string, ending: Ending<Result>): void {
-    this.#assignments.get(id)?.resolve(ending)
-    this.#assignments.delete(id)
+  function end(id: string, ending: Ending<Result>): void {
+    assignments.get(id)?.resolve(ending)
+    assignments.delete(id)
   }
 
   /**
    * Returns a value that changes whenever an already rendered message must no longer be sent: when the
    * primary's term ends, personal data is erased, or a setting or other built-in record changes.
    */
-  #readVersion(): string {
-    const { log, shop, records } = this.#context
+  function readVersion(): string {
     return `${log.primaryTerm()} ${shop.erasedIndex()} ${records.newestBuiltInRevision()}`
   }
 
-  #decide(from: MemberId, id: string, recipient: string): boolean {
-    const { log, clock } = this.#context
-    const assignment = this.#assignments.get(id)
+  function decide(from: MemberId, id: string, recipient: string): boolean {
+    const assignment = assignments.get(id)
     if (assignment?.sender !== from || assignment.permit !== null) return false
     const { reader, event, version } = assignment
-    const isCurrent = log.isExclusivePrimary() && version === this.#readVersion()
-    const refusal = isCurrent ? (this.#channel.admit?.(reader, event, recipient) ?? null) : 'revoked'
-    const durationMs = permitLifetimeMs + fenceTimeoutMs + this.#channel.transmitTimeoutMs
+    const isCurrent = log.isExclusivePrimary() && version === readVersion()
+    const refusal = isCurrent ? (channel.admit?.(reader, event, recipient) ?? null) : 'revoked'
+    const durationMs = permitLifetimeMs + fenceTimeoutMs + channel.transmitTimeoutMs
     if (refusal === null) assignment.permit = { recipient, endsAtMs: clock.monotonicMs() + durationMs }
-    else this.#end(id, refusal)
+    else end(id, refusal)
     return refusal === null
   }
+
+  return {
+    /** Returns how many attempts a member is making. */
+    countAttempts: (sender: MemberId): number =>
+      sumBy(assignments.values(), (one) => Number(one.sender === sender)),
+
+    /**
+     * Makes the member `sender` perform one delivery attempt, and returns how it ended. `recipient` is null
+     * if the primary never permitted the transmission.
+     *
+     * The caller must load `event` in the same turn of the event loop, so that the event is as current as the
+     * `readVersion` value that is stored here.
+     */
+    async run(sender: MemberId, reader: string, event: FeedEvent) {
+      const { rpcs, transmitTimeoutMs } = channel
+      const id = `${incarnationId} ${(assignedCount += 1)}`
+      const { promise, resolve, reject } = Promise.withResolvers<Ending<Result>>()
+      const version = readVersion()
+      const assignment: Assignment<Result> = { sender, reader, event, version, permit: null, resolve }
+      assignments.set(id, assignment)
+      const request = { id, reader, event, settingsRevision: records.newestRevision() }
+      const options = { timeoutMs: prepareTimeoutMs + transmitTimeoutMs, lane: 'bulk' } as const
+      router.request(sender, rpcs.assign, request, options).then(
+        ({ result }) => end(id, result === 'declined' ? 'lost' : result),
+        (error: unknown) => {
+          if (!isSoukError(error)) reject(error)
+          // The request failed, so count the attempt as lost, unless the sender already has permission to
+          // transmit. Such a sender may still be transmitting, so `expire` ends its attempt later, once the
+          // transmission must be over.
+          else if (assignment.permit === null) end(id, 'lost')
+        },
+      )
+      return { ending: await promise, recipient: assignment.permit?.recipient ?? null }
+    },
+
+    /**
+     * Ends the attempts of senders that have disappeared. An attempt with a permit ends only when its sender
+     * can't be transmitting any more. Otherwise its message could arrive after a later message about the same
+     * subject.
+     */
+    expire(): void {
+      for (const [id, { sender, permit }] of assignments) {
+        const absence = failureDetector.absence(sender)
+        const hasExited = absence === 'dead' || absence === 'stopped'
+        const isLost = permit === null ? absence !== null : hasExited || clock.monotonicMs() > permit.endsAtMs
+        if (isLost) end(id, 'lost')
+      }
+    },
+  }
+}
+
+/** The object that `createSenders` returns. */
+export type Senders<Result extends object> = ReturnType<typeof createSenders<Result>>
+
+/** Returns the other members that may send, always in the same order. */
+export function listOtherSenders({ failureDetector, members }: Core): MemberId[] {
+  return failureDetector
+    .livePeers()
+    .filter((id) => members.get(id)?.draining === false && !failureDetector.isSlow(id))
+}
+
+/**
+ * The sender's side of attempts: it makes those that the primary assigns to this node. Returns a function
+ * that declines further attempts, and waits briefly for those that this node is making.
+ */
+export function serveAttempts<Result extends object>(
+  context: SenderContext,
+  channel: SendingChannel<Result>,
+): () => Promise<void> {
+  const { clock, feed, readiness, records, rpc: router, selfId } = context
+  /** The attempts that this node is making on behalf of the primary. */
+  const running = new Set<Promise<unknown>>()
+  let isStopping = false
+
+  router.handle(channel.rpcs.assign, async (from, { id, reader, event, settingsRevision }) => {
+    if (from === selfId) return { result: await runAttempt(from, id, reader, event) }
+    const { data } = compiled(feed.eventSchema).safeParse(event)
+    if (data === undefined) throw invalidRequest('not a valid event')
+    if (!(await prepareToSend(settingsRevision)) || isStopping) return { result: 'declined' }
+    const attempt = runAttempt(from, id, reader, data)
+    running.add(attempt)
+    return { result: await attempt.finally(() => running.delete(attempt)) }
+  })
 
   /**
    * Returns whether this node is ready to send, and has the settings revision that the primary had. If its
    * settings are older, it first waits briefly for the newer ones.
    */
-  async #prepareToSend(settingsRevision: LogIndex): Promise<boolean> {
-    const { readiness, records } = this.#context
-    if (readiness.reason() !== null || !this.#channel.canSend()) return false
+  async function prepareToSend(settingsRevision: LogIndex): Promise<boolean> {
+    if (readiness.reason() !== null || channel.canSend?.() === false) return false
     if (records.newestRevision() < settingsRevision) await records.waitForRevision(settingsRevision)
     return records.newestRevision() >= settingsRevision
   }
 
-  async #attempt(
+  async function runAttempt(
     primary: MemberId,
     id: string,
     reader: string,
     event: FeedEvent,
   ): Promise<Result | 'skipped' | 'declined'> {
-    const { rpc: router, clock } = this.#context
-    const prepared = await this.#channel.prepare(reader, event)
+    const prepared = await channel.prepare(reader, event)
     if (typeof prepared === 'string' || !('transmit' in prepared)) return prepared
     const askedAtMs = clock.monotonicMs()
     const request = { id, recipient: prepared.recipient }
     const options = { timeoutMs: permitLifetimeMs }
-    const permit = await router.tryRequest(primary, this.#channel.rpcs.permit, request, options)
+    const permit = await router.tryRequest(primary, channel.rpcs.permit, request, options)
     // Check the permit's age explicitly. If this process was paused, an old response can be handled before
     // the request's timeout fires.
     const isValid = permit?.isGranted === true && clock.monotonicMs() - askedAtMs < permitLifetimeMs
     return isValid ? await prepared.transmit() : 'declined'
+  }
+
+  return async () => {
+    isStopping = true
+    if (running.size === 0) return
+    await Promise.race([Promise.allSettled(running), pause(clock, finishTimeoutMs)])
+    // Let the responses with the results be written to the network before the connections close.
+    await yieldToEventLoop(clock)
+    await new Promise<void>((resolve) => afterBurst(clock, resolve))
   }
 }

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { Notice } from '#node/ops/alerts/messages.ts'
 import { createNotice, isNoticeDue, type Situation } from '#node/ops/alerts/notice.ts'
 import { renderNotice } from '#node/ops/alerts/text.ts'
-import { toTroubles, TroubleTracker } from '#node/ops/alerts/troubles.ts'
+import { toTroubles, createTroubleTracker } from '#node/ops/alerts/troubles.ts'
 import type { HealthIssue } from '#node/ops/monitoring/health.ts'
 import { minuteMs } from '#util/durations.ts'
 
@@ -18,7 +18,7 @@ function issue(kind: HealthIssue['kind'], ...nodes: string[]): HealthIssue {
 
 /** Returns the e-mails of so many minutes, each with its minute. `script` returns the issues at a minute. */
 function play(minutes: number, script: (minute: number) => (HealthIssue | false)[]) {
-  const tracker = new TroubleTracker(afterMs)
+  const tracker = createTroubleTracker(afterMs)
   const mails: { line: string; text: string; html: string }[] = []
   let last: Notice | null = null
   for (let nowMs = 0; nowMs < minutes * minuteMs; nowMs += tickMs) {
@@ -102,7 +102,7 @@ test('damage to the backup causes an alert even if it is repaired immediately', 
 })
 
 test('a reported problem causes no immediate second alert if the node adopts another node’s latest alert e-mail that doesn’t list it, as after a partition', () => {
-  const tracker = new TroubleTracker(afterMs)
+  const tracker = createTroubleTracker(afterMs)
   const present = new Set(['down n3'])
   for (const open of [[], [], ['down n3']]) tracker.observe(present, open, afterMs)
   expect(tracker.listLasting()).toEqual(['down n3'])

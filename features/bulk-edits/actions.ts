@@ -7,10 +7,10 @@ import { randomUUID, hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
 import { ImportTally, sendAll } from '#features/imports/batches.ts'
-import { formatWarning, type ImportReport, importResponse } from '#features/imports/schemas.ts'
+import { checkCount } from '#features/imports/limits.ts'
+import { type ImportReport, importResponse } from '#features/imports/schemas.ts'
 import { regularPriceWarning } from '#features/imports/warnings.ts'
 import type { AppContext } from '#http/core/context.ts'
-import { importProductsMax } from '#http/core/csv/limits.ts'
 import { listLimitMax } from '#http/core/limits.ts'
 import { priceBody } from '#http/core/routes/money.ts'
 import { requireVersion } from '#http/core/routes/versions.ts'
@@ -34,12 +34,11 @@ import {
   type VariantPatch,
 } from '#node/shop/catalog/variant.ts'
 import { getAmountStep } from '#util/currencies.ts'
-import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { nonNegativeInt, optionalBoolean } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
 import { unique } from '#util/lists.ts'
-import { formatMessage, isMessage, withValues, type Message } from '#util/message.ts'
+import { isMessage, withValues, type Message } from '#util/message.ts'
 import { priceAmountMax, type Money } from '#util/money.ts'
 
 /** The response schema of a bulk edit. */
@@ -61,19 +60,6 @@ export const bulkResponse = importResponse
 /** The result of a bulk edit. */
 export type BulkReport = Omit<z.output<typeof bulkResponse>, 'rejected' | 'warnings'> &
   Pick<ImportReport, 'warnings'> & { rejected: { handle: string; reason: Message }[] }
-
-/** Converts the result of a bulk edit to the API's response, with its messages formatted in English. */
-export function formatBulkReport({
-  rejected,
-  warnings,
-  ...report
-}: BulkReport): z.output<typeof bulkResponse> {
-  return {
-    ...report,
-    rejected: rejected.map(({ handle, reason }) => ({ handle, reason: formatMessage(reason) })),
-    ...(warnings && { warnings: warnings.map(formatWarning) }),
-  }
-}
 
 /** A price change in percent. It has at most two decimals, because prices are computed in basis points. */
 const percent = z
@@ -313,11 +299,7 @@ async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }
     const query = toProductQuery({ ...filter, sort: 'title', limit: listLimitMax, cursor }, filter.status)
     const page = shop.node.search.products(query)
     for (const { handle } of parseProducts(page)) handles.add(handle)
-    if (handles.size > importProductsMax)
-      throw new SoukError(
-        'too-large',
-        withValues('one request changes at most {count} products', { count: importProductsMax }),
-      )
+    checkCount(handles.size, 'one request changes at most {count} products')
     cursor = page.next ?? undefined
     await setImmediate()
   } while (cursor !== undefined)
@@ -374,7 +356,7 @@ export async function applyBulkChange(
     }
   }
   const keyHash = hash('sha256', JSON.stringify([options.key ?? randomUUID(), body]))
-  await sendAll(shop, lines(), { ...options, keyHash }, tally)
+  await sendAll({ ...options, shop, tally, keyHash }, lines())
   const report = tally.toReport(options.dryRun)
   const rejected = report.rejected.map(({ line, reason }) => ({ handle: handles[line] ?? '', reason }))
   // A preview returns the catalog version on which it is based. To apply the change, the client sends that

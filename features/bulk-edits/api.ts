@@ -1,8 +1,9 @@
+import { formatReport } from '#features/imports/schemas.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import { idempotencyKey } from '#http/core/routes/input.ts'
 import { changeHeaders, dryRunQuery } from '#http/core/routes/request-schemas.ts'
-import { bulkResponse, bulkBody, applyBulkChange, formatBulkReport } from './actions.ts'
+import { bulkResponse, bulkBody, applyBulkChange } from './actions.ts'
 
 /** The endpoint that changes many products. */
 export const bulkRoutes = [
@@ -16,7 +17,7 @@ export const bulkRoutes = [
     problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
     handler: async ({ shop, context, staff, query, body }) => {
       const options = { dryRun: query.dryRun === true, key: idempotencyKey(context), by: staff.name }
-      return formatBulkReport(await applyBulkChange(shop, body, options))
+      return formatReport(await applyBulkChange(shop, body, options))
     },
   }),
 ]

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import type { EntryChange } from '#features/languages/write.ts'
 import type { AppContext } from '#http/core/context.ts'
-import type { Header } from '#http/core/csv/table.ts'
+import { type Header, LineError } from '#http/core/csv/table.ts'
 import { catalogChangeSizeBytesMax } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { hasErrorCode, isSoukError, SoukError } from '#util/errors.ts'
@@ -162,6 +162,13 @@ export class ImportTally {
     this.#rejected.push(rejected)
   }
 
+  /** Rejects the line of a `LineError`, and rethrows any other error. */
+  rejectLine(error: unknown): null {
+    if (!(error instanceof LineError)) throw error
+    this.reject({ line: error.line, reason: error.reason })
+    return null
+  }
+
   addDifference(difference: Difference): void {
     this.#differences.push(difference)
   }
@@ -177,10 +184,8 @@ export class ImportTally {
   ): void {
     for (const column of details) this.#ignoredDetails.push(column)
     const columns = [...counts].sort(ascending(([column]) => column))
-    for (const [column, count] of columns.slice(0, ignoredColumnsMax)) {
-      const title = header.describe(column)
-      addTo(this.ignoredValues, title, count)
-    }
+    for (const [column, count] of columns.slice(0, ignoredColumnsMax))
+      addTo(this.ignoredValues, header.describe(column), count)
     if (columns.length > ignoredColumnsMax)
       this.warnings.add(
         'unsupported',
@@ -300,10 +305,17 @@ type Send = (batch: readonly LineChange[], isFirst: boolean) => Promise<Result>
 export type Review = (batch: readonly LineChange[], result: Result, send: Send) => Promise<Result>
 
 /**
- * The options for sending changes. `by` is the staff member's name. The batches' command ids are derived from
+ * What is needed to send changes. `by` is the staff member's name. The batches' command ids are derived from
  * `keyHash`, so that a retried import is deduplicated.
  */
-export type SendOptions = Readonly<{ by: string; dryRun: boolean; keyHash: string; copiesImages?: boolean }>
+export type Sending = Readonly<{
+  shop: AppContext
+  tally: ImportTally
+  by: string
+  dryRun: boolean
+  keyHash: string
+  copiesImages?: boolean
+}>
 
 /**
  * Commits one batch by calling `commit`. An error of the first batch is rethrown, since nothing has changed
@@ -332,7 +344,7 @@ export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<
 }
 
 /** Returns a function that commits one batch of products. */
-function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }: SendOptions): Send {
+function createLogSender({ shop, keyHash, by, copiesImages = false }: Sending): Send {
   // `ownVersion` is the catalog version that this import's previous batch produced. After committing a batch,
   // the calls below wait only until this node has applied `ownVersion`. Waiting for the new batch to be
   // applied too would hold up the next batch.
@@ -364,24 +376,21 @@ function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }
  * this node has applied them. A dry run changes nothing. Calls `onProgress` after each batch.
  */
 export async function sendAll(
-  shop: AppContext,
+  sending: Sending,
   lines: AsyncIterable<string>,
-  options: SendOptions & { readonly review?: Review | undefined },
-  tally: ImportTally,
-  onProgress: () => void = () => undefined,
+  review?: Review,
+  onProgress?: () => void,
 ): Promise<void> {
-  const send: Send = options.dryRun ? (batch) => previewBatch(shop, batch) : createLogSender(shop, options)
+  const { shop, tally, dryRun } = sending
+  const send: Send = dryRun ? (batch) => previewBatch(shop, batch) : createLogSender(sending)
   const inFlight: { readonly batch: readonly LineChange[]; readonly result: Promise<Result> }[] = []
   const finish = async (): Promise<void> => {
     const oldest = inFlight.shift()
     if (oldest === undefined) return
     const result = await oldest.result
-    for (const item of tally.add(
-      oldest.batch,
-      (await options.review?.(oldest.batch, result, send)) ?? result,
-    ))
+    for (const item of tally.add(oldest.batch, (await review?.(oldest.batch, result, send)) ?? result))
       tally.add([item], await send([item], false))
-    onProgress()
+    onProgress?.()
   }
   let isFirst = true
   try {
@@ -397,5 +406,5 @@ export async function sendAll(
   } finally {
     await Promise.allSettled(inFlight.map(({ result }) => result))
   }
-  if (!options.dryRun) await shop.node.catalog.waitForVersion(tally.catalogVersion)
+  if (!dryRun) await shop.node.catalog.waitForVersion(tally.catalogVersion)
 }

@@ -1,4 +1,6 @@
-import { importSizeBytesMax } from '#http/core/csv/limits.ts'
+import { importSizeBytesMax, importProductsMax } from '#http/core/csv/limits.ts'
+import { SoukError } from '#util/errors.ts'
+import { withValues } from '#util/message.ts'
 
 /** The size limit of a file imported through the admin form. The file is held in memory. */
 export const importFormSizeBytesMax = 64 * 1024 * 1024
@@ -9,3 +11,9 @@ export const attributeColumnsMax = 10_000
  * import.
  */
 export const attributeCellsMax = importSizeBytesMax / 2
+
+/** @throws `too-large` if `count` exceeds the limit of products or lines. `message` names it as `{count}`. */
+export function checkCount(count: number, message = 'an import can have at most {count} products'): void {
+  if (count > importProductsMax)
+    throw new SoukError('too-large', withValues(message, { count: importProductsMax }))
+}

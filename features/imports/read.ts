@@ -5,7 +5,6 @@ import { z } from 'zod'
 import { toCanonicalPath, urlLengthMax } from '#features/redirects/node/redirect.ts'
 import { redirectsOf } from '#features/redirects/service.ts'
 import type { AppContext } from '#http/core/context.ts'
-import { importProductsMax } from '#http/core/csv/limits.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { listFieldErrors, parseJson } from '#http/core/routes/input.ts'
 import { parseInput } from '#http/core/routes/parse-input.ts'
@@ -20,26 +19,33 @@ import { productChangeSchema, type ProductPatch } from '#node/shop/catalog/produ
 import { matchVariants } from '#node/shop/catalog/variant-matching.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { stripBom } from '#util/bom.ts'
-import { SoukError, isSoukError } from '#util/errors.ts'
+import { rethrowUnexpected } from '#util/errors.ts'
 import { compiled, omitUndefined } from '#util/id-schemas.ts'
-import type { Sku } from '#util/ids.ts'
 import { atField, withValues, type Message } from '#util/message.ts'
-import { changeSizeBytesMax, type ImportTally, type LineChange } from './batches.ts'
-import { readCsvProducts } from './csv/products.ts'
+import { changeSizeBytesMax, type LineChange } from './batches.ts'
+import { readCsvProducts, type CsvOptions } from './csv/products.ts'
 import { parseExportedStock, selectStock } from './exported-stock.ts'
-import type { FormatContext, ProductLookup } from './formats/format.ts'
+import { checkCount } from './limits.ts'
+import { reportCounts, type Run } from './run.ts'
+import type { FileKind } from './schemas.ts'
 import { Spool, readLines } from './spool.ts'
 import { type MergeChange, stockField } from './stock.ts'
 import { createTaxClassRule } from './tax-classes.ts'
 import type { Translations } from './translations.ts'
 import type { Warn } from './warnings.ts'
 
-/**
- * An uploaded file. `csv` is null for JSON Lines. If `deletesVariants` is set and the file lists some
- * variants of a product, the product's other variants are deleted.
- */
-export type ImportSource = Readonly<{ file: Spool; csv: Table | null; deletesVariants: boolean }> &
-  Pick<FormatContext, 'kind' | 'isChosen' | 'language' | 'metafields'>
+/** A CSV file or a workbook, with the kind of its content. */
+export type OpenedFile = Table & { readonly kind: FileKind }
+
+/** A file of products that has been read. */
+export type Spooled = Translations & {
+  /** Each line is a `LineChange`. */
+  readonly changes: Spool
+  /** Each line is `[line, redirect]`. */
+  readonly redirects: Spool
+  /** The number of products. */
+  count: number
+}
 
 /** Yield to the event loop after this many products. */
 const productsPerTick = 100
@@ -69,40 +75,33 @@ export const productLine = productPatchBody.extend({
  * Yields the changes in file order.
  * @throws `invalid-request` for a malformed file
  */
-async function* readChanges(
-  shop: AppContext,
-  { csv, file, ...format }: ImportSource,
-  tally: ImportTally,
+async function* readCsvChanges(
+  { shop, choice, deletesVariants, tally }: Run,
+  csv: OpenedFile,
 ): AsyncGenerator<LineChange> {
-  const currency = shop.node.catalog.currency()
-  if (csv === null)
-    return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), shop, tally)
-  const current: ProductLookup = (handle) => shop.node.catalog.product(handle)
-  const findBySku = (sku: Sku) => shop.node.catalog.variantsBySkuInAnyCase(sku, 2).map(({ handle }) => handle)
-  await using rows = await Spool.open()
+  const { catalog, settings } = shop.node
   const { timeZone, locale } = shop.i18n
-  const sellsGiftCards = shop.node.settings.read(giftCardSetting).value.isMultiPurpose
-  const options = {
-    currency,
-    sellsGiftCards,
-    current,
-    findBySku,
-    ...format,
+  const options: CsvOptions = {
+    ...choice,
+    kind: csv.kind,
+    isChosen: (choice.kind ?? choice.columns) !== undefined,
+    deletesVariants,
+    currency: catalog.currency(),
+    sellsGiftCards: settings.read(giftCardSetting).value.isMultiPurpose,
+    current: (handle) => catalog.product(handle),
+    findBySku: (sku) => catalog.variantsBySkuInAnyCase(sku, 2).map(({ handle }) => handle),
     nowMs: shop.now(),
     timeZone,
     locale,
   }
+  await using rows = await Spool.open()
   yield* readCsvProducts(csv, rows, options, tally)
 }
 
-async function* readJsonLines(
-  lines: AsyncIterable<string>,
-  shop: AppContext,
-  tally: ImportTally,
-): AsyncGenerator<LineChange> {
+async function* readJsonLines({ shop, file, tally }: Run): AsyncGenerator<LineChange> {
   const seen = new Set<string>()
   let line = 0
-  for await (const raw of lines) {
+  for await (const raw of readLines(file(), 'the file', lineLengthMax)) {
     line += 1
     // Yield here too, because rejected lines never reach the caller.
     if (line % productsPerTick === 0) await setImmediate()
@@ -113,12 +112,7 @@ async function* readJsonLines(
     else if (seen.has(product.change.handle))
       tally.reject({ line, reason: 'the handle occurs twice in the file' })
     else {
-      if (seen.size >= importProductsMax)
-        throw new SoukError(
-          'too-large',
-          withValues('an import can have at most {count} products', { count: importProductsMax }),
-        )
-      seen.add(product.change.handle)
+      checkCount(seen.add(product.change.handle).size)
       yield { line, ...product }
     }
   }
@@ -160,8 +154,8 @@ function parseJsonChange(text: string, shop: AppContext): Omit<LineChange, 'line
     const stock = readStocks(shop, parsed.data)
     return { change: { op: 'merge', handle, ...omitUndefined({ previousHandle }), fields }, stock }
   } catch (error) {
-    if (isSoukError(error)) return { reason: error.source.message }
-    throw error
+    rethrowUnexpected(error)
+    return { reason: error.source.message }
   }
 }
 
@@ -201,32 +195,20 @@ function hasReduction({ variants = [] }: ProductPatch): boolean {
   return variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
 }
 
-/**
- * Writes the valid changes to `changes` as `LineChange`s, and their redirects to `redirects` as
- * `[line, redirect]`. Passes their translations to `translations`, and their running count to `onProgress`.
- */
-export async function spoolChanges(
-  shop: AppContext,
-  source: ImportSource,
-  {
-    changes,
-    redirects,
-    translations,
-  }: Readonly<{ changes: Spool; redirects: Spool; translations: Translations }>,
-  tally: ImportTally,
-  onProgress: (count: number) => void,
-): Promise<void> {
+/** Writes the valid changes of a file to `spooled`. `csv` is null for JSON Lines. */
+export async function spoolChanges(run: Run, csv: OpenedFile | null, spooled: Spooled): Promise<void> {
+  const { shop, tally } = run
   const applyTaxClassRule = createTaxClassRule(shop)
   // Looking up a redirect costs a hash and a query for each product, which a shop without any can skip.
   const hasRedirects = (await redirectsOf(shop).list({ limit: 1 })).items.length > 0
-  let count = 0
-  for await (const item of readChanges(shop, source, tally)) {
+
+  for await (const item of csv ? readCsvChanges(run, csv) : readJsonLines(run)) {
     const { line, stock = [], stockLines, oldPaths } = item
     const { change, warnings } = applyTaxClassRule(item.change)
     const isNewAndReduced = hasReduction(change.fields) && !shop.node.catalog.hasProduct(change.handle)
     const wanted = {
       ...change,
-      ...(!source.deletesVariants && { keepsOtherVariants: true }),
+      ...(!run.deletesVariants && { keepsOtherVariants: true }),
       ...(isNewAndReduced && { trustsCompareAtPrices: true }),
     }
     const checked = compiled(productChangeSchema).safeParse(wanted)
@@ -236,23 +218,23 @@ export async function spoolChanges(
     else if (Buffer.byteLength(text) > changeSizeBytesMax)
       tally.reject({ line, reason: 'the product is too large' })
     else {
-      const subject = { handle: change.handle, line }
-      for (const message of warnings) tally.warnings.add('assumption', message, subject)
-      warnOfUnused(change.fields, (code, message) => tally.warnings.add(code, message, subject))
-      if (isNewAndReduced && needsPriorPrice(shop.node))
-        tally.warnings.add('assumption', priorPriceAssumption, subject)
-      if (hasRedirects && isRedirected(shop, change))
-        tally.warnings.add('assumption', redirectedAssumption, subject)
-      await changes.appendLine(text)
+      const warn: Warn = (code, message) => tally.warnings.add(code, message, { handle: change.handle, line })
+      for (const message of warnings) warn('assumption', message)
+      warnOfUnused(change.fields, warn)
+      if (isNewAndReduced && needsPriorPrice(shop.node)) warn('assumption', priorPriceAssumption)
+      if (hasRedirects && isRedirected(shop, change)) warn('assumption', redirectedAssumption)
+      await spooled.changes.appendLine(text)
       const target = productPath(change.handle)
       for (const path of target.length > urlLengthMax ? [] : new Set(oldPaths))
-        await redirects.appendLine(JSON.stringify([line, { path, target }]))
-      for (const one of item.translations ?? []) await translations.add(one)
-      count += 1
-      if (count % productsPerTick !== 0) continue
-      onProgress(count)
+        await spooled.redirects.appendLine(JSON.stringify([line, { path, target }]))
+      for (const one of item.translations ?? []) {
+        spooled.languages.add(one.language)
+        await spooled.translations.appendLine(JSON.stringify(one))
+      }
+      if ((spooled.count += 1) % productsPerTick !== 0) continue
+      reportCounts(run, spooled.count, false)
       await setImmediate()
     }
   }
-  onProgress(count)
+  reportCounts(run, spooled.count, false)
 }

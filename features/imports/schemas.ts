@@ -178,22 +178,20 @@ export type ImportReport = Omit<ImportResponse, 'rejected' | 'warnings'> & {
   warnings?: ImportWarning[] | undefined
 }
 
-/** Converts an import's report to the API's response, with its messages formatted in English. */
-export function formatReport({ warnings, ...report }: ImportReport): ImportResponse {
+/** Converts the report of an import or a bulk change to the API's response, with its messages in English. */
+export function formatReport<
+  Rejected extends { reason: Message },
+  Report extends Pick<ImportReport, 'warnings'>,
+>({ warnings, ...report }: Report & { rejected: Rejected[] }) {
   return {
     ...report,
     rejected: report.rejected.map((one) => ({ ...one, reason: formatMessage(one.reason) })),
-    ...(warnings && { warnings: warnings.map(formatWarning) }),
+    ...(warnings && { warnings: warnings.map((one) => ({ ...one, message: formatMessage(one.message) })) }),
   }
 }
 
 /** A warning as the API returns it. */
 export type ImportWarningResponse = z.output<typeof importWarningSchema>
-
-/** Converts a warning to its API form, with its message formatted in English. */
-export function formatWarning(warning: ImportWarning): ImportWarningResponse {
-  return { ...warning, message: formatMessage(warning.message) }
-}
 
 /** The response schema of an import job. */
 export const importJobResponse = responseObject('Import', {

@@ -42,7 +42,7 @@ export type FileValues = {
   readonly currency: Currency
   readonly checkCurrency: CurrencyCheck
   readonly timeZone: string
-  readonly sellsGiftCards: boolean
+  readonly sellsGiftCards?: boolean
   /** The first ambiguous cell of each column. It stands for the others, so that a column gets one warning. */
   readonly ambiguities: Map<Column, Message>
 }
@@ -174,7 +174,7 @@ export class ValueReader {
     return price
   }
 
-  get sellsGiftCards(): boolean {
+  get sellsGiftCards(): boolean | undefined {
     return this.#file.sellsGiftCards
   }
 

@@ -45,26 +45,19 @@ export function listOldUrlFields(header?: Header, kind?: FileKind) {
   }
 }
 
-/** Reads the URL paths at which the previous shop served each product. */
-export class OldUrlReader {
-  readonly #url: Column
-  readonly #slug: Column
-  /**
-   * Whether the slug column holds the product's latest slug in the previous shop. Custom fields such as
-   * `_wp_old_slug` hold an earlier slug instead.
-   */
-  readonly #isSlugCurrent: boolean
-  readonly #ignore: (row: Row, column: Column) => void
+/** Returns a function that reads the URL paths at which the previous shop served each product. */
+export function createOldUrlReader(
+  header: Header,
+  kind: FileKind,
+  ignore: (row: Row, column: Column) => void,
+) {
+  const { oldUrl, oldSlug } = listOldUrlFields(header, kind)
+  const urlColumn = header.keepFirst(...oldUrl.titles)
+  const slugColumn = header.keepFirst(...oldSlug.titles)
+  // Custom fields such as `_wp_old_slug` hold an earlier slug, and not the product's latest.
+  const isSlugCurrent = !/_wp_(?:old|desired)/.test(header.describe(slugColumn))
 
-  constructor(header: Header, kind: FileKind, ignore: (row: Row, column: Column) => void) {
-    const { oldUrl, oldSlug } = listOldUrlFields(header, kind)
-    this.#url = header.keepFirst(...oldUrl.titles)
-    this.#slug = header.keepFirst(...oldSlug.titles)
-    this.#isSlugCurrent = !/_wp_(?:old|desired)/.test(header.describe(this.#slug))
-    this.#ignore = ignore
-  }
-
-  #readPath(row: Row, column: Column): string[] {
+  const readPath = (row: Row, column: Column): string[] => {
     const text = row.text(column)
     if (!text) return []
     try {
@@ -72,7 +65,7 @@ export class OldUrlReader {
     } catch (error) {
       rethrowUnexpected(error)
     }
-    this.#ignore(row, column)
+    ignore(row, column)
     return []
   }
 
@@ -82,18 +75,23 @@ export class OldUrlReader {
    * the file has no current slug for the product.
    * @param isTaken Returns whether a product in the shop or in the file has a given handle.
    */
-  read(row: Row, handle: Handle, guesses: readonly string[], isTaken: (handle: Handle) => boolean): string[] {
+  return (
+    row: Row,
+    handle: Handle,
+    guesses: readonly string[],
+    isTaken: (handle: Handle) => boolean,
+  ): string[] => {
     const own = toCanonicalPath(`/${encodeURIComponent(handle)}`).slice(1)
-    const slugs = this.#readPath(row, this.#slug)
+    const slugs = readPath(row, slugColumn)
     // Store the redirect for a slug under `/products/SLUG`. `/product/SLUG` and its translations, such as
     // `/produkt/SLUG`, all resolve to that path, so one redirect covers them all. If the slug is already a
     // product's handle, that path is in use, so store `/product/SLUG` instead.
     const fromSlug = (path: string): string[] =>
       /^\/[^/?]+$/.test(path) ? [`/${isTaken(path.slice(1) as Handle) ? 'product' : 'products'}${path}`] : []
     const paths = [
-      ...this.#readPath(row, this.#url).flatMap((path) => [path, ...fromSlug(path)]),
+      ...readPath(row, urlColumn).flatMap((path) => [path, ...fromSlug(path)]),
       ...slugs.map((path) => fromSlug(path)[0] ?? path),
-      ...guesses.filter((path) => slugs.length === 0 || !this.#isSlugCurrent || path.includes('?')),
+      ...guesses.filter((path) => slugs.length === 0 || !isSlugCurrent || path.includes('?')),
     ]
     return unique(paths).filter((path) => findProductSlug(path) !== own && path.length <= urlLengthMax)
   }

@@ -11,7 +11,7 @@ import { Spool } from '#features/imports/spool.ts'
 import type { Warnings } from '#features/imports/warnings.ts'
 import { quote } from '#http/core/csv/cells.ts'
 import { importProductsMax } from '#http/core/csv/limits.ts'
-import { Row, unreadable, type CellValues, type Header } from '#http/core/csv/table.ts'
+import { Row, unreadable, type Header, type RowArguments } from '#http/core/csv/table.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { FileRow, FormatContext } from './format.ts'
 import { matchLanguage, readKey } from './names.ts'
@@ -94,12 +94,7 @@ async function findLanguages(rows: AsyncIterable<Row>, header: Header, columns: 
     // A variation without a language has that of its parent. The copies of a parent may share their SKU, so
     // take the nearest copy above the variation.
     await spool.appendLine(
-      JSON.stringify([
-        row.line,
-        row.cells,
-        row.values ?? null,
-        language || (parent && parentLanguages.get(parent)),
-      ]),
+      JSON.stringify([row.toArguments(), language || (parent && parentLanguages.get(parent))]),
     )
   }
   return { languages: [...found.union(marked)], marked }
@@ -133,13 +128,9 @@ export async function* selectLanguage(
   const warn = (message: Message, line: number): void =>
     warnings.add('unsupported', message, { handle: '', line })
   for await (const text of spool.lines()) {
-    const [line, cells, values, language] = JSON.parse(text) as [
-      number,
-      string[],
-      CellValues | null,
-      string | null,
-    ]
-    const row = new Row(line, cells, values ?? undefined)
+    const [stored, language] = JSON.parse(text) as [RowArguments, string | null]
+    const row = new Row(...stored)
+    const { line } = row
     const parent = readKey(row, columns.parent)
     // A variation may repeat the translation group or the SKU of its parent.
     const keys = parent

@@ -47,31 +47,24 @@ function isVariation(columns: WooColumns, row: Row): boolean {
  * names. A variation finds its product by the parent's ID or SKU, or else by looking up its own SKU in the
  * catalog. A simple product with a known SKU belongs to the product that has that SKU.
  */
-class Parents {
+function createParents(columns: WooColumns, context: FormatContext) {
   /**
    * The lines of the simple products that change only the variant with their SKU, as the rows of a price list
    * do. That variant's product has another name, or further variants.
    */
-  readonly variantLines = new Set<number>()
-  readonly #columns: WooColumns
-  readonly #context: FormatContext
-  readonly #handles = new UniqueHandles()
-  readonly #byReference = new Map<string, Handle>()
+  const variantLines = new Set<number>()
+
+  const handles = new UniqueHandles()
+  const byReference = new Map<string, Handle>()
   /**
    * Maps each reference to a translated product, such as its ID, to the key that the product shares with its
    * original. A translated variation finds the original product through this map.
    */
-  readonly #originals = new Map<string, string>()
+  const originals = new Map<string, string>()
 
-  constructor(columns: WooColumns, context: FormatContext) {
-    this.#columns = columns
-    this.#context = context
-  }
-
-  identify(row: FileRow): RowOwner {
-    const columns = this.#columns
+  const identify = (row: FileRow): RowOwner => {
     if (isVariation(columns, row)) {
-      const [handle, other] = listSkuOwners(this.#context, row, columns.sku)
+      const [handle, other] = listSkuOwners(context, row, columns.sku)
       return { parent: readKey(row, columns.parent), fallback: other === undefined ? handle : undefined }
     }
     const id = /^\d{1,20}$/.exec(row.text(columns.id) ?? '')?.[0]
@@ -80,38 +73,37 @@ class Parents {
     // If each cell holds all languages, a translation has the same line as its original.
     const key = keys[0] ?? `line ${row.line}`
     if (row.language) {
-      for (const reference of references) this.#originals.set(reference, key)
+      for (const reference of references) originals.set(reference, key)
       return { parent: key }
     }
-    if (columns.name === undefined) return identifyBySku(this.#context, row, columns.sku)
+    if (columns.name === undefined) return identifyBySku(context, row, columns.sku)
     const name = decodeName(row.text(columns.name) ?? '')
     const plain = deriveHandle(name)
     // If an earlier product in the file has the same name, append the WooCommerce ID to the handle: the
     // second "Mug" becomes `mug-42`. Also use `mug-42` if the catalog already has a "Mug" under that handle.
     // A later file may contain only the second mug, and must not overwrite the first.
     const withId = `${plain}-${id}` as Handle
-    const needsId =
-      id !== undefined && (this.#handles.has(plain) || this.#context.current(withId)?.title === name)
-    const owners = readType(columns, row) === 'simple' ? listSkuOwners(this.#context, row, columns.sku) : []
+    const needsId = id !== undefined && (handles.has(plain) || context.current(withId)?.title === name)
+    const owners = readType(columns, row) === 'simple' ? listSkuOwners(context, row, columns.sku) : []
     const owner = owners.length === 1 ? owners[0] : undefined
     if (owner !== undefined) {
-      const { title, variants } = this.#context.current(owner)!
+      const { title, variants } = context.current(owner)!
       if (variants.length > 1 || (title !== name && owner !== plain && owner !== withId)) {
-        this.variantLines.add(row.line)
+        variantLines.add(row.line)
         return owner
       }
     }
     if (!name) throw row.toError('the name is empty')
-    const handle = this.#handles.claim(owner ?? (needsId ? withId : plain))
-    for (const reference of [key, ...references]) this.#byReference.getOrInsert(reference, handle)
+    const handle = handles.claim(owner ?? (needsId ? withId : plain))
+    for (const reference of [key, ...references]) byReference.getOrInsert(reference, handle)
     return handle
   }
 
-  find(reference: string): Handle | undefined {
-    const lookUp = (key: string) =>
-      this.#byReference.get(key) ?? this.#byReference.get(this.#originals.get(key) ?? '')
+  const findParent = (reference: string): Handle | undefined => {
+    const lookUp = (key: string) => byReference.get(key) ?? byReference.get(originals.get(key) ?? '')
     return lookUp(reference) ?? lookUp(`id:${reference.replace(/^id: */i, '')}`)
   }
+  return { variantLines, identify, findParent }
 }
 
 function readStatus({ columns, values }: WooReading, row: Row, type: string): ProductStatus | undefined {
@@ -264,7 +256,7 @@ function readProduct(
   reading: WooReading,
   rows: Rows,
   before: ProductFields | null,
-  { variantLines }: Parents,
+  variantLines: ReadonlySet<number>,
 ): FileProduct {
   const { columns } = reading
   const named = rows.filter((one) => !isVariation(columns, one))
@@ -347,17 +339,17 @@ export function openWooCommerce(header: Header, context: FormatContext): FormatR
     throw unreadable(
       'it is a WooCommerce export without the columns Name and SKU; export it again with all columns',
     )
-  const parents = new Parents(columns, context)
+  const { variantLines, identify, findParent } = createParents(columns, context)
   return {
     // Leave out the measures of unit prices, which a plugin writes with a point in every locale.
     numberColumns: [columns.regularPrice, columns.salePrice, columns.cost, columns.stock, columns.weight],
     dateColumns: [columns.saleStart, columns.saleEnd],
     selectRows: (rows, warnings) => selectLanguage(rows, header, columns, context, warnings),
-    identify: (row) => parents.identify(row),
-    findParent: (reference) => parents.find(reference),
+    identify,
+    findParent,
     pairTexts: (...parameters) => pairTexts(columns, ...parameters),
     read(rows, values, before) {
-      const product = readProduct({ ...context, columns, values }, rows, before, parents)
+      const product = readProduct({ ...context, columns, values }, rows, before, variantLines)
       if (before === null) checkSkusAreNew(context, product)
       return keepSkuSpellings(product, before)
     },

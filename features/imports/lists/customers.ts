@@ -9,10 +9,8 @@ import {
   type ImportedCustomer,
 } from '#features/customers/node/customer.ts'
 import { customersOf } from '#features/customers/service.ts'
-import type { ImportTally, SendOptions } from '#features/imports/batches.ts'
-import type { Importer } from '#features/imports/jobs.ts'
+import type { Run } from '#features/imports/run.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
-import type { AppContext } from '#http/core/context.ts'
 import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { dropZeroDecimals } from '#http/core/csv/small-table.ts'
@@ -26,7 +24,6 @@ import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
 import { forbidden } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { unique } from '#util/lists.ts'
-import { withValues } from '#util/message.ts'
 import { hasFields, mapValues } from '#util/objects.ts'
 import { addressSchema, type Address } from '#util/postal-address.ts'
 import { truncate } from '#util/unicode.ts'
@@ -202,19 +199,16 @@ export function isOfCustomers(header: Header): boolean {
  * @throws `invalid-request` without a column of email addresses
  */
 export function openCustomers(
-  shop: AppContext,
+  { shop, tally, role, by, dryRun }: Run,
   header: Header,
-  options: SendOptions & Importer,
-  tally: ImportTally,
 ): ListReader<ImportedCustomer> {
-  if (!hasPermission(options, 'customers:write'))
+  if (!hasPermission({ role }, 'customers:write'))
     throw forbidden('only an owner or a manager can import customers')
   if (!header.has(...titles.email)) throw unreadable('choose the column of the email address')
   const columns = mapValues(titles, (names) => header.keepFirst(...names)) as Record<Field, Column>
   const consents = consentTitles.map((title) => header.find(title))
   const taxExempt = header.find('Tax Exempt')
   return {
-    kind: 'customers',
     batchLength: customersPerCommandMax,
     read: (row, notes) => {
       const isSet = (column: Column): boolean => parseBoolean(row.text(column) ?? '') === true
@@ -228,13 +222,13 @@ export function openCustomers(
       return readCustomer(columns, row, notes)
     },
     toKey: ({ email }) => toComparableEmail(email),
-    describeRepeated: (first) => withValues('this email address is also in line {line}', { line: first }),
+    repeatedMessage: 'this email address is also in line {line}',
     inspect: (customers) => customersOf(shop).previewImport(customers),
     write: async (batch, id) => {
       const customers = batch.map(([, customer]) => customer)
-      const created = options.dryRun
+      const created = dryRun
         ? await customersOf(shop).previewImport(customers)
-        : await customersOf(shop).import(customers, id, options.by)
+        : await customersOf(shop).import(customers, id, by)
       return batch.map(([line], at) => {
         if (created[at]) return 'created'
         tally.warnings.add('assumption', 'Customers who have an account already were left as they are.', {

@@ -6,14 +6,13 @@
 import { hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
-import { retryBatch, type ImportTally, type SendOptions } from '#features/imports/batches.ts'
-import type { ImportReport } from '#features/imports/schemas.ts'
+import { retryBatch } from '#features/imports/batches.ts'
+import { checkCount } from '#features/imports/limits.ts'
+import { reportCounts, type Run } from '#features/imports/run.ts'
 import { Spool } from '#features/imports/spool.ts'
 import type { Warn } from '#features/imports/warnings.ts'
-import { importProductsMax } from '#http/core/csv/limits.ts'
 import type { CsvFile } from '#http/core/csv/records.ts'
-import { checkErrorValues, checkRow, LineError, Row, type Column } from '#http/core/csv/table.ts'
-import { SoukError } from '#util/errors.ts'
+import { checkErrorValues, checkRow, Row, type Column, type RowArguments } from '#http/core/csv/table.ts'
 import { parseCommandId, type CommandId } from '#util/ids.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { addTo } from '#util/numbers.ts'
@@ -33,7 +32,6 @@ export type ListWriter<Item> = {
 
 /** Reads the rows of one file. */
 export type ListReader<Item> = ListWriter<Item> & {
-  readonly kind: NonNullable<ImportReport['kind']>
   /** True if the file has no header, so that its first line is a data row. */
   readonly hasNoHeader?: boolean
   /** Sees every row before any is read, in order to learn how the file writes its dates. */
@@ -45,7 +43,8 @@ export type ListReader<Item> = ListWriter<Item> & {
   readonly read: (row: Row, notes: RowNotes) => Item | null
   /** Returns the key that identifies an item. A second item with the same key is rejected as a duplicate. */
   readonly toKey: (item: Item) => string
-  readonly describeRepeated: (firstLine: number) => Message
+  /** The reason why a duplicate is rejected. `{line}` stands for the line of the first item. */
+  readonly repeatedMessage: string
   /** Describes what the shop has for each item, if the item's effect depends on that. */
   readonly inspect?: (items: readonly Item[]) => Promise<readonly unknown[]> | readonly unknown[]
 }
@@ -58,10 +57,9 @@ async function* observeFirst(rows: AsyncIterable<Row>, observe: (row: Row) => vo
   await using spool = await Spool.open()
   for await (const row of rows) {
     observe(row)
-    await spool.appendLine(JSON.stringify([row.line, row.cells, row.values ?? {}]))
+    await spool.appendLine(JSON.stringify(row.toArguments()))
   }
-  for await (const text of spool.lines())
-    yield new Row(...(JSON.parse(text) as ConstructorParameters<typeof Row>))
+  for await (const text of spool.lines()) yield new Row(...(JSON.parse(text) as RowArguments))
 }
 
 /**
@@ -69,12 +67,12 @@ async function* observeFirst(rows: AsyncIterable<Row>, observe: (row: Row) => vo
  * @throws `invalid-request` for a malformed file, `too-large`
  */
 async function spoolItems<Item>(
+  run: Run,
   file: CsvFile,
   reader: ListReader<Item>,
   items: Spool,
-  tally: ImportTally,
-  onProgress: (count: number) => void,
 ): Promise<number> {
+  const { tally } = run
   const { header } = file
   const ignored = new Map<number, number>()
   const ignore = (column: Column): void => {
@@ -92,7 +90,7 @@ async function spoolItems<Item>(
       checkErrorValues(header, row)
       if (item !== null) {
         const first = lines.getOrInsert(hash('sha256', reader.toKey(item), 'base64'), line)
-        if (first !== line) throw row.toError(reader.describeRepeated(first))
+        if (first !== line) throw row.toError(withValues(reader.repeatedMessage, { line: first }))
       }
       for (const [code, message] of warnings) tally.warnings.add(code, message, { handle: '', line })
       for (const column of row.cells.keys())
@@ -100,21 +98,16 @@ async function spoolItems<Item>(
       if (item === null) tally.counts.unchanged += 1
       else await items.appendLine(JSON.stringify([line, item]))
     } catch (error) {
-      if (!(error instanceof LineError)) throw error
-      tally.reject({ line, reason: error.reason })
+      tally.rejectLine(error)
     }
   }
   if (reader.hasNoHeader) await add(header.toRow())
   let count = 0
   for await (const row of reader.observe ? observeFirst(file.rows, reader.observe) : file.rows) {
     await add(row)
-    if (lines.size > importProductsMax)
-      throw new SoukError(
-        'too-large',
-        withValues('an import can have at most {count} lines', { count: importProductsMax }),
-      )
+    checkCount(lines.size, 'an import can have at most {count} lines')
     if ((count += 1) % rowsPerTick !== 0) continue
-    onProgress(lines.size)
+    reportCounts(run, lines.size, false)
     await setImmediate()
   }
   tally.addIgnored(header, ignored)
@@ -127,9 +120,10 @@ async function spoolItems<Item>(
  * instead of retried.
  */
 export async function writeItems<Item>(
+  { keyHash }: Run,
   items: Spool,
   { batchLength, write }: ListWriter<Item>,
-  { keyHash, isFirst }: { readonly keyHash: string; readonly isFirst: boolean },
+  isFirst: boolean,
   onOutcome: (outcome: ItemOutcome, line: number) => void,
 ): Promise<void> {
   let batch: Numbered<Item>[] = []
@@ -152,9 +146,9 @@ export async function writeItems<Item>(
  * Returns a writer that compares the shop with what a preview saw. A preview fills `seen` with a checksum for
  * each line. Its confirmation skips the lines whose checksum has changed.
  */
-function guardWriter<Item>(reader: ListReader<Item>, seen: number[], dryRun: boolean): ListWriter<Item> {
+function guardWriter<Item>({ preview, dryRun }: Run, reader: ListReader<Item>): ListWriter<Item> {
   const { batchLength, inspect, write } = reader
-  if (inspect === undefined) return reader
+  if (inspect === undefined || preview === undefined) return reader
   /**
    * The lines to write, by batch. A retry must send the same lines, although its first attempt may have
    * applied.
@@ -164,8 +158,8 @@ function guardWriter<Item>(reader: ListReader<Item>, seen: number[], dryRun: boo
     const states = await inspect(batch.map(([, item]) => item))
     return batch.filter(([line], at) => {
       const checksum = crc32(JSON.stringify(states[at]))
-      if (dryRun) seen[line] = checksum
-      return seen[line] === checksum
+      if (dryRun) preview.seen[line] = checksum
+      return preview.seen[line] === checksum
     })
   }
   return {
@@ -182,23 +176,14 @@ function guardWriter<Item>(reader: ListReader<Item>, seen: number[], dryRun: boo
   }
 }
 
-/**
- * Imports a file. `seen` is shared by a preview and its confirmation. `onProgress` receives the number of
- * items read so far, and whether the whole file has been read.
- */
-export async function importList<Item>(
-  file: CsvFile,
-  reader: ListReader<Item>,
-  { keyHash, dryRun, seen }: SendOptions & { readonly seen: number[] | undefined },
-  tally: ImportTally,
-  onProgress: (count: number, isRead: boolean) => void,
-): Promise<void> {
+/** Imports or previews a list. */
+export async function importList<Item>(run: Run, file: CsvFile, reader: ListReader<Item>): Promise<void> {
+  const { tally } = run
   await using items = await Spool.open()
-  const count = await spoolItems(file, reader, items, tally, (read) => onProgress(read, false))
-  const report = (): void => onProgress(count, true)
+  const count = await spoolItems(run, file, reader, items)
+  const report = (): void => reportCounts(run, count, true)
   report()
-  const writer = seen === undefined ? reader : guardWriter(reader, seen, dryRun)
-  await writeItems(items, writer, { keyHash, isFirst: true }, (outcome, line) => {
+  await writeItems(run, items, guardWriter(run, reader), true, (outcome, line) => {
     tally.counts.done += 1
     if (typeof outcome === 'string') tally.counts[outcome] += 1
     else tally.reject({ line, reason: outcome.reason })

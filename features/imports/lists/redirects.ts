@@ -4,8 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
-import type { ImportTally, SendOptions } from '#features/imports/batches.ts'
-import type { Importer } from '#features/imports/jobs.ts'
+import type { Run } from '#features/imports/run.ts'
 import { isShadowed } from '#features/redirects/actions.ts'
 import { addFirstSlash, parseRedirect } from '#features/redirects/input.ts'
 import {
@@ -16,14 +15,12 @@ import {
 } from '#features/redirects/node/redirect.ts'
 import { leadsToPage } from '#features/redirects/resolve.ts'
 import { redirectsOf } from '#features/redirects/service.ts'
-import type { AppContext } from '#http/core/context.ts'
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { dropZeroDecimals } from '#http/core/csv/small-table.ts'
 import { Header, unreadable, type Row } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { isSoukError } from '#util/errors.ts'
-import { withValues } from '#util/message.ts'
 import type { ListReader, ListWriter, RowNotes } from './list.ts'
 
 const titles = {
@@ -56,12 +53,10 @@ const missingTargetWarning =
 
 /**
  * Returns the writer that commits or previews batches of redirects. With `keepsExisting`, it adds new
- * redirects but changes no existing ones. A dry run lists its changes in `tally`, if that is given.
+ * redirects but changes no existing ones. Without it, a dry run lists its changes.
  */
 export function createRedirectWriter(
-  shop: AppContext,
-  { dryRun, by }: SendOptions,
-  tally: ImportTally | null,
+  { shop, tally, dryRun, by }: Run,
   keepsExisting = false,
 ): ListWriter<RedirectFields> {
   const redirects = redirectsOf(shop)
@@ -78,13 +73,14 @@ export function createRedirectWriter(
       if (change !== 'created' && change !== 'updated') return change
       planned.set(path, target)
       count! += Number(change === 'created')
-      tally?.addDifference({
-        handle: path,
-        title: path,
-        line,
-        change,
-        fields: [{ field: 'target', before, after: target }],
-      })
+      if (!keepsExisting)
+        tally.addDifference({
+          handle: path,
+          title: path,
+          line,
+          change,
+          fields: [{ field: 'target', before, after: target }],
+        })
       return change
     })
   }
@@ -140,10 +136,9 @@ export function isOfRedirects(header: Header): boolean {
  * redirect is still imported, unless its path already has a redirect that works.
  */
 function checkTargets(
-  shop: AppContext,
+  { shop, tally }: Run,
   { write }: ListWriter<RedirectFields>,
   inFile: ReadonlyMap<string, string>,
-  { warnings }: ImportTally,
 ): ListWriter<RedirectFields>['write'] {
   const exists = async (target: string, hops = 0): Promise<boolean> => {
     if (!target.startsWith('/') || (await leadsToPage(shop, target))) return true
@@ -154,7 +149,7 @@ function checkTargets(
     const checked = []
     for (const [line, { path, target }] of batch) {
       const isMissing = !(await exists(target))
-      if (isMissing) warnings.add('missing-target', missingTargetWarning, { handle: '', line })
+      if (isMissing) tally.warnings.add('missing-target', missingTargetWarning, { handle: '', line })
       const before = isMissing ? redirectsOf(shop).findTarget(path) : null
       checked.push([
         line,
@@ -170,21 +165,18 @@ function checkTargets(
  * Returns the reader for a file of redirects.
  * @throws `invalid-request` if it lacks a column
  */
-export function openRedirects(
-  shop: AppContext,
-  header: Header,
-  options: SendOptions & Importer,
-  tally: ImportTally,
-): ListReader<RedirectFields> {
+export function openRedirects(run: Run, header: Header): ListReader<RedirectFields> {
+  const { shop } = run
   const [from, to, ...others] = Object.values(titles).map((names) => header.keep(...names))
   if (from === undefined || to === undefined)
     throw unreadable('choose the columns of the old and the new URL')
   const inFile = new Map<string, string>()
   const parse = (row: Row): RedirectFields => {
-    const path = row.text(from) ?? ''
-    const target = row.text(to) ?? ''
     try {
-      return parseRedirect(shop, options, { path, target: addFirstSlash(target) })
+      return parseRedirect(shop, run, {
+        path: row.text(from) ?? '',
+        target: addFirstSlash(row.text(to) ?? ''),
+      })
     } catch (error) {
       throw isSoukError(error) ? row.toError(error.source.message) : error
     }
@@ -218,15 +210,15 @@ export function openRedirects(
       )
     return fields
   }
-  const writer = createRedirectWriter(shop, options, tally)
+  const writer = createRedirectWriter(run)
   return {
     ...writer,
-    write: checkTargets(shop, writer, inFile, tally),
+    write: checkTargets(run, writer, inFile),
     inspect: (items) => items.map(({ path }) => redirectsOf(shop).findTarget(path)),
-    kind: 'redirects',
+
     hasNoHeader: lacksHeader(header),
     read,
     toKey: ({ path }) => path,
-    describeRepeated: (first) => withValues('this path is also in line {line}', { line: first }),
+    repeatedMessage: 'this path is also in line {line}',
   }
 }

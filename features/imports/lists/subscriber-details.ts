@@ -12,38 +12,35 @@ import type { Column, Header, Row } from '#http/core/csv/table.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import type { RowNotes } from './list.ts'
 
-/** Reads the times in a file of subscribers. A time without an offset is in UTC. */
-export class TimeReader {
-  readonly #dates: DateReader
-  readonly #columns: Column[] = []
-  #firstAmbiguity: Message | undefined
+/** Returns the reader of the times in a file of subscribers. A time without an offset is in UTC. */
+export function createTimeReader(choice: TableChoice) {
+  const dates = new DateReader(choice)
+  const timeColumns: Column[] = []
+  let firstAmbiguity: Message | undefined
+  return {
+    /** Returns the function that reads a column's time. That function warns of a cell that is no clear time. */
+    open(column: Column): (row: Row, notes: RowNotes) => string | undefined {
+      if (column !== undefined) timeColumns.push(column)
+      return (row, { warn }) => {
+        const date = dates.read(row, column)
+        if (date !== null && 'ambiguity' in date) {
+          // Give all such lines one warning, with the first date as its example.
+          const reason = nested((firstAmbiguity ??= date.ambiguity))
+          warn('unreadable-value', withValues('Times of consent were not kept: {reason}.', { reason }))
+        } else if (date?.day.startsWith('2')) return toInstant(date, 'UTC')
+        else if (row.isFilled(column))
+          warn('unreadable-value', 'Times of consent were not kept. They must look like 2026-05-01 10:00:00.')
+        return undefined
+      }
+    },
 
-  constructor(choice: TableChoice) {
-    this.#dates = new DateReader(choice)
-  }
-
-  /** Returns the function that reads a column's time. That function warns of a cell that is no clear time. */
-  open(column: Column): (row: Row, notes: RowNotes) => string | undefined {
-    if (column !== undefined) this.#columns.push(column)
-    return (row, { warn }) => {
-      const date = this.#dates.read(row, column)
-      if (date !== null && 'ambiguity' in date) {
-        // Give all such lines one warning, with the first date as its example.
-        const reason = nested((this.#firstAmbiguity ??= date.ambiguity))
-        warn('unreadable-value', withValues('Times of consent were not kept: {reason}.', { reason }))
-      } else if (date?.day.startsWith('2')) return toInstant(date, 'UTC')
-      else if (row.isFilled(column))
-        warn('unreadable-value', 'Times of consent were not kept. They must look like 2026-05-01 10:00:00.')
-      return undefined
-    }
-  }
-
-  /**
-   * Returns the `observe` of a list's reader, which also learns from `others`. A file without times has none.
-   */
-  toObserver(others: readonly Column[]): ((row: Row) => void) | undefined {
-    const columns = [...this.#columns, ...others]
-    return this.#columns.length === 0 ? undefined : (row) => this.#dates.observe(row, columns)
+    /**
+     * Returns the `observe` of a list's reader, which also learns from `others`. A file without times has none.
+     */
+    toObserver(others: readonly Column[]): ((row: Row) => void) | undefined {
+      const columns = [...timeColumns, ...others]
+      return timeColumns.length === 0 ? undefined : (row) => dates.observe(row, columns)
+    },
   }
 }
 
@@ -65,7 +62,7 @@ const linkSchema = z
  * language is read from any file. The other columns are read only from Souk's own export, because other
  * programs mean something else by titles such as `Source`.
  */
-export function openDetails(header: Header, ownLocale: string, times: TimeReader) {
+export function openDetails(header: Header, ownLocale: string, times: ReturnType<typeof createTimeReader>) {
   const isOwnExport = header.has('Wording') && header.has('Requested At')
   const language = header.keepFirst('Language', 'Locale')
   const titles = ['Source', 'Wording', 'Requested At', 'Unsubscribed At', 'Unsubscribe URL']

@@ -4,14 +4,12 @@
  * staff role can read an import's report.
  */
 
-import type { ImportTally, SendOptions } from '#features/imports/batches.ts'
-import type { Importer } from '#features/imports/jobs.ts'
+import type { Run } from '#features/imports/run.ts'
 import type { ColumnChoice } from '#features/imports/schemas.ts'
 import { subscribersPerPageMax, type ImportedAddress } from '#features/subscribers/node/subscriber.ts'
 import { subscribersOf } from '#features/subscribers/service.ts'
 import { actingAs } from '#http/core/auth/actor.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
-import type { AppContext } from '#http/core/context.ts'
 import type { ColumnFields } from '#http/core/csv/columns.ts'
 import { Header, unreadable, type Row } from '#http/core/csv/table.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
@@ -21,9 +19,7 @@ import { forbidden } from '#util/errors.ts'
 import { withValues } from '#util/message.ts'
 import { agreedTitles, hintsAtLeaving, leftTitles, openStatus, type Status } from './consent.ts'
 import type { ItemOutcome, ListReader, ListWriter, RowNotes } from './list.ts'
-import { openDetails, TimeReader } from './subscriber-details.ts'
-
-type Options = SendOptions & Importer & ColumnChoice
+import { openDetails, createTimeReader } from './subscriber-details.ts'
 
 /** The fields for which staff can choose a column. */
 export const subscriberFields = {
@@ -93,9 +89,7 @@ function warnOfLeaving(header: Header, row: Row, { warn }: RowNotes): void {
  * another line says so.
  */
 function createWrite(
-  shop: AppContext,
-  { dryRun, by, wording = '' }: Options,
-  { warnings }: ImportTally,
+  { shop, tally, dryRun, by, choice: { wording = '' } }: Run,
   leaving: ReadonlySet<string>,
 ): ListWriter<ImportedAddress>['write'] {
   return async (batch) => {
@@ -110,7 +104,10 @@ function createWrite(
     return batch.map(([line, address]): ItemOutcome => {
       const result = results[addresses.indexOf(address)] ?? 'left'
       if (result === 'left')
-        warnings.add('assumption', 'People who have left were not subscribed again.', { handle: '', line })
+        tally.warnings.add('assumption', 'People who have left were not subscribed again.', {
+          handle: '',
+          line,
+        })
       return result === 'subscribed' ? 'created' : result === 'unsubscribed' ? 'updated' : 'unchanged'
     })
   }
@@ -121,14 +118,9 @@ function createWrite(
  * @throws `forbidden` if the role may not change the mailing list
  * @throws `invalid-request` unless staff have said who is in the file, and it has the columns for that
  */
-export function openSubscribers(
-  shop: AppContext,
-  header: Header,
-  options: Options,
-  tally: ImportTally,
-): ListReader<ImportedAddress> {
-  const { consent, wording } = options
-  if (!hasPermission(options, 'customers:write'))
+export function openSubscribers(run: Run, header: Header): ListReader<ImportedAddress> {
+  const { consent, wording } = run.choice
+  if (!hasPermission(run, 'customers:write'))
     throw forbidden('only an owner or a manager can import subscribers')
   if (consent === undefined) throw unreadable('say who is in this file')
   const emailColumn = header.keepFirst(...subscriberFields.email.titles)
@@ -137,9 +129,9 @@ export function openSubscribers(
   if (consent === 'by-column' && !header.has(...agreedTitles, ...leftTitles))
     throw unreadable('choose the column that says who has agreed, or who has left')
   const readStatus = openStatus(header)
-  const times = new TimeReader(options)
+  const times = createTimeReader(run.choice)
   const readConfirmedAt = times.open(confirmedColumn)
-  const readDetails = openDetails(header, shop.i18n.locale, times)
+  const readDetails = openDetails(header, run.shop.i18n.locale, times)
   // Collect the addresses that the file unsubscribes. All rows are read before any is written, so the set is
   // complete when `createWrite` uses it.
   const leaving = new Set<string>()
@@ -159,7 +151,6 @@ export function openSubscribers(
     return { email, isSubscribed: status === 'agreed', confirmedAt, details: readDetails(row, notes) }
   }
   return {
-    kind: 'subscribers',
     hasNoHeader: beginsWithAddress(header),
     batchLength: subscribersPerPageMax,
     observe: times.toObserver(leftTitles.map((title) => header.find(title))),
@@ -167,7 +158,7 @@ export function openSubscribers(
     // Include the status in the key. If an address is subscribed in one line and unsubscribed in a later one,
     // the later line must not be rejected as a duplicate.
     toKey: ({ email, isSubscribed }) => `${isSubscribed} ${toComparableEmail(email)}`,
-    describeRepeated: (first) => withValues('this email address is also in line {line}', { line: first }),
-    write: createWrite(shop, options, tally, leaving),
+    repeatedMessage: 'this email address is also in line {line}',
+    write: createWrite(run, leaving),
   }
 }

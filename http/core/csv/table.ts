@@ -157,6 +157,9 @@ export class Header {
   }
 }
 
+/** The arguments from which a `Row` is constructed. */
+export type RowArguments = ConstructorParameters<typeof Row>
+
 /** One record of a CSV file, or one row of a sheet. A workbook's cells are as they are displayed. */
 export class Row {
   /** The line on which the record begins, counted from 1. */
@@ -196,6 +199,12 @@ export class Row {
 
   isFilled(column: Column): boolean {
     return Boolean(this.cell(column)?.trim())
+  }
+
+  /** Returns the row in the form in which it is stored as JSON. */
+  toArguments(): RowArguments {
+    const { line, cells, values } = this
+    return values ? [line, cells, values] : [line, cells]
   }
 
   /** Returns the error that rejects this row. */

@@ -13,13 +13,13 @@ import { findHeader, linesAboveMax } from './find-header.ts'
 import { workbookSizeBytesMax } from './limits.ts'
 import type { CsvFile, ReadOptions } from './records.ts'
 import type { SheetRows } from './sheet.ts'
-import { Header, Row, unreadable } from './table.ts'
+import { Header, Row, unreadable, type RowArguments } from './table.ts'
 
 const offeredSheetsMax = 100
 
 async function* parseRows(batches: readonly string[]): AsyncGenerator<Row> {
   for (const batch of batches) {
-    for (const row of JSON.parse(batch) as ConstructorParameters<typeof Row>[]) yield new Row(...row)
+    for (const row of JSON.parse(batch) as RowArguments[]) yield new Row(...row)
     await setImmediate()
   }
 }

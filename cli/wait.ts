@@ -11,17 +11,27 @@ export const slowPollIntervalMs = 500
 export const startTimeoutMs = 15_000
 
 /** Calls `check` until it returns true, at least once. Returns false on timeout. */
-export async function waitUntil(
+export function waitUntil(
   check: () => Promise<boolean> | boolean,
   timeoutMs: number,
-  intervalMs = pollIntervalMs,
+  intervalMs?: number,
 ): Promise<boolean> {
+  return poll(check, Boolean, timeoutMs, intervalMs)
+}
+
+/** Reads a value until `isDone` accepts it, or the time is up. Returns the last value. */
+export async function poll<Value>(
+  read: () => Promise<Value> | Value,
+  isDone: (value: Value) => boolean,
+  timeoutMs: number,
+  intervalMs = pollIntervalMs,
+): Promise<Value> {
   const deadlineMs = performance.now() + timeoutMs
-  while (!(await check())) {
-    if (performance.now() >= deadlineMs) return false
+  for (;;) {
+    const value = await read()
+    if (isDone(value) || performance.now() >= deadlineMs) return value
     await sleep(intervalMs)
   }
-  return true
 }
 
 /**
@@ -33,12 +43,9 @@ export async function waitWithProgress(
   timeoutMs: number,
 ): Promise<string | null> {
   using progress = new Progress()
-  let blocker: string | null = null
-  const isClear = async (): Promise<boolean> => {
-    blocker = await findBlocker()
+  const isClear = (blocker: string | null): boolean => {
     if (blocker !== null) progress.show(blocker)
     return blocker === null
   }
-  await waitUntil(isClear, timeoutMs, slowPollIntervalMs)
-  return blocker
+  return await poll(findBlocker, isClear, timeoutMs, slowPollIntervalMs)
 }

@@ -3,7 +3,7 @@
 import { statSync } from 'node:fs'
 import { fetchClusterStatus, tryFetch, type Problem } from '#cli/client.ts'
 import { CliError } from '#cli/errors.ts'
-import { slowPollIntervalMs, startTimeoutMs, waitUntil, waitWithProgress } from '#cli/wait.ts'
+import { poll, slowPollIntervalMs, startTimeoutMs, waitUntil, waitWithProgress } from '#cli/wait.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import type { Variables } from '#server/flags/command-line.ts'
 import { canConnect, findUnreachable } from '#server/hosts/enrollment.ts'
@@ -62,15 +62,16 @@ export async function fetchOwnStatus({ machine, settings }: Host): Promise<Clust
  * before its first election has ended, and its status then looks like that of a shop without a quorum.
  */
 export async function fetchStatusAfterStart(host: Host): Promise<ClusterView | null> {
-  let view = await fetchOwnStatus(host)
-  if (view?.condition.state !== 'waiting') return view
-  const hasStoppedWaiting = async (): Promise<boolean> => {
-    view = await fetchOwnStatus(host)
-    return view?.condition.state !== 'waiting'
-  }
+  const hasStoppedWaiting = (view: ClusterView | null): boolean => view?.condition.state !== 'waiting'
+  const first = await fetchOwnStatus(host)
+  if (hasStoppedWaiting(first)) return first
   const uptimeMs = Date.now() - host.machine.readStartMs()
-  await waitUntil(hasStoppedWaiting, startTimeoutMs - uptimeMs, slowPollIntervalMs)
-  return view
+  return await poll(
+    () => fetchOwnStatus(host),
+    hasStoppedWaiting,
+    startTimeoutMs - uptimeMs,
+    slowPollIntervalMs,
+  )
 }
 
 /**

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import type { ClusterClient } from '#cli/client.ts'
 import { CliError, ConfirmationRequiredError } from '#cli/errors.ts'
 import { updateMember, waitForHandOff, isMember, removeMember, retryWhileReplicating } from '#cli/members.ts'
-import { waitUntil } from '#cli/wait.ts'
+import { poll } from '#cli/wait.ts'
 import { progress } from './caller.ts'
 import {
   hasData,
@@ -74,12 +74,11 @@ function openNode(options: Options, name: string): Target {
  */
 async function findPrimary(options: Options): Promise<string> {
   const { directory, record } = openCluster(options)
-  let primary: string | null = null
-  await waitUntil(async () => {
-    const status = await clusterStatus(directory, record)
-    primary = status.primary
-    return primary !== null || status.nodes.every(({ pid }) => pid === null)
-  }, electionWaitMs)
+  const { primary } = await poll(
+    () => clusterStatus(directory, record),
+    (status) => status.primary !== null || status.nodes.every(({ pid }) => pid === null),
+    electionWaitMs,
+  )
   if (primary === null)
     throw new CliError(`there is no primary; start the nodes with ${formatCommand(options, 'up')}`)
   return primary

@@ -1,6 +1,6 @@
 import { createServer } from 'node:net'
 import { getErrorCode, CliError } from '#cli/errors.ts'
-import { waitUntil } from '#cli/wait.ts'
+import { poll } from '#cli/wait.ts'
 import { listNodes, type ClusterRecord, type LocalNode } from './directory.ts'
 import { livePid } from './process.ts'
 
@@ -29,12 +29,12 @@ export async function checkPorts(
   // Check the shop's port only if no node is running, because all running nodes share that port.
   if (listNodes(directory, record).every((node) => livePid(node) === null))
     wanted.unshift({ port: record.basePort, use: 'shop' })
-  let taken: string[] = []
-  const free = async (): Promise<boolean> => {
-    taken = await takenPorts(wanted)
-    return taken.length === 0
-  }
-  if (await waitUntil(free, releaseWaitMs)) return
+  const taken = await poll(
+    () => takenPorts(wanted),
+    ({ length }) => length === 0,
+    releaseWaitMs,
+  )
+  if (taken.length === 0) return
   throw new CliError(
     `${taken.join('\n  ')}\n  nothing was started; free it, or use another --base-port and --data`,
   )

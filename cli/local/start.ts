@@ -195,13 +195,13 @@ export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 async function findLateNode(timeoutMs: number, nodes: readonly LocalNode[]): Promise<LocalNode | null> {
   const waiting = [...nodes]
   // Probes one node at a time, to leave the CPU to the starting nodes.
-  const areReady = await waitUntil(async () => {
+  await waitUntil(async () => {
     const ended = waiting.find((node) => livePid(node) === null)
     if (ended !== undefined) throw new CliError(`${ended.name} exited while starting:\n${logTail(ended)}`)
     while (waiting[0] !== undefined && (await hasStarted(waiting[0]))) waiting.shift()
     return waiting.length === 0
   }, timeoutMs)
-  return areReady ? null : (waiting[0] ?? null)
+  return waiting[0] ?? null
 }
 
 /**

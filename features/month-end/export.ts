@@ -32,7 +32,10 @@ function listDebtColumns(shop: AppContext): Columns<CardDebt> {
  */
 export async function formatSums(shop: AppContext, summary: MonthSummary, decimalMark: DecimalMark) {
   const { code, digits } = shop.node.catalog.currency()
-  const money = (amount: number) => toMoneyCell(amount, digits)
+  const money =
+    <Field extends string>(field: Field) =>
+    (row: Record<Field, number>) =>
+      toMoneyCell(row[field], digits)
   const format = <Row>(columns: Columns<Row>, rows: readonly Row[]): string => {
     const { month, year } = summary
     const all = { [year === undefined ? 'Month' : 'Year']: () => ({ value: year ?? month }), ...columns }
@@ -44,17 +47,17 @@ export async function formatSums(shop: AppContext, summary: MonthSummary, decima
     Exemption: ({ exemption }) => exemption,
     Currency: () => code,
   }
-  const amounts: Columns<Rate> = { Net: ({ net }) => money(net), Tax: ({ tax }) => money(tax) }
+  const amounts: Columns<Rate> = { Net: money('net'), Tax: money('tax') }
   const sales: Columns<MonthSummary['rows'][number]> = {
     'Destination country': ({ destinationCountry }) => destinationCountry,
     ...rate,
-    'Net sales': (row) => money(row.sales),
-    'Net refunds': ({ refunds }) => money(refunds),
-    'Net reissues': ({ reissues }) => money(reissues),
+    'Net sales': money('sales'),
+    'Net refunds': money('refunds'),
+    'Net reissues': money('reissues'),
     ...amounts,
-    Gross: ({ gross }) => money(gross),
-    'Shipping in net': ({ shippingNet }) => money(shippingNet),
-    'Shipping in gross': ({ shippingGross }) => money(shippingGross),
+    Gross: money('gross'),
+    'Shipping in net': money('shippingNet'),
+    'Shipping in gross': money('shippingGross'),
   }
   const taxes: Columns<MonthSummary['taxes'][number]> = {
     'Tax name': ({ name }) => name,
@@ -65,7 +68,7 @@ export async function formatSums(shop: AppContext, summary: MonthSummary, decima
     'VAT ID': ({ vatId }) => vatId,
     Exemption: ({ reason }) => reason,
     Currency: () => code,
-    Net: ({ net }) => money(net),
+    Net: money('net'),
   }
   const printed = (field: 'net' | 'tax' | 'gross') => (row: CurrencySums) =>
     toMoneyCell(row[field], getCurrency(shop, row.currency).digits)
@@ -75,9 +78,9 @@ export async function formatSums(shop: AppContext, summary: MonthSummary, decima
     Tax: printed('tax'),
     Gross: printed('gross'),
     'Book currency': () => code,
-    'Book net': ({ bookNet }) => money(bookNet),
-    'Book tax': ({ bookTax }) => money(bookTax),
-    'Book gross': ({ bookGross }) => money(bookGross),
+    'Book net': money('bookNet'),
+    'Book tax': money('bookTax'),
+    'Book gross': money('bookGross'),
   }
   const period = summary.year ? { year: summary.year } : { month: summary.month }
   return {

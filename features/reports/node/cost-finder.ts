@@ -7,26 +7,25 @@ const sql = `SELECT until_version AS until, cost FROM earlier_costs WHERE varian
   ORDER BY until_version LIMIT 1`
 
 /** Finds the earlier cost of a sale. If sales are read oldest first, each cost is looked up about once. */
-export class CostFinder {
-  readonly #reader: Reader
-  readonly #isEmpty: boolean
-  readonly #periods = new Map<string, Period>()
+export function createCostFinder(reader: Reader) {
+  const periods = new Map<string, Period>()
+  const isEmpty = reader.one('SELECT id FROM earlier_costs ORDER BY id LIMIT 1') === undefined
 
-  constructor(reader: Reader) {
-    this.#reader = reader
-    this.#isEmpty = reader.one('SELECT id FROM earlier_costs ORDER BY id LIMIT 1') === undefined
-  }
-
-  /**
-   * Returns the earlier cost of a variant in an order with this catalog version. Returns undefined if the
-   * variant's current cost applies, because no cost was replaced since.
-   */
-  find(variant: string, version: number): number | undefined {
-    if (this.#isEmpty) return undefined
-    const known = this.#periods.get(variant)
-    if (known !== undefined && known.from <= version && version < known.until) return known.cost
-    const { until = Infinity, cost } = this.#reader.one<Omit<Period, 'from'>>(sql, variant, version) ?? {}
-    this.#periods.set(variant, { from: version, until, cost })
-    return cost
+  return {
+    /**
+     * Returns the earlier cost of a variant in an order with this catalog version. Returns undefined if the
+     * variant's current cost applies, because no cost was replaced since.
+     */
+    find(variant: string, version: number): number | undefined {
+      if (isEmpty) return undefined
+      const known = periods.get(variant)
+      if (known !== undefined && known.from <= version && version < known.until) return known.cost
+      const { until = Infinity, cost } = reader.one<Omit<Period, 'from'>>(sql, variant, version) ?? {}
+      periods.set(variant, { from: version, until, cost })
+      return cost
+    },
   }
 }
+
+/** The service that `createCostFinder` returns. */
+export type CostFinder = ReturnType<typeof createCostFinder>

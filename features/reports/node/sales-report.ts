@@ -3,7 +3,7 @@
 import type { Report } from '#node/core/state/reports/report.ts'
 import { titleKey } from '#node/shop/catalog/normalize.ts'
 import { ascending } from '#util/lists.ts'
-import { CostFinder } from './cost-finder.ts'
+import { createCostFinder } from './cost-finder.ts'
 import type { DiscountRow } from './discounts.ts'
 import type { MarginBasis } from './order-sales.ts'
 import type { Grouping, PeriodTotals, Row, SalesRequest, SalesResult } from './report.ts'
@@ -111,7 +111,7 @@ export const salesReport: Report<SalesRequest, SalesResult> = {
   *read(reader, request) {
     const { bounds, previousFrom, by, days } = request
     const discounts = by === 'discount' ? new Map<string, DiscountRow>() : undefined
-    const costs = new CostFinder(reader)
+    const costs = createCostFinder(reader)
     const sales = yield* scanOrders(reader, bounds, costs, discounts)
     const earlier = yield* scanOrders(reader, previousFrom ? [previousFrom, bounds[0]!] : [], costs)
     const tally = new Tally()

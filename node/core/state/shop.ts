@@ -8,7 +8,7 @@ import type { LogIndex, UserId } from '#util/ids.ts'
 import type { StateDefinition } from './definition.ts'
 import { DroppedFields } from './dropped-fields.ts'
 import { createInlineExecutor, type StepExecutor } from './reports/report.ts'
-import { ReportThread } from './reports/thread.ts'
+import { createReportThread } from './reports/thread.ts'
 import { addRows, CoreRows } from './rows.ts'
 import { RowRanges } from './scrubber/ranges.ts'
 import { readShopState, type CopyKind, type ShopState, type SnapshotKind } from './snapshots/copy.ts'
@@ -47,7 +47,7 @@ export class ShopDatabase extends CoreRows {
       ...application.modules.flatMap((module) => module.jsonColumns ?? []),
     ])
     this.ranges = new RowRanges(connection, this.layout)
-    this.reportSteps = directory === null ? createInlineExecutor(connection) : new ReportThread(connection)
+    this.reportSteps = directory === null ? createInlineExecutor(connection) : createReportThread(connection)
     const database = { connection, meta: this.meta }
     for (const module of application.modules) addRows(this, module.rows?.(database, this))
   }

@@ -17,7 +17,7 @@ import { awaitsOutcome, getSales } from './order-outcome.ts'
 import { checkForSale } from './pricing.ts'
 import { createCartRedactor, type CartRedactor } from './redaction.ts'
 import type { BacklogCounts } from './replication/backlog.ts'
-import { CartReplication } from './replication/replication.ts'
+import { createCartReplication, type CartReplication } from './replication/replication.ts'
 import { pullWaitMs } from './replication/takeover.ts'
 import { resolveChange } from './resolve-sku.ts'
 import type { Sale } from './sales-table.ts'
@@ -87,7 +87,7 @@ export class CartService {
     this.#lastIndexAtStart = stores.log.lastIndex()
     this.#merged = createMergedNotices(clock)
     this.sold = new SoldEntries(context, this.#store)
-    this.#replication = new CartReplication(context, this.#store)
+    this.#replication = createCartReplication(context, this.#store)
     this.#unfinished = createUnfinishedCarts(context, this.#store)
     this.#redactor = createCartRedactor(context, this.#store, this.sold)
     this.#activation = new CartActivation(context, (user) => this.#fetch(user))

@@ -12,7 +12,7 @@ import { paymentRecordSchema } from './payment.ts'
 import { PaymentsTable } from './payments-table.ts'
 import { GatewayService } from './payments.ts'
 import type { PaymentPorts } from './port.ts'
-import { RefundService } from './refunds.ts'
+import { createRefundService } from './refunds.ts'
 import { watchPayments } from './troubles.ts'
 import { UnmatchedTable } from './unmatched-table.ts'
 
@@ -98,6 +98,6 @@ export const paymentsModule = defineModule({
     const payments = new PaymentMethodService(settings, gateways, currency)
     watchPayments(core, clients, payments)
     quotes.setPayableCheck((purchase) => payments.isPayable(purchase))
-    return { payments, gateways, refunds: new RefundService(core, orders, gateways) }
+    return { payments, gateways, refunds: createRefundService(core, orders, gateways) }
   },
 })

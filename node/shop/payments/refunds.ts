@@ -21,105 +21,100 @@ import type { GatewayService } from './payments.ts'
 const responseWait = { count: 10, ms: 200 }
 
 /** Refunds orders, however they were paid. */
-export class RefundService {
-  readonly #context: PaymentContext
-  readonly #orders: OrderService
-  readonly #gateways: GatewayService
+export function createRefundService(
+  { clock, log }: PaymentContext,
+  orders: OrderService,
+  gateways: GatewayService,
+) {
+  return {
+    /**
+     * Refunds an order. If it was paid through a gateway, the refund is requested there, unless `isManual` is
+     * set. Any other refund is only recorded, and staff send the money themselves.
+     *
+     * An exchange that was paid with money from its original order can be refunded only with `isManual`. That
+     * money may have come through a gateway, and would not go back through it.
+     *
+     * Idempotent per reference, and throws like `OrderService.change`.
+     */
+    async create(
+      id: OrderId,
+      change: OrderChange,
+      isManual: boolean,
+      command?: CommandId,
+    ): Promise<OrderRecord> {
+      const {
+        to: _to,
+        shipment: _shipment,
+        shipmentNumber: _number,
+        ignoreHolds: _ignoreHolds,
+        hasLeft: _hasLeft,
+        ignoreLimits: _ignoreLimits,
+        reference = '',
+        ...fields
+      } = change
+      // Read the order linearizably. A stale read could miss its payment at a gateway, and the refund would
+      // then be recorded without any money being sent.
+      const recordOnly = () => orders.change(id, change, command)
+      const state = await log.query(orderStateQuery, { order: id })
+      if (state === null) return await recordOnly()
+      const current = state.order
+      const has = (...kinds: EventKind[]): boolean =>
+        listEventsOf(current, ...kinds).some((event) => event.reference === reference)
+      if (change.isStoreCredit || has('refunded', 'charged-back')) return await recordOnly()
+      if (!state.record.sessions.some(({ status }) => status === 'paid')) {
+        if (isManual || !(await isPaidWithMoney(orders, current))) return await recordOnly()
+        const problem = withValues(
+          'order {number} paid for this one; credit or cancel the items here and refund that order, or record a manual refund',
+          { number: String(current.exchangeFor?.number) },
+        )
+        throw conflict(problem, toErrorData({ problem, path: 'manual' }, current.status))
+      }
+      const isProviderId = ({ gateway, status }: Session): boolean =>
+        status === 'paid' && reference.search(gateways.get(gateway)?.refundIdPattern ?? /(?!)/) >= 0
+      if (state.record.sessions.some(isProviderId)) {
+        const problem = 'a refund that was made at the provider is recorded automatically'
+        throw conflict(problem, toErrorData({ problem, path: 'reference' }, current.status))
+      }
+      if (isManual && !has('refund-requested')) return await recordOnly()
+      const body = { ...fields, order: id, reference }
+      const after = await log.propose(requestRefund, command, body)
+      return withContact(after, (await orders.get(id).catch(ignoreExpected))?.order ?? {})
+    },
 
-  constructor(context: PaymentContext, orders: OrderService, gateways: GatewayService) {
-    this.#context = context
-    this.#orders = orders
-    this.#gateways = gateways
-  }
+    /**
+     * Withdraws an order's refunds that were not sent yet, and its pending refunds at gateways that no node has
+     * any more.
+     * @throws `conflict` if the provider may already have all of them, `not-found`, `no-primary`
+     */
+    async withdraw(order: OrderId, by: string): Promise<void> {
+      const { sessions = [] } = (await gateways.find(order)) ?? {}
+      const lacking = new Set(sessions.map(({ gateway }) => gateway).filter((id) => !gateways.get(id)))
+      const { nodes = [] } = lacking.size === 0 ? {} : await gateways.status()
+      // Treat a gateway as removed only if the primary is among the nodes that responded. The primary sends the
+      // refunds, so it must confirm that it lacks the gateway.
+      const isKnown = nodes.some(({ isPrimary }) => isPrimary)
+      const present = new Set(nodes.flatMap(({ gateways }) => gateways.map(({ gateway }) => gateway)))
+      const removed = isKnown ? [...lacking.difference(present)] : []
+      await log.submit(withdrawRefunds, { order, by, removed })
+    },
 
-  /**
-   * Refunds an order. If it was paid through a gateway, the refund is requested there, unless `isManual` is
-   * set. Any other refund is only recorded, and staff send the money themselves.
-   *
-   * An exchange that was paid with money from its original order can be refunded only with `isManual`. That
-   * money may have come through a gateway, and would not go back through it.
-   *
-   * Idempotent per reference, and throws like `OrderService.change`.
-   */
-  async create(
-    id: OrderId,
-    change: OrderChange,
-    isManual: boolean,
-    command?: CommandId,
-  ): Promise<OrderRecord> {
-    const { log } = this.#context
-    const {
-      to: _to,
-      shipment: _shipment,
-      shipmentNumber: _number,
-      ignoreHolds: _ignoreHolds,
-      hasLeft: _hasLeft,
-      ignoreLimits: _ignoreLimits,
-      reference = '',
-      ...fields
-    } = change
-    // Read the order linearizably. A stale read could miss its payment at a gateway, and the refund would
-    // then be recorded without any money being sent.
-    const recordOnly = () => this.#orders.change(id, change, command)
-    const state = await log.query(orderStateQuery, { order: id })
-    if (state === null) return await recordOnly()
-    const current = state.order
-    const has = (...kinds: EventKind[]): boolean =>
-      listEventsOf(current, ...kinds).some((event) => event.reference === reference)
-    if (change.isStoreCredit || has('refunded', 'charged-back')) return await recordOnly()
-    if (!state.record.sessions.some(({ status }) => status === 'paid')) {
-      if (isManual || !(await this.#isPaidWithMoney(current))) return await recordOnly()
-      const problem = withValues(
-        'order {number} paid for this one; credit or cancel the items here and refund that order, or record a manual refund',
-        { number: String(current.exchangeFor?.number) },
-      )
-      throw conflict(problem, toErrorData({ problem, path: 'manual' }, current.status))
-    }
-    const isProviderId = ({ gateway, status }: Session): boolean =>
-      status === 'paid' && reference.search(this.#gateways.get(gateway)?.refundIdPattern ?? /(?!)/) >= 0
-    if (state.record.sessions.some(isProviderId)) {
-      const problem = 'a refund that was made at the provider is recorded automatically'
-      throw conflict(problem, toErrorData({ problem, path: 'reference' }, current.status))
-    }
-    if (isManual && !has('refund-requested')) return await recordOnly()
-    const body = { ...fields, order: id, reference }
-    const after = await log.propose(requestRefund, command, body)
-    return withContact(after, (await this.#orders.get(id).catch(ignoreExpected))?.order ?? {})
+    /**
+     * Waits up to two seconds for the provider to respond to an order's requested refunds, so that the next
+     * page can show their outcome.
+     */
+    async awaitResponses(id: OrderId): Promise<void> {
+      for (let count = 0; count < responseWait.count; count += 1) {
+        const record = await gateways.find(id).catch(ignoreExpected)
+        if (!record?.refunds.some(({ status }) => status === 'requested')) return
+        await pause(clock, responseWait.ms)
+      }
+    },
   }
+}
 
-  /** Returns whether an exchange has an offset that may be money, and not only the balance of gift cards. */
-  async #isPaidWithMoney(exchange: OrderRecord): Promise<boolean> {
-    if (sumOffset(exchange) <= 0) return false
-    const { order } = await this.#orders.get(exchange.exchangeFor!.order)
-    return getCashLedger(order).paid > sumCardPayments(order) || (await this.#isPaidWithMoney(order))
-  }
-
-  /**
-   * Withdraws an order's refunds that were not sent yet, and its pending refunds at gateways that no node has
-   * any more.
-   * @throws `conflict` if the provider may already have all of them, `not-found`, `no-primary`
-   */
-  async withdraw(order: OrderId, by: string): Promise<void> {
-    const { sessions = [] } = (await this.#gateways.find(order)) ?? {}
-    const lacking = new Set(sessions.map(({ gateway }) => gateway).filter((id) => !this.#gateways.get(id)))
-    const { nodes = [] } = lacking.size === 0 ? {} : await this.#gateways.status()
-    // Treat a gateway as removed only if the primary is among the nodes that responded. The primary sends the
-    // refunds, so it must confirm that it lacks the gateway.
-    const isKnown = nodes.some(({ isPrimary }) => isPrimary)
-    const present = new Set(nodes.flatMap(({ gateways }) => gateways.map(({ gateway }) => gateway)))
-    const removed = isKnown ? [...lacking.difference(present)] : []
-    await this.#context.log.submit(withdrawRefunds, { order, by, removed })
-  }
-
-  /**
-   * Waits up to two seconds for the provider to respond to an order's requested refunds, so that the next
-   * page can show their outcome.
-   */
-  async awaitResponses(id: OrderId): Promise<void> {
-    for (let count = 0; count < responseWait.count; count += 1) {
-      const record = await this.#gateways.find(id).catch(ignoreExpected)
-      if (!record?.refunds.some(({ status }) => status === 'requested')) return
-      await pause(this.#context.clock, responseWait.ms)
-    }
-  }
+/** Returns whether an exchange has an offset that may be money, and not only the balance of gift cards. */
+async function isPaidWithMoney(orders: OrderService, exchange: OrderRecord): Promise<boolean> {
+  if (sumOffset(exchange) <= 0) return false
+  const { order } = await orders.get(exchange.exchangeFor!.order)
+  return getCashLedger(order).paid > sumCardPayments(order) || (await isPaidWithMoney(orders, order))
 }

@@ -1,7 +1,7 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { CorruptDatabaseError, SoukError } from '#util/errors.ts'
 import { Thread } from '#util/thread.ts'
-import type { Report, StepExecutor } from './report.ts'
+import type { Report } from './report.ts'
 
 /** Makes the report thread run the next step of a run. */
 export type StepRequest = {
@@ -19,43 +19,40 @@ export type StepResponse = { readonly step: IteratorResult<void, unknown> } | { 
  * Runs steps on a worker thread, which starts with the first step. The thread has the file open only during a
  * step.
  */
-export class ReportThread implements StepExecutor {
-  readonly #connection: Connection
-  #thread: Thread<ThreadRequest, StepResponse> | null = null
+export function createReportThread(connection: Connection) {
+  let current: Thread<ThreadRequest, StepResponse> | null = null
 
-  constructor(connection: Connection) {
-    this.#connection = connection
-  }
+  return {
+    async step<Request, Result>(
+      id: number,
+      { url }: Report<Request, Result>,
+      request: Request,
+      isOverdue: boolean,
+    ) {
+      // The thread opens the file by its path, so the path must refer to this database before and after the
+      // step.
+      connection.verifyFiles()
+      const thread = (current ??= new Thread(new URL('./worker.ts', import.meta.url), {
+        workerData: connection.file,
+        idleMs: Infinity,
+      }))
+      const response = await thread.call({ id, url, request, isOverdue }).finally(() => {
+        if (current !== thread) throw new SoukError('internal', 'the report thread has stopped')
+        connection.verifyFiles()
+      })
+      if ('step' in response) return response.step as IteratorResult<void, Result>
+      connection.fail(new CorruptDatabaseError(connection.file, response.corruption))
+      throw new Error(response.corruption)
+    },
 
-  async step<Request, Result>(
-    id: number,
-    { url }: Report<Request, Result>,
-    request: Request,
-    isOverdue: boolean,
-  ) {
-    // The thread opens the file by its path, so the path must refer to this database before and after the
-    // step.
-    this.#connection.verifyFiles()
-    const thread = (this.#thread ??= new Thread(new URL('./worker.ts', import.meta.url), {
-      workerData: this.#connection.file,
-      idleMs: Infinity,
-    }))
-    const response = await thread.call({ id, url, request, isOverdue }).finally(() => {
-      if (this.#thread !== thread) throw new SoukError('internal', 'the report thread has stopped')
-      this.#connection.verifyFiles()
-    })
-    if ('step' in response) return response.step as IteratorResult<void, Result>
-    this.#connection.fail(new CorruptDatabaseError(this.#connection.file, response.corruption))
-    throw new Error(response.corruption)
-  }
+    end(id: number): void {
+      current?.notify({ end: id })
+    },
 
-  end(id: number): void {
-    this.#thread?.notify({ end: id })
-  }
-
-  release(): void {
-    // The thread exits only after its current step, because a running SQL statement can't be interrupted.
-    this.#thread?.close()
-    this.#thread = null
+    release(): void {
+      // The thread exits only after its current step, because a running SQL statement can't be interrupted.
+      current?.close()
+      current = null
+    },
   }
 }

@@ -248,7 +248,7 @@ export function addressFields(i18n: I18n, filled: FormState, options: AddressFor
   const placeInput = (name: PlaceField): Html =>
     input(name, {
       label: i18n.t(`address.${rules.labels[name]}`),
-      isOptional: !rules.required.includes(name) && options.isNeeded?.(country, name) !== true,
+      isOptional: !rules.required.includes(name) && !options.isNeeded?.(country, name),
       ...(name === 'region' && rules.regions.length > 0 && { options: regionOptions(i18n, country, region) }),
     })
   const secondLine = input('address', {

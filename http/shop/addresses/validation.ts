@@ -76,10 +76,10 @@ export function checkAddress(
   for (const name of fields) {
     const text = given[name]?.trim() ?? ''
     const known = text === '' ? null : normalizeField(country, name, text)
-    const value = known ?? (isConfirmed?.(name) === true ? cleanUnknown(name, text) : null)
+    const value = known ?? (isConfirmed?.(name) ? cleanUnknown(name, text) : null)
     if (value !== null) address[name] = value
     else if (text !== '') problems[name] = 'invalid'
-    else if (required.includes(name) || isNeeded?.(name) === true) problems[name] = 'missing'
+    else if (required.includes(name) || isNeeded?.(name)) problems[name] = 'missing'
   }
   return { address, problems }
 }

@@ -108,11 +108,7 @@ export function paymentRefusalText({ shop, cart, purchase }: PricedCheckout): st
     return i18n.t('pay.none.provider')
   const { currency } = cart
   if (node.payments.listMethods({ currency }).length === 0) return i18n.t('pay.none.currency', { currency })
-  const reason = node.payments.hasProvider
-    ? 'amount'
-    : purchase.requiresShipping === true
-      ? 'country'
-      : 'items'
+  const reason = node.payments.hasProvider ? 'amount' : purchase.requiresShipping ? 'country' : 'items'
   return i18n.t(`pay.none.${reason}`, { total: i18n.money(purchase.total ?? 0, currency) })
 }
 

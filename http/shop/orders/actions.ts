@@ -1,4 +1,6 @@
 import type { AppContext, AppRequest } from '#http/core/context.ts'
+import { I18n } from '#http/core/ui/i18n/messages.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { notFound } from '#util/errors.ts'
@@ -22,4 +24,9 @@ export async function requireOrder(
 /** Returns the order in the path, whoever its user is. @throws `not-found`, `no-primary` */
 export async function loadPathOrder({ shop, context }: AppRequest): Promise<OrderRecord> {
   return (await shop.node.orders.get(pathOrder(context))).order
+}
+
+/** Formats an order's current total, which is its total after edits and credits. */
+export function formatCurrentTotal(i18n: I18n, order: OrderRecord): string {
+  return i18n.money(getCurrent(order).total, order.currency)
 }

@@ -283,7 +283,7 @@ export const taxImportRoute = administrator('settings:write').post('/api/admin/t
     const { ignored, ...read } = await readTaxFile(shop, table, field)
     const plan = await planTable(shop, read, field)
     const { listed: _listed, ...counts } = await listChanges(shop, plan)
-    if (query.dryRun !== true) await savePlan(shop, plan, null)
+    if (!query.dryRun) await savePlan(shop, plan, null)
     return { ...plan.result, ...counts, ...formatReading(table, ignored) }
   },
 })

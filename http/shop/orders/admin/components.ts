@@ -29,6 +29,7 @@ import { formatAmount } from '#http/core/ui/forms/numbers.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatRelease } from '#http/shop/catalog/backorders.ts'
+import { formatCurrentTotal } from '#http/shop/orders/actions.ts'
 import { trackingLinks } from '#http/shop/orders/carriers.ts'
 import { parseRevision, formatRevision } from '#http/shop/orders/serializers.ts'
 import { isReadyToShip, awaitsRelease } from '#http/shop/orders/shipping/ready.ts'
@@ -375,7 +376,7 @@ export function orderCells(shop: AppContext, order: OrderRecord): Cells {
     formatCustomer(order),
     itemsHtml(order),
     statusBadge(shop, order),
-    shop.i18n.money(getCurrent(order).total, order.currency),
+    formatCurrentTotal(shop.i18n, order),
   ]
 }
 

@@ -98,8 +98,8 @@ function reopenCard(shop: AppContext, order: OrderRecord, isLimited: boolean): H
 }
 
 /**
- * The texts for each hold (a reason why an order must not ship) that staff can end: advice on what
- * to do, and the label of the button that ends it.
+ * The texts for each hold (a reason why an order must not ship) that staff can end: advice on what to do, and
+ * the label of the button that ends it.
  */
 const holdTexts = {
   disputed: [

@@ -35,13 +35,12 @@ import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatCount } from '#http/core/ui/layouts/menu-counts.ts'
-import { loadPathOrder } from '#http/shop/orders/actions.ts'
+import { formatCurrentTotal, loadPathOrder } from '#http/shop/orders/actions.ts'
 import { exportOrders } from '#http/shop/orders/export.ts'
 import { toOrderQuery, adminOrdersQuery } from '#http/shop/orders/filters.ts'
 import { orderExportQuery } from '#http/shop/orders/schemas.ts'
 import { orderSheets } from '#http/shop/orders/slots.ts'
 import { normalizeCode } from '#node/shop/discounts/discount.ts'
-import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
@@ -213,7 +212,7 @@ function orderRow(shop: AppContext, order: OrderRecord): Cells {
     customerHtml(order),
     itemsHtml(order),
     html`${statusBadge(shop, order)}${shipmentHtml(order)}${deadlineHtml(shop, order)}`,
-    order.lines.length === 0 ? '' : shop.i18n.money(getCurrent(order).total, order.currency),
+    order.lines.length === 0 ? '' : formatCurrentTotal(shop.i18n, order),
   ]
 }
 

@@ -394,7 +394,7 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
     }
     return refundView(shop, order, typed, { status: 400, errors })
   }
-  const change = { ...draft.change, ...(draft.refund > 0 ? { reference } : {}), revision, by: staff.name }
+  const change = { ...draft.change, ...(draft.refund > 0 && { reference }), revision, by: staff.name }
   try {
     const command = computeCommandId('refund', [typed['key'], id, change])
     await (draft.refund > 0

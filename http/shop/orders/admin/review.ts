@@ -50,7 +50,7 @@ function formatOrders({ orders }: Review): string {
  * reviewing its orders.
  */
 export function reviewNotice(review: Review | null): Html | '' {
-  if (review?.isOpen !== true) return ''
+  if (!review?.isOpen) return ''
   const waiting = t('{orders} from before then {count, plural, one {awaits} other {await}} review.', {
     orders: formatOrders(review),
     count: review.orders,

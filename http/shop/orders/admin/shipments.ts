@@ -10,6 +10,7 @@ import {
   itemList,
   paragraph,
   secondaryButton,
+  smallText,
   table,
   textLink,
   warningNotice,
@@ -346,8 +347,8 @@ export function shipmentCards(
     >`
     return html`<section class="box shipment-card">
       <h2 class="spread">
-        <span>${t('Shipment {number}', { number })} <small>${relativeTime(shop, at)}</small></span>
-        <small>${slip}</small>
+        <span>${t('Shipment {number}', { number })} ${smallText(relativeTime(shop, at))}</span>
+        ${smallText(slip)}
       </h2>
       ${trackingHtml(shipment)} ${itemList(items, 'plain-list')}
       ${isEditable && shipmentForms(shop, order, shipment, failed, isErased)}

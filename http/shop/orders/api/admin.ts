@@ -132,8 +132,7 @@ export const adminOrderRoutes = [
       const wanted = toOrderQuery(shop, query, staff)
       // With `local=true`, read this node's own replica. The client knows that it may be outdated, so the
       // response is not marked as stale.
-      const page =
-        local === true ? { ...(await orders.listLocal(wanted)), stale: false } : await orders.list(wanted)
+      const page = local ? { ...(await orders.listLocal(wanted)), stale: false } : await orders.list(wanted)
       return toOrderPageResponse({ shop, staff }, page)
     },
   }),
@@ -202,7 +201,7 @@ export const adminOrderRoutes = [
     handler: async ({ shop, context, query }) => {
       const user = pathId(context, 'user', parseUserId, 'user')
       const { carts } = shop.node
-      const cart = query.local === true ? carts.localView(user) : await carts.view(user, 'inspect')
+      const cart = query.local ? carts.localView(user) : await carts.view(user, 'inspect')
       if (cart === null) throw notFound('this node has no replica of the cart')
       return serializeCart(shop, cart)
     },

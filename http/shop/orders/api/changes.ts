@@ -171,7 +171,7 @@ function toChange(
   }
   if (body.amount === undefined && !namesGoods(change))
     throw invalidField('amount', 'send at least one of amount, lines, shipping and shippingAmount')
-  if (body.shipping === true && body.shippingAmount !== undefined)
+  if (body.shipping && body.shippingAmount !== undefined)
     throw invalidField('shippingAmount', 'send either shipping or shippingAmount, not both')
   return change
 }

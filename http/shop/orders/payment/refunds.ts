@@ -39,7 +39,7 @@ export async function loadPaymentRecord(
  */
 export function mustAwaitDispute(order: OrderRecord, record: PaymentRecord | null): boolean {
   const isInquiry = record?.disputes.some(({ status }) => status === 'open') && !isRefundBarred(record, order)
-  return hasHold(order, 'disputed') && isInquiry !== true
+  return hasHold(order, 'disputed') && !isInquiry
 }
 
 /** How much of an order its gateways can still refund, and the names of their providers. */

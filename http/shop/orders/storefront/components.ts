@@ -7,6 +7,7 @@ import {
   addressBlock,
   badge,
   factList,
+  mutedText,
   notice,
   paragraph,
   quietNotice,
@@ -328,7 +329,7 @@ export function lineList(
     ${lines.map(
       ({ photo, title, metadata, detail, sum }) =>
         html`<li>
-          ${photo}<span class="item-details">${title}<br />${metadata}<small>${detail}</small></span>
+          ${photo}<span class="item-details">${title}<br />${metadata}${smallText(detail)}</span>
           <span class="sum">${sum}</span>
         </li>`,
     )}
@@ -348,7 +349,7 @@ function orderLines(shop: AppContext, order: OrderRecord): Html | '' {
     detail: describeLine(i18n, order, line),
     sum: i18n.money(line.unitPrice * line.quantity, currency),
   }))
-  const items = rows.length === 0 ? paragraph(i18n.t('order.noItems'), 'muted') : lineList(rows)
+  const items = rows.length === 0 ? mutedText(i18n.t('order.noItems')) : lineList(rows)
   return html`${items} ${totalsHtml(withSoldTexts(i18n, order), quote, currency)} ${balanceHtml(i18n, order)}`
 }
 
@@ -410,8 +411,7 @@ export function orderContact(i18n: I18n, order: OrderRecord): Html {
       html`<h2>${title}</h2>
         ${addressBlock(lines)}`,
   )
-  const recipient = html`${addresses} ${vatId && vatIdWarning(i18n, vatId)}
-    <p>${contacts.join(' · ')}</p>`
+  const recipient = html`${addresses} ${vatId && vatIdWarning(i18n, vatId)} ${paragraph(contacts.join(' · '))}`
   return html`${contact && recipient}
   ${note !== undefined && paragraph(i18n.t('order.note', { note }), 'note')}`
 }
@@ -451,7 +451,7 @@ export function orderContents(shop: AppContext, stored: OrderRecord): Html {
   const method = (title: MessageKey, text = '') =>
     text &&
     html`<h2>${i18n.t(title)}</h2>
-      <p>${text}</p>`
+      ${paragraph(text)}`
   return html`${exchangesHtml(i18n, order)} ${shipmentsHtml(shop, order)} ${orderLines(shop, order)}
   ${method('shipping.method', shippingMethodText(i18n, order))}
   ${method('pay.method', order.paymentMethod && nameMethod(shop, order, order.paymentMethod))}`

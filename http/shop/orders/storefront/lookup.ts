@@ -6,7 +6,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { keepResult, readResult } from '#http/core/routes/link-tokens.ts'
 import { visitors } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { textLink, finePrint } from '#http/core/ui/components.ts'
+import { finePrint, paragraph, submitButton, textLink } from '#http/core/ui/components.ts'
 import { blankForm, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { renderInputs } from '#http/core/ui/forms/input.ts'
 import { InputTypes, createInputs } from '#http/core/ui/forms/inputs.ts'
@@ -44,9 +44,8 @@ export function lookupForm(
   title = html`<h2>${shop.i18n.t('find.title')}</h2>`,
 ): Html {
   return html`<form class="narrow find-order" method="post" action="${path}" novalidate>
-    ${title}
-    <p>${shop.i18n.t('find.text')}</p>
-    ${fields.number} ${fields.email} <button>${shop.i18n.t('find.do')}</button>
+    ${title} ${paragraph(shop.i18n.t('find.text'))} ${fields.number} ${fields.email}
+    ${submitButton(shop.i18n.t('find.do'))}
   </form>`
 }
 

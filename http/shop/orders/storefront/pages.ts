@@ -27,7 +27,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressDefaults } from '#http/shop/accounts/slots.ts'
 import { savedAddresses } from '#http/shop/accounts/storefront/prefill.ts'
 import { addressLines } from '#http/shop/addresses/address.ts'
-import { requireOrder } from '#http/shop/orders/actions.ts'
+import { formatCurrentTotal, requireOrder } from '#http/shop/orders/actions.ts'
 import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { getOrderLinks } from '#http/shop/orders/order-links.ts'
@@ -41,7 +41,6 @@ import {
   accountOrdersBlocks,
   shopperOrderNotices,
 } from '#http/shop/orders/slots.ts'
-import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedPayment, isResumable } from '#node/shop/orders/ledger/due.ts'
 import { sumCardPayments, isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
@@ -142,7 +141,7 @@ function cancelForm(i18n: I18n, order: OrderRecord): Html {
  */
 function pollingAttributes({ shop, context }: Visit, access: OrderAccess, isNew: boolean, paying: number) {
   const { order } = access.found
-  const isReturning = paying > 0 && paying < paymentPollsMax && order.isPaymentProcessing !== true
+  const isReturning = paying > 0 && paying < paymentPollsMax && !order.isPaymentProcessing
   const isAwaited = isReturning && findWayToPay(shop, order) !== null
   if (order.status !== 'pending' && !isAwaited) return ''
   const next = paying > 0 ? { paying: `${paying + 1}`, from: context.req.query('from') ?? '' } : {}
@@ -326,7 +325,7 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
     i18n.day(order.createdAt),
     html`${statusBadge(i18n, order)}
     ${order.isMatchedByEmail ? '' : payLink(shop, order)}${statusRemark(shop, order)}`,
-    order.lines.length === 0 ? '' : i18n.money(getCurrent(order).total, order.currency),
+    order.lines.length === 0 ? '' : formatCurrentTotal(i18n, order),
   ])
   // Offer guests the order lookup, because orders that they placed on another device are not in this
   // session's list.

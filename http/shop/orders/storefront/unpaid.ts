@@ -8,6 +8,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { buttonLink, paragraph, textLink } from '#http/core/ui/components.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { formatCurrentTotal } from '#http/shop/orders/actions.ts'
 import { listOtherMethods } from '#http/shop/orders/payment/choice.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -45,7 +46,7 @@ function noticeHtml(shop: AppContext, order: OrderRecord, { page }: Situation, i
   const path = `/orders/${order.id}`
   const values = {
     number: textLink(path, order.number ?? ''),
-    total: i18n.money(getCurrent(order).total, order.currency),
+    total: formatCurrentTotal(i18n, order),
   }
   const isOnline = node.payments.getMethod(order) === 'online'
   return html`<div class="notice unpaid-order">

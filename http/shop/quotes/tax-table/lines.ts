@@ -37,7 +37,7 @@ const notOnShipping = ' (not on shipping)'
 function formatParts(parts: readonly TaxPart[], locale: string): string {
   if (parts.length === 1) return parts[0]!.name
   const format = ({ name, rate, skipsShipping }: TaxPart): string =>
-    `${name} ${formatDecimal(rate, locale)}${skipsShipping === true ? notOnShipping : ''}`
+    `${name} ${formatDecimal(rate, locale)}${skipsShipping ? notOnShipping : ''}`
   return parts.map(format).join(' + ')
 }
 
@@ -47,7 +47,7 @@ export function formatRates(rates: readonly TaxRate[], locale: string): string {
     const { country, region, postalPrefix, taxClass, shipping, parts = [], city, exemption } = rate
     const cells = [country, region, postalPrefix, taxClass, formatDecimal(rate.rate, locale), shipping]
     cells.push(formatParts(parts, locale), city ?? '', exemption?.reason ?? '', exemption?.note ?? '')
-    cells.push(rate.deductsHomeTax === true ? 'yes' : '', rate.firstDay ?? '')
+    cells.push(rate.deductsHomeTax ? 'yes' : '', rate.firstDay ?? '')
     return cells.slice(0, cells.findLastIndex(Boolean) + 1)
   })
   return stringify([heads, ...rows], { delimiter: formatDecimal('.', locale) === ',' ? ';' : ',' })

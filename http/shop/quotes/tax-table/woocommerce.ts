@@ -183,7 +183,7 @@ function addUp({ parts: _parts, ...place }: TaxRate, rows: readonly Row[]): TaxR
   const isOnShipping = charged.some(({ rate }) => rate.shipping === 'goods')
   const parts: TaxPart[] = []
   for (const { rate, isCompound } of charged) {
-    const base = wholePercent + (isCompound === true ? parsePercent(sumPercents(parts)) : 0)
+    const base = wholePercent + (isCompound ? parsePercent(sumPercents(parts)) : 0)
     parts.push({
       name: rate.parts?.[0]?.name ?? 'Tax',
       rate: formatPercent(scale(parsePercent(rate.rate), base, wholePercent)),

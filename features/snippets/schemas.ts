@@ -3,7 +3,7 @@ import { defineRecords } from '#node/shop/records/kind.ts'
 import { nonEmptyText, text } from '#util/id-schemas.ts'
 
 /** Where a snippet appears. */
-export const placements = ['head', 'product', 'footer', 'confirmation'] as const
+const placements = ['head', 'product', 'footer', 'confirmation'] as const
 /** Where a snippet appears. */
 export type Placement = (typeof placements)[number]
 /** What a snippet is for. All but `necessary` wait for the visitor's consent. */

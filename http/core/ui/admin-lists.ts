@@ -1,11 +1,11 @@
 /** The parts of the admin's lists. */
 
-import { html, raw } from 'hono/html'
+import { html } from 'hono/html'
 import type { ByName } from '#util/objects.ts'
 import { tabs } from './admin-components.ts'
 import { buttonLink, notice, paragraph, table, textLink, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'
-import { type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
+import { inputTag, type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
 import { linkTo, t, tHtml } from './i18n/admin.ts'
 import type { Html, View } from './layouts/layout.ts'
 
@@ -24,25 +24,25 @@ export function searchInput(
   value: string | undefined,
   { placeholder, label = placeholder, lengthMax }: SearchOptions,
 ): Html {
-  return html`<input
-    type="search"
-    name="q"
-    value="${value}"
-    ${lengthMax !== undefined && html`maxlength="${lengthMax}"`}
-    placeholder="${placeholder}"
-    aria-label="${label}"
-  />`
+  return inputTag({
+    type: 'search',
+    name: 'q',
+    value: value ?? '',
+    maxlength: lengthMax,
+    placeholder,
+    'aria-label': label,
+  })
 }
 
 /** Renders the checkbox that selects a table row. */
 export function rowCheckbox(id: string, label: string, isSelected = false): Html {
-  return html`<input
-    type="checkbox"
-    name="pick.${id}"
-    value="on"
-    aria-label="${t('Select {label}', { label })}"
-    ${isSelected && raw('checked')}
-  />`
+  return inputTag({
+    type: 'checkbox',
+    name: `pick.${id}`,
+    value: 'on',
+    'aria-label': t('Select {label}', { label }),
+    checked: isSelected,
+  })
 }
 
 /** Renders the "select all" checkbox. It is hidden until the script enables it. */

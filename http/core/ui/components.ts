@@ -52,6 +52,11 @@ export function toolbar(...actions: Markup[]): Html {
   return html`<div class="toolbar">${actions}</div>`
 }
 
+/** Renders the buttons of a form or a list, which stay in view while the page scrolls. */
+export function actionBar(...actions: Markup[]): Html {
+  return html`<div class="actions">${actions}</div>`
+}
+
 /** Renders a message that is not an error. Screen readers announce it. */
 export function notice(text: string): Html {
   return html`<p class="notice" role="status">${text}</p>`

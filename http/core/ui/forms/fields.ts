@@ -101,6 +101,17 @@ function attribute(name: string, value: string | number | undefined): Html | '' 
   return value === undefined || value === '' ? '' : html` ${name}="${value}"`
 }
 
+/**
+ * Renders an input without a label, as in a cell of a table. An attribute that is true has no value, and one
+ * that is false or undefined is left out.
+ */
+export function inputTag(attributes: ByName<string | number | boolean | undefined>): Html {
+  const parts = Object.entries(attributes).map(([name, value = false]) =>
+    typeof value === 'boolean' ? value && ` ${name}` : html` ${name}="${value}"`,
+  )
+  return html`<input${parts} />`
+}
+
 /** Renders the options of a select. */
 export function selectOptions(choices: readonly Choice<string, Content>[], chosen: string): Html[] {
   return choices.map(
@@ -241,10 +252,18 @@ export function asPair(fields: ByName<Content>): Html {
 }
 
 /** Renders a section of a form. */
-export function section(title: string, content: Content, intro = ''): Html {
+export function section(title: Content, content: Content, intro = ''): Html {
   return html`<section class="box">
     <h2>${title}</h2>
     ${intro && html`<p class="intro">${intro}</p>`} ${content}
+  </section>`
+}
+
+/** Renders a `section` to which a link can lead, with the `parts` that are not false. */
+export function anchoredSection(id: string, title: Content, ...parts: (Content | false)[]): Html {
+  return html`<section class="box" id="${id}">
+    <h2>${title}</h2>
+    ${parts}
   </section>`
 }
 

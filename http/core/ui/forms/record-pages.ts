@@ -3,7 +3,6 @@
  * and deletes a record.
  */
 
-import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { largeForm, queryTextLengthMax } from '#http/core/limits.ts'
@@ -19,7 +18,7 @@ import {
   searchInput,
   headedView,
 } from '#http/core/ui/admin-lists.ts'
-import { hidden, textLink } from '#http/core/ui/components.ts'
+import { actionBar, hidden, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -35,7 +34,8 @@ export const listPageLength = 50
 
 /**
  * Paginates `items` by the query parameter `page`. Returns that page's items (`shown`), the index of its
- * first item, and the links to the previous and next page, which keep the parameters of `filter`.
+ * first item, and the links to the previous and next page (`turns`), which keep the parameters of `filter`.
+ * `links` has those links in a bar of their own.
  */
 export function paginate<Item>(
   { context }: AdminVisit,
@@ -48,9 +48,9 @@ export function paginate<Item>(
   const first = (page - 1) * listPageLength
   const link = (to: number, text: string): Html | '' =>
     to < 1 || to > pages ? '' : textLink(`${path}${toQueryString({ ...filter, page: String(to) })}`, text)
-  const both = [link(page - 1, t('Previous page')), link(page + 1, t('Next page'))]
-  const links: Content = pages === 1 ? '' : html`<div class="actions">${both}</div>`
-  return { first, shown: items.slice(first, first + listPageLength), links }
+  const turns = [link(page - 1, t('Previous page')), link(page + 1, t('Next page'))]
+  const links: Content = pages === 1 ? '' : actionBar(turns)
+  return { first, shown: items.slice(first, first + listPageLength), turns, links }
 }
 
 type ListOptions<Summary> = {

@@ -17,143 +17,132 @@
     'aria-controls': 'suggestions-list',
   }
 
-  /**
-   * An ARIA combobox, in which the focus stays in the input:
-   * https://www.w3.org/WAI/ARIA/apg/patterns/combobox/
-   */
-  class Suggestions {
-    #input
-    #box = document.createElement('div')
+  // Make the search box an ARIA combobox, in which the focus stays in the input:
+  // https://www.w3.org/WAI/ARIA/apg/patterns/combobox/
+  const form = /** @type {FormWith<'q'> | null} */ (document.querySelector('.site-header form.search'))
+  if (form !== null) {
+    const input = form.elements.q
+    const box = document.createElement('div')
     /**
      * An ARIA live region. It must exist before its content changes, or screen readers do not announce the
      * change.
      */
-    #status = document.createElement('p')
-    #list = document.createElement('div')
+    const status = document.createElement('p')
+    const list = document.createElement('div')
     /**
      * Responses by query text, oldest first.
      * @type {Map<string, string>}
      */
-    #cache = new Map()
-    #request = new AbortController()
-    #timer = 0
+    const cache = new Map()
+    let request = new AbortController()
+    let timer = 0
     /** The index of the selected option, or -1 for the input itself. */
-    #chosen = -1
+    let chosen = -1
 
-    /** @param {FormWith<'q'>} form */
-    constructor(form) {
-      this.#input = form.elements.q
-      this.#box.className = 'suggestions popup'
-      this.#box.hidden = true
-      this.#status.setAttribute('role', 'status')
-      this.#box.append(this.#status, this.#list)
-      form.append(this.#box)
-      for (const [name, value] of Object.entries(attributes)) this.#input.setAttribute(name, value)
-      this.#input.addEventListener('input', () => this.#onInput())
-      this.#input.addEventListener('focus', () => this.#show(this.#options().length > 0))
-      this.#input.addEventListener('keydown', (event) => this.#onKeyDown(event))
-      addEventListener('pagehide', () => this.#clear())
-      // Keep the focus in the input, or the list would close before the click on an option fires.
-      this.#box.addEventListener('mousedown', (event) => event.preventDefault())
-      form.addEventListener('focusout', ({ relatedTarget }) => {
-        if (!form.contains(/** @type {Node | null} */ (relatedTarget))) this.#show(false)
-      })
-    }
-
-    #options() {
-      return [...this.#list.querySelectorAll('[role=option]')]
-    }
+    const listOptions = () => [...list.querySelectorAll('[role=option]')]
 
     /** @param {boolean} isOpen */
-    #show(isOpen) {
-      this.#box.hidden = !isOpen
-      this.#input.setAttribute('aria-expanded', String(isOpen))
-      if (!isOpen) this.#choose(-1)
+    const show = (isOpen) => {
+      box.hidden = !isOpen
+      input.ariaExpanded = String(isOpen)
+      if (!isOpen) choose(-1)
     }
 
-    /** @param {number} chosen */
-    #choose(chosen) {
-      this.#chosen = chosen
-      for (const [index, option] of this.#options().entries()) {
+    /** @param {number} wanted */
+    const choose = (wanted) => {
+      chosen = wanted
+      for (const [index, option] of listOptions().entries()) {
         option.id = `suggestion-${index}`
-        option.setAttribute('aria-selected', String(index === chosen))
+        option.ariaSelected = String(index === chosen)
         if (index === chosen) option.scrollIntoView({ block: 'nearest' })
       }
-      if (chosen < 0) this.#input.removeAttribute('aria-activedescendant')
-      else this.#input.setAttribute('aria-activedescendant', `suggestion-${chosen}`)
+      if (chosen < 0) input.removeAttribute('aria-activedescendant')
+      else input.setAttribute('aria-activedescendant', `suggestion-${chosen}`)
     }
 
     /** Aborts the pending request and the debounce timer. */
-    #cancel() {
-      this.#request.abort()
-      this.#request = new AbortController()
-      clearTimeout(this.#timer)
+    const cancel = () => {
+      request.abort()
+      request = new AbortController()
+      clearTimeout(timer)
     }
 
-    #clear() {
-      this.#cancel()
-      this.#list.replaceChildren()
-      this.#show(false)
+    const clear = () => {
+      cancel()
+      list.replaceChildren()
+      show(false)
     }
 
-    #onInput() {
-      this.#cancel()
+    const onInput = () => {
+      cancel()
       // Deselect any suggestion, so that Enter searches for the typed text.
-      this.#choose(-1)
-      const typed = this.#input.value.trim()
-      if (typed.length < lengthMin) this.#clear()
-      else if (this.#cache.has(typed)) this.#fill(/** @type {string} */ (this.#cache.get(typed)))
-      else this.#timer = setTimeout(() => void this.#fetch(typed, this.#request.signal), debounceMs)
+      choose(-1)
+      const typed = input.value.trim()
+      if (typed.length < lengthMin) clear()
+      else if (cache.has(typed)) fill(/** @type {string} */ (cache.get(typed)))
+      else timer = setTimeout(() => void load(typed, request.signal), debounceMs)
     }
 
     /**
      * @param {string} typed
      * @param {AbortSignal} signal
      */
-    async #fetch(typed, signal) {
+    const load = async (typed, signal) => {
       try {
         // Resolve the URL against the form's action, which has the prefix of the page's language.
-        const url = new URL(`suggestions?q=${encodeURIComponent(typed)}`, this.#input.form?.action)
+        const url = new URL(`suggestions?q=${encodeURIComponent(typed)}`, form.action)
         const response = await fetch(url, { signal })
         // On an error, just hide the suggestions: the search form works without them.
-        if (!response.ok) return this.#clear()
+        if (!response.ok) return clear()
         const text = await response.text()
-        this.#cache.set(typed, text)
-        if (this.#cache.size > cacheSizeMax)
-          this.#cache.delete(/** @type {string} */ (this.#cache.keys().next().value))
-        if (!signal.aborted) this.#fill(text)
+        cache.set(typed, text)
+        if (cache.size > cacheSizeMax) cache.delete(/** @type {string} */ (cache.keys().next().value))
+        if (!signal.aborted) fill(text)
       } catch {
-        if (!signal.aborted) this.#clear()
+        if (!signal.aborted) clear()
       }
     }
 
     /** @param {string} text */
-    #fill(text) {
+    const fill = (text) => {
       const response = parseHtml(text)
-      this.#status.textContent = response.querySelector('.note')?.textContent.trim() ?? ''
-      this.#list.replaceChildren(...response.querySelectorAll('[role=listbox]'))
-      this.#choose(-1)
-      this.#show(document.activeElement === this.#input)
+      status.textContent = response.querySelector('.note')?.textContent.trim() ?? ''
+      list.replaceChildren(...response.querySelectorAll('[role=listbox]'))
+      choose(-1)
+      show(document.activeElement === input)
     }
 
     /** @param {KeyboardEvent} event */
-    #onKeyDown(event) {
-      const { length } = this.#options()
+    const onKeyDown = (event) => {
+      const { length } = listOptions()
       const isArrow = event.key === 'ArrowDown' || event.key === 'ArrowUp'
-      if (event.key === 'Escape') this.#cancel()
-      if (event.key === 'Escape' && !this.#box.hidden) this.#show(false)
+      if (event.key === 'Escape') cancel()
+      if (event.key === 'Escape' && !box.hidden) show(false)
       else if (isArrow && length > 0) {
-        this.#show(true)
+        show(true)
         const step = event.key === 'ArrowDown' ? 1 : length
-        this.#choose(((this.#chosen + 1 + step) % (length + 1)) - 1)
-      } else if (event.key === 'Enter' && this.#chosen >= 0) this.#options()[this.#chosen]?.click()
+        choose(((chosen + 1 + step) % (length + 1)) - 1)
+      } else if (event.key === 'Enter' && chosen >= 0) listOptions()[chosen]?.click()
       else return
       event.preventDefault()
     }
-  }
 
-  const form = document.querySelector('.site-header form.search')
-  if (form !== null) new Suggestions(/** @type {FormWith<'q'>} */ (form))
+    box.className = 'suggestions popup'
+    box.hidden = true
+    status.role = 'status'
+    box.append(status, list)
+    form.append(box)
+    for (const [name, value] of Object.entries(attributes)) input.setAttribute(name, value)
+    input.addEventListener('input', onInput)
+    input.addEventListener('focus', () => show(listOptions().length > 0))
+    input.addEventListener('keydown', onKeyDown)
+    addEventListener('pagehide', clear)
+    // Keep the focus in the input, or the list would close before the click on an option fires.
+    box.addEventListener('mousedown', (event) => event.preventDefault())
+    form.addEventListener('focusout', ({ relatedTarget }) => {
+      if (!form.contains(/** @type {Node | null} */ (relatedTarget))) show(false)
+    })
+  }
 
   /**
    * Finds the open filter menus and submenus. The listeners below close them on a click outside, or on

@@ -13,7 +13,7 @@ import { formatDecimal, readDecimal } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import { productsInput } from '#http/shop/catalog/admin/products-input.ts'
-import { getUploader, imageTypes } from '#http/shop/images/uploads.ts'
+import { imageTypes, uploadFile } from '#http/shop/images/uploads.ts'
 import type { Field, Fields, ShopperFields } from '#node/extension.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { boundedText, nonEmptyText, positiveInt, text, optionalBoolean } from '#util/id-schemas.ts'
@@ -147,7 +147,7 @@ function imageInput(shop: AppContext, name: string, label: string, options: Inpu
   return new Input<string | null>({
     format: (src) => ({ [srcName]: src ?? '' }),
     // Store the uploaded file at once, so that it need not be uploaded again if another field has an error.
-    upload: async (file) => ({ [srcName]: (await getUploader(shop).addFile(file)).src, [removal]: '' }),
+    upload: async (file) => ({ [srcName]: (await uploadFile(shop, file)).src, [removal]: '' }),
     parse(typed) {
       const src = typed[removal] ? '' : (typed[srcName] ?? '')
       if (parseImageUrl(src) !== null) return src

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { imageUploadSizeBytesMax, imageTypes, getUploader, uploadedImageSchema } from './uploads.ts'
+import { imageUploadSizeBytesMax, imageTypes, uploadBody, uploadedImageSchema } from './uploads.ts'
 
 /** The endpoint that uploads a product image. */
 export const imageUploadRoute = administrator('catalog:write').post('/api/admin/images', {
@@ -12,7 +12,7 @@ export const imageUploadRoute = administrator('catalog:write').post('/api/admin/
   response: uploadedImageSchema,
   problems: ['disk-full', 'no-primary'],
   handler: async ({ shop, context }) => {
-    const added = await getUploader(shop).addBody(context)
+    const added = await uploadBody(shop, context)
     return shop.responses.json(added, 201, { Location: added.src })
   },
 })

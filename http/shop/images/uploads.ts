@@ -1,14 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { defineService } from '#http/core/context.ts'
+import { defineService, type AppContext } from '#http/core/context.ts'
 import { largeForm } from '#http/core/limits.ts'
 import { requireBody, requireType, readUpload } from '#http/core/routes/input.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
-import type { NodeApi } from '#node/api.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { findTypeMismatch } from '#util/image-types.ts'
-import { formatImageUrl, type ImageSize } from '#util/image.ts'
+import { formatImageUrl } from '#util/image.ts'
 import { overloaded } from '#util/timing.ts'
 import { resizeImage } from './resize.ts'
 
@@ -37,54 +36,46 @@ export const uploadedImageSchema = responseObject('Picture', {
 /** A stored image. */
 export type UploadedImage = z.output<typeof uploadedImageSchema>
 
-/** Resizes and stores uploaded images, with a limit on concurrent uploads. */
-class ImageUploader {
-  readonly #images: NodeApi['images']
-  #count = 0
+/** The node's number of running uploads. */
+const getUploads = defineService(() => ({ count: 0 }))
 
-  constructor(images: NodeApi['images']) {
-    this.#images = images
-  }
-
-  /**
-   * Resizes and stores an image. Calls `read` only if the limit of concurrent uploads allows, which bounds
-   * memory use.
-   * @throws `invalid-request`, `too-large`, `overloaded`, `disk-full`
-   */
-  async #add(
-    declared: { type: string; name?: string },
-    read: () => Promise<Uint8Array>,
-  ): Promise<UploadedImage> {
-    if (this.#count >= uploadsMax) throw overloaded('too many concurrent uploads', 2)
-    this.#count += 1
-    try {
-      const bytes = await read()
-      const mismatch = findTypeMismatch(bytes, declared, false)
-      if (mismatch !== null) throw invalidRequest(mismatch)
-      const sizes = await resizeImage(bytes)
-      const { name, acks, wanted } = await this.#images.add(sizes)
-      const { width, height } = sizes.at(-1) as ImageSize
-      return { src: formatImageUrl({ name, width, height }), width, height, acks, wanted }
-    } finally {
-      this.#count -= 1
-    }
-  }
-
-  /** Stores the body of a request. */
-  async addBody(context: Context): Promise<UploadedImage> {
-    await requireBody(context)
-    return await this.#add({ type: requireType(context, imageTypes) }, () => readUpload(context))
-  }
-
-  /** Stores a file from a form. */
-  async addFile(file: File): Promise<UploadedImage> {
-    if (file.size > imageUploadSizeBytesMax) throw new SoukError('too-large', 'an image can be at most 20 MB')
-    return await this.#add(file, () => file.bytes())
+/**
+ * Resizes and stores an image. Calls `read` only if the limit of concurrent uploads allows, which bounds
+ * memory use.
+ * @throws `invalid-request`, `too-large`, `overloaded`, `disk-full`
+ */
+async function upload(
+  shop: AppContext,
+  declared: { type: string; name?: string },
+  read: () => Promise<Uint8Array>,
+): Promise<UploadedImage> {
+  const uploads = getUploads(shop)
+  if (uploads.count >= uploadsMax) throw overloaded('too many concurrent uploads', 2)
+  uploads.count += 1
+  try {
+    const bytes = await read()
+    const mismatch = findTypeMismatch(bytes, declared, false)
+    if (mismatch !== null) throw invalidRequest(mismatch)
+    const sizes = await resizeImage(bytes)
+    const { name, acks, wanted } = await shop.node.images.add(sizes)
+    const { width, height } = sizes.at(-1)!
+    return { src: formatImageUrl({ name, width, height }), width, height, acks, wanted }
+  } finally {
+    uploads.count -= 1
   }
 }
 
-/** Returns the node's uploader. */
-export const getUploader = defineService(({ node }) => new ImageUploader(node.images))
+/** Stores the image in the body of a request. */
+export async function uploadBody(shop: AppContext, context: Context): Promise<UploadedImage> {
+  await requireBody(context)
+  return await upload(shop, { type: requireType(context, imageTypes) }, () => readUpload(context))
+}
+
+/** Stores an image from a form. */
+export async function uploadFile(shop: AppContext, file: File): Promise<UploadedImage> {
+  if (file.size > imageUploadSizeBytesMax) throw new SoukError('too-large', 'an image can be at most 20 MB')
+  return await upload(shop, file, () => file.bytes())
+}
 
 /** The limits of an admin form that may have images attached. */
 export const imageFormLimits = {

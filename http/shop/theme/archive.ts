@@ -11,7 +11,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import { checkChanges } from '#http/core/ui/theme/checks.ts'
 import { streamZip, type ZipEntry } from '#http/core/zip.ts'
 import { allowPaymentTexts } from '#http/shop/content/permissions.ts'
-import { getUploader } from '#http/shop/images/uploads.ts'
+import { uploadFile } from '#http/shop/images/uploads.ts'
 import { logoExtensions, logoFiles, type LogoField } from '#node/shop/theme/schema/brand.ts'
 import { listChangedPaymentTexts } from '#node/shop/theme/schema/payment-texts.ts'
 import { applyFields, type ThemeFields } from '#node/shop/theme/schema/theme.ts'
@@ -125,7 +125,7 @@ async function storeImages(shop: AppContext, files: ThemeFiles, fields: ThemeFie
     const file = files.get(path)
     if (file === undefined) throw invalidRequest(withValues('the archive lacks {path}', { path }))
     if (isDryRun) continue
-    const { src } = await getUploader(shop).addFile(new File([new Uint8Array(file)], path))
+    const { src } = await uploadFile(shop, new File([new Uint8Array(file)], path))
     json = json.replaceAll(`/pictures/${name}/`, `/pictures/${parseImageUrl(src)!.name}/`)
   }
   return JSON.parse(json) as ThemeFields

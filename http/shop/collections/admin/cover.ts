@@ -7,7 +7,7 @@ import { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { focalPointPicker, readFocalPoint } from '#http/shop/images/admin/focal-point.ts'
-import { imageTypes, getUploader } from '#http/shop/images/uploads.ts'
+import { imageTypes, uploadFile } from '#http/shop/images/uploads.ts'
 import type { Cover } from '#node/shop/collections/collection.ts'
 import { lengthsMax } from '#util/content-fields.ts'
 
@@ -34,7 +34,7 @@ export function coverInput(input: InputTypes, shop: AppContext): Input<Cover | n
   const src = new Input<Omit<Cover, 'alt'>>({
     name: 'image',
     upload: async (file) => {
-      const { src: imageSrc } = await getUploader(shop).addFile(file)
+      const { src: imageSrc } = await uploadFile(shop, file)
       return { imageSrc, noImage: '', 'point.x': '50', 'point.y': '50' }
     },
     format: ({ src: imageSrc, focalPoint: point }) => ({

@@ -67,9 +67,8 @@ function describeFailure({ status, responseText, responseURL }) {
 async function upload(file) {
   const row = document.createElement('li')
   const progress = document.createElement('progress')
-  progress.max = 1
   progress.value = 0
-  progress.setAttribute('aria-label', file.name)
+  progress.ariaLabel = file.name
   row.append(file.name, progress)
   uploads.append(row)
   const index = nextIndex++
@@ -97,10 +96,9 @@ async function upload(file) {
  */
 function insert(html, index) {
   const later = listRows().find(({ dataset }) => Number(dataset.index) > index)
-  if (later === undefined) list.insertAdjacentHTML('beforeend', html)
-  else later.insertAdjacentHTML('beforebegin', html)
-  const row = later === undefined ? list.lastElementChild : later.previousElementSibling
-  row?.setAttribute('data-index', `${index}`)
+  const rows = document.createRange().createContextualFragment(html)
+  rows.firstElementChild?.setAttribute('data-index', `${index}`)
+  list.insertBefore(rows, later ?? null)
 }
 
 async function work() {

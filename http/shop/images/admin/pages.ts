@@ -6,7 +6,7 @@ import { contentType } from '#http/core/routes/input.ts'
 import { readFormWithFiles } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
-import { imageUploadSizeBytesMax, getUploader } from '#http/shop/images/uploads.ts'
+import { imageUploadSizeBytesMax, uploadBody, uploadFile } from '#http/shop/images/uploads.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { describeUploaded, type Image, imageRow } from './section.ts'
@@ -17,15 +17,14 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
   const errors: string[] = []
   for (const file of files) {
     try {
-      const { src } = await getUploader(shop).addFile(file)
+      const { src } = await uploadFile(shop, file)
       images.push({ src, alt: '' })
     } catch (error) {
       rethrowUnexpected(error)
       errors.push(`${file.name}: ${translateMessage(error.source.message)}.`)
     }
   }
-  const uploaded = describeUploaded(images.length)
-  const summary = images.length === 0 ? t('No images were added.') : uploaded
+  const summary = images.length === 0 ? t('No images were added.') : describeUploaded(images.length)
   return { images, remark: [...errors, summary].join(' ') }
 }
 
@@ -53,7 +52,7 @@ export async function readProductForm({ shop, context }: AdminVisit) {
 async function receive({ shop, context }: AdminVisit): Promise<Response> {
   const index = Number(context.req.query('index') ?? 0)
   if (!Number.isSafeInteger(index) || index < 0) throw invalidRequest('query: index: not a number')
-  const added = await getUploader(shop).addBody(context)
+  const added = await uploadBody(shop, context)
   const remark = added.acks < added.wanted ? t('This image is not fully replicated yet.') : ''
   const row = await imageRow({ src: added.src, alt: '' }, index, remark)
   return shop.responses.html(row.toString(), 201)

@@ -5,7 +5,7 @@
 
 import { html } from 'hono/html'
 import { smallText } from '#http/core/ui/components.ts'
-import { disclosure, rowError, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { disclosure, inputTag, rowError, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { moveToPositions, readText } from '#http/core/ui/forms/form-input.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
@@ -18,37 +18,28 @@ import { focalPointPicker, readFocalPoint } from './focal-point.ts'
 export function imageRow({ src, alt, focalPoint }: Image, index: number, remark = ''): Html {
   const name = `picture.${index}`
   const number = index + 1
+  const altInput = inputTag({
+    name: `${name}.alt`,
+    value: alt,
+    maxlength: 500,
+    placeholder: t('Alt text'),
+    'aria-label': t('Alt text for image {number}', { number }),
+  })
+  const move = (step: number, arrow: string, label: string): Html =>
+    html`<button type="button" class="move secondary outline" value="${step}" aria-label="${label}">
+      ${arrow}
+    </button>`
   return html`<li>
     ${productImage(src, '')}
     <div>
       <input type="hidden" name="${name}.src" value="${src}" />
-      <input
-        name="${name}.alt"
-        value="${alt}"
-        maxlength="500"
-        placeholder="${t('Alt text')}"
-        aria-label="${t('Alt text for image {number}', { number })}"
-      />
+      ${altInput}
       <div class="image-tools row">
         <label class="position"
           >${t('Position')} <input type="number" name="${name}.place" value="${number}" min="1" max="250"
         /></label>
-        <button
-          type="button"
-          class="move secondary outline"
-          value="-1"
-          aria-label="${t('Move image {number} up', { number })}"
-        >
-          ←
-        </button>
-        <button
-          type="button"
-          class="move secondary outline"
-          value="1"
-          aria-label="${t('Move image {number} down', { number })}"
-        >
-          →
-        </button>
+        ${move(-1, '←', t('Move image {number} up', { number }))}
+        ${move(1, '→', t('Move image {number} down', { number }))}
         <label><input type="checkbox" name="${name}.remove" value="yes" /> ${t('Remove')}</label>
       </div>
       ${disclosure(t('Focal point'), focalPointPicker(src, `${name}.point`, focalPoint))} ${rowError(remark)}
@@ -79,12 +70,12 @@ function getScriptTexts(count: number | string = '{count}') {
 
 /** Renders the image section. `error` is the validation message of the images. */
 export function imageSection(images: readonly Image[], error = ''): Html {
-  const urlInput = html`<input
-    name="picture.address"
-    type="url"
-    placeholder="https://"
-    aria-label="${t('Image URL')}"
-  />`
+  const urlInput = inputTag({
+    name: 'picture.address',
+    type: 'url',
+    placeholder: 'https://',
+    'aria-label': t('Image URL'),
+  })
   return html`<section
     class="box images"
     data-next="${images.length}"
@@ -135,16 +126,12 @@ const imageInputsMax = 300
  */
 export function readImages(form: FormValues, stored: readonly Image[]) {
   const rows = Array.from({ length: imageInputsMax }, (_, index) => {
-    const read = (name: 'src' | 'alt'): string =>
-      readText(form[`picture.${index}.${name}`] ?? '', stored[index]?.[name] ?? '')
-    const isKept = form[`picture.${index}.remove`] === undefined
-    const isPresent = form[`picture.${index}.alt`] !== undefined || read('src') !== ''
-    const image: Image = {
-      src: read('src'),
-      alt: read('alt'),
-      ...readFocalPoint(form, `picture.${index}.point`),
-    }
-    return isPresent ? [{ image, isKept }] : []
+    const name = `picture.${index}`
+    const read = (part: 'src' | 'alt'): string =>
+      readText(form[`${name}.${part}`] ?? '', stored[index]?.[part] ?? '')
+    const image: Image = { src: read('src'), alt: read('alt'), ...readFocalPoint(form, `${name}.point`) }
+    const isPresent = `${name}.alt` in form || image.src !== ''
+    return isPresent ? [{ image, isKept: !(`${name}.remove` in form) }] : []
   })
   const ordered = moveToPositions(rows, (index) => form[`picture.${index}.place`]).flat()
   const images = ordered.filter(({ isKept }) => isKept).map(({ image }) => image)

@@ -128,6 +128,11 @@ export function requireProduct(shop: SharedContext, handle: Handle): Product {
   return requireFound(shop.node.catalog.product(handle), 'there is no such product')
 }
 
+/** Returns how many products match a filter. */
+export function countProducts({ node }: SharedContext, filter: Partial<ProductQuery>): number {
+  return node.search.products({ sort: 'title', ...filter, limit: 1 }).total
+}
+
 /** Returns up to four available products that are similar to a product. */
 export function listRelatedProducts({ node }: SharedContext, to: Product): Product[] {
   const products = node.search.related(to).flatMap((handle) => node.catalog.product(handle as Handle) ?? [])

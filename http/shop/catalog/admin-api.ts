@@ -131,13 +131,13 @@ export const productRoutes = [
       const handle = pathHandle(request.context)
       const given = parsePrecondition(request, handle)
       const fields = toProductPatch(request.body, request.shop.node.catalog.currency())
-      const change = {
+      const change: ProductChange = {
         op: 'merge',
         ...toHandles(handle, request.body.handle),
         fields,
         ifMatch: '*',
         ...given,
-      } as const
+      }
       return await write(request, change).catch((error: unknown) => {
         // Respond with 404 if the precondition that failed was our own default, `ifMatch: '*'`, and not the
         // client's. That default fails only if the product does not exist.
@@ -152,8 +152,11 @@ export const productRoutes = [
     response: 'Deleted',
     handler: async (request) => {
       const handle = pathHandle(request.context)
-      const change = { op: 'delete', handle, ...parsePrecondition(request, handle) } as const
-      const { outcome } = await commit(request, change)
+      const { outcome } = await commit(request, {
+        op: 'delete',
+        handle,
+        ...parsePrecondition(request, handle),
+      })
       if (outcome === 'absent') throw productNotFound()
     },
   }),

@@ -151,7 +151,7 @@ export function toShownItems(node: AppContext['node'], cart: CartView): readonly
     const toGross = (amount: number): number =>
       addTax(amount, rates[index]!, getAmountStep(node.currency.resolve(cart.currency)))
     const { unitPrice, lineTotal, previousPrice } = item
-    const previous = previousPrice === undefined ? {} : { previousPrice: toGross(previousPrice) }
+    const previous = previousPrice !== undefined && { previousPrice: toGross(previousPrice) }
     return { ...item, unitPrice: toGross(unitPrice), lineTotal: toGross(lineTotal), ...previous }
   })
 }

@@ -4,7 +4,14 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { toSentence } from '#http/core/ui/admin-components.ts'
 import { finePrint, hidden } from '#http/core/ui/components.ts'
-import { datalist, field, fieldError, type Field, type FormValues } from '#http/core/ui/forms/fields.ts'
+import {
+  anchoredSection,
+  datalist,
+  field,
+  fieldError,
+  type Field,
+  type FormValues,
+} from '#http/core/ui/forms/fields.ts'
 import { moveToPositions } from '#http/core/ui/forms/form-input.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -77,12 +84,19 @@ export function attributeInputs(shop: AppContext, attributes: readonly Attribute
       ${input('position', t('Position'), { inputMode: 'numeric', placeholder: String(row + 1) })}
     </fieldset>`
   })
-  const listNames = (items: readonly { name: string }[]): string[] => items.map(({ name }) => name)
-  return html`<section class="box" id="attributes">
-    <h2>${t('Attributes')}</h2>
-    ${finePrint(t('Shoppers see these on the product page. To remove an attribute, delete its values.'))}
-    ${fieldError('attributes-error', error)} ${rows} ${datalist('attribute-names', listNames(used))}
-    ${datalist('attribute-values-0', [])}
-    ${used.map(({ values }, at) => datalist(`attribute-values-${at + 1}`, listNames(values)))}
-  </section>`
+  const namesList = (id: string, items: readonly { name: string }[]): Html =>
+    datalist(
+      id,
+      items.map(({ name }) => name),
+    )
+  return anchoredSection(
+    'attributes',
+    t('Attributes'),
+    finePrint(t('Shoppers see these on the product page. To remove an attribute, delete its values.')),
+    fieldError('attributes-error', error),
+    rows,
+    namesList('attribute-names', used),
+    datalist('attribute-values-0', []),
+    used.map(({ values }, at) => namesList(`attribute-values-${at + 1}`, values)),
+  )
 }

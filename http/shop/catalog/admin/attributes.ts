@@ -8,6 +8,7 @@ import { pair, section, untitledSection } from '#http/core/ui/forms/fields.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { recordPages } from '#http/core/ui/forms/record-pages.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
+import { countProducts } from '#http/shop/catalog/actions.ts'
 import { attributesField } from '#http/shop/catalog/schemas.ts'
 import { attributeSetting, attributeSettingSchema, filtersMax } from '#node/shop/catalog/attribute-setting.ts'
 import {
@@ -48,15 +49,16 @@ export const attributeRoutes = [
   }),
 ]
 
-function countProducts({ node }: AppContext, vendor: string): number {
-  return node.search.products({ vendor, sort: 'title', limit: 1 }).total
-}
-
 /**
  * Refuses a new name that would take a vendor's attributes, such as safety details, off all product pages.
  */
 function checkRename(shop: AppContext, before: string | undefined, name: string): string | Invalid {
-  if (before === undefined || countProducts(shop, before) === 0 || countProducts(shop, name) > 0) return name
+  if (
+    before === undefined ||
+    countProducts(shop, { vendor: before }) === 0 ||
+    countProducts(shop, { vendor: name }) > 0
+  )
+    return name
   const text = t(
     'No product has this vendor, and those of “{name}” would lose these attributes. Change the vendor of the products first.',
     { name: before },
@@ -72,7 +74,7 @@ export const vendorPages = recordPages(vendorRecords, {
   // Show the number of products, because a misspelled or renamed vendor has none.
   columns: (shop) => [
     [t('Vendor'), ({ name }) => name],
-    [t('Products'), ({ name }) => String(countProducts(shop, name))],
+    [t('Products'), ({ name }) => String(countProducts(shop, { vendor: name }))],
   ],
   inputs: (input, { shop, stored }) => ({
     name: input

@@ -18,7 +18,6 @@ import type { ByName } from '#util/objects.ts'
 import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
 
-const none = msg('(none)')
 const changeLabels = {
   created: msg('product|created'),
   updated: msg('product|updated'),
@@ -47,7 +46,7 @@ function formatOptions(text: string): string {
 
 /** Formats a variant that was added or removed. */
 function formatVariant(text: string, i18n: I18n): string {
-  const variant = tryParseJson(text) as { title?: string; options?: string; price?: string } | undefined
+  const variant = tryParseJson(text) as { title?: string; price?: string } | undefined
   if (variant?.price === undefined) return listStrings(text)[0] ?? text
   const title = variant.title === singleVariantTitle ? '' : variant.title
   return [title, formatMoney(variant.price, i18n)].filter(Boolean).join(', ')
@@ -57,8 +56,8 @@ function formatList(text: string): string {
   return listStrings(text).join(', ')
 }
 
-/** How a field is shown. `format` must accept invalid JSON, because the history truncates long values. */
-type FieldFormat = { label: string; format?: (text: string, i18n: I18n) => string; absent?: string }
+/** Formats a field's value. It must accept invalid JSON, because the history truncates long values. */
+type Format = (text: string, i18n: I18n) => string
 
 function formatDescription(text: string): string {
   const plain = sanitizeHtml(text, { allowedTags: [] })
@@ -92,49 +91,70 @@ function formatScheduledSale(text: string, i18n: I18n): string {
     : t('{price} from {start} until {end}', { ...values, end: formatSaleEnd(i18n, end) })
 }
 
-const productFields: ByName<FieldFormat> = {
-  title: { label: msg('Title') },
-  status: { label: msg('Status'), format: formatStatus },
-  category: { label: msg('Category') },
-  vendor: { label: msg('Vendor') },
-  description: { label: msg('Description'), format: formatDescription },
-  tags: { label: msg('Tags'), format: formatList },
-  images: { label: msg('Images'), format: formatImages },
-  options: { label: msg('Options'), format: formatProductOptions },
-  attributes: { label: msg('Attribute order'), format: formatList },
-  variants: { label: msg('Variant order'), format: formatList },
-  seoTitle: { label: msg('SEO title') },
-  seoDescription: { label: msg('SEO description') },
-  isGiftCard: { label: msg('Gift card') },
-} satisfies Record<Exclude<keyof ProductFields, 'metadata'>, FieldFormat>
-const variantFields: ByName<FieldFormat> = {
-  title: { label: msg('Name') },
-  options: { label: msg('Options'), format: formatOptions },
-  price: { label: msg('Price'), format: formatMoney },
-  sku: { label: msg('SKU') },
-  compareAtPrice: { label: msg('Compare-at price'), format: formatMoney },
-  saleEndsAt: { label: msg('Sale end'), format: (text, i18n) => formatSaleEnd(i18n, text) },
-  scheduledSale: { label: msg('Scheduled sale'), format: formatScheduledSale },
-  cost: { label: msg('Cost'), format: formatMoney },
-  image: { label: msg('Image') },
-  barcode: { label: msg('Barcode') },
-  weightGrams: {
-    label: msg('Weight'),
-    format: (text) => `${Number(text).toLocaleString(getAdminLanguage())} g`,
-  },
-  taxable: { label: msg('Taxable'), format: formatFlag },
-  requiresShipping: { label: msg('Requires shipping'), format: formatFlag },
-  stock: { label: msg('Stock') },
-  taxClass: { label: msg('Tax class'), absent: msg('Standard') },
-  unitPriceMeasurement: { label: msg('Total quantity') },
-  customsCode: { label: msg('Customs code') },
-  originCountry: { label: msg('Country of origin') },
-  releaseDate: { label: msg('Release date') },
-} satisfies Record<Exclude<keyof VariantPatch, 'id' | 'metadata'> | 'stock', FieldFormat>
-const variantPattern = new RegExp(`^variants\\.(.+?)(?:\\.(${Object.keys(variantFields).join('|')}))?$`)
+const productLabels: ByName<string> = {
+  title: msg('Title'),
+  status: msg('Status'),
+  category: msg('Category'),
+  vendor: msg('Vendor'),
+  description: msg('Description'),
+  tags: msg('Tags'),
+  images: msg('Images'),
+  options: msg('Options'),
+  attributes: msg('Attribute order'),
+  variants: msg('Variant order'),
+  seoTitle: msg('SEO title'),
+  seoDescription: msg('SEO description'),
+  isGiftCard: msg('Gift card'),
+} satisfies Record<Exclude<keyof ProductFields, 'metadata'>, string>
+
+const productFormats: ByName<Format> = {
+  status: formatStatus,
+  description: formatDescription,
+  tags: formatList,
+  images: formatImages,
+  options: formatProductOptions,
+  attributes: formatList,
+  variants: formatList,
+}
+
+const variantLabels: ByName<string> = {
+  title: msg('Name'),
+  options: msg('Options'),
+  price: msg('Price'),
+  sku: msg('SKU'),
+  compareAtPrice: msg('Compare-at price'),
+  saleEndsAt: msg('Sale end'),
+  scheduledSale: msg('Scheduled sale'),
+  cost: msg('Cost'),
+  image: msg('Image'),
+  barcode: msg('Barcode'),
+  weightGrams: msg('Weight'),
+  taxable: msg('Taxable'),
+  requiresShipping: msg('Requires shipping'),
+  stock: msg('Stock'),
+  taxClass: msg('Tax class'),
+  unitPriceMeasurement: msg('Total quantity'),
+  customsCode: msg('Customs code'),
+  originCountry: msg('Country of origin'),
+  releaseDate: msg('Release date'),
+} satisfies Record<Exclude<keyof VariantPatch, 'id' | 'metadata'> | 'stock', string>
+
+const variantFormats: ByName<Format> = {
+  options: formatOptions,
+  price: formatMoney,
+  compareAtPrice: formatMoney,
+  saleEndsAt: (text, i18n) => formatSaleEnd(i18n, text),
+  scheduledSale: formatScheduledSale,
+  cost: formatMoney,
+  weightGrams: (text) => `${Number(text).toLocaleString(getAdminLanguage())} g`,
+  taxable: formatFlag,
+  requiresShipping: formatFlag,
+}
+
+const variantPattern = new RegExp(`^variants\\.(.+?)(?:\\.(${Object.keys(variantLabels).join('|')}))?$`)
 
 /** Returns how a field is shown, with its label in the admin's language. */
-function getFieldFormat(field: string): FieldFormat {
+function getFieldFormat(field: string): { label: string; format?: Format | undefined } {
   const [, attribute] = /^attributes\[(.*?)\]?$/s.exec(field) ?? []
   if (attribute !== undefined) return { label: attribute, format: formatList }
   const [, variant, key] = /^(?:variants\.(.+)\.)?metadata\[([^[\]]*)\]$/s.exec(field) ?? []
@@ -142,15 +162,18 @@ function getFieldFormat(field: string): FieldFormat {
     return { label: variant === undefined || variant === singleVariantTitle ? key : `${key} (${variant})` }
   const [, name, part = ''] = variantPattern.exec(field) ?? []
   if (name === undefined) {
-    const own = productFields[field]
-    return own === undefined ? { label: capitalize(field) } : { ...own, label: t(own.label) }
+    const own = productLabels[field]
+    return { label: own ? t(own) : capitalize(field), format: productFormats[field] }
   }
   const isOnly = name === singleVariantTitle
-  const known = variantFields[part]
+  const known = variantLabels[part]
   if (known === undefined)
     return { label: isOnly ? t('Variant') : t('Variant {name}', { name }), format: formatVariant }
-  const label = t(known.label)
-  return { ...known, label: isOnly ? label : t('{field} of {name}', { field: label, name }) }
+  const label = t(known)
+  return {
+    format: variantFormats[part],
+    label: isOnly ? label : t('{field} of {name}', { field: label, name }),
+  }
 }
 
 /**
@@ -172,9 +195,10 @@ export function describeChanges(i18n: I18n, fields: readonly FieldChange[]): [st
     .filter((change) => !followsOptions(change, fields))
     .map(({ field, before, after }) => {
       if (before === null && after === null) return [t('and more'), '', '']
-      const { label, format = String, absent = none } = getFieldFormat(field)
+      const { label, format = String } = getFieldFormat(field)
+      const absent = field.endsWith('.taxClass') ? t('Standard') : t('(none)')
       const text = (value: string | null): string =>
-        value === null ? t(absent) : format(value, i18n) || t(none)
+        value === null ? absent : format(value, i18n) || t('(none)')
       return [label, text(before), text(after)]
     })
 }

@@ -7,8 +7,9 @@ import type { AppContext } from '#http/core/context.ts'
 import { nonEmptyQuery, adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
+import { headedView, listTable } from '#http/core/ui/admin-lists.ts'
 import {
+  textLink,
   type Cells,
   hidden,
   nextPageLink,
@@ -96,9 +97,12 @@ export const historyPages = [
     const query = checkQuery(nonEmptyQuery(context), historyQuery)
     const { items, next } = await readHistory(visit, omitUndefined(query))
     const { handle, limit } = query
-    const all = html`<p class="active-filters breakable">
-      <a href="/admin/history">${t('Product: {handle}', { handle: handle ?? '' })} ×</a>
-    </p>`
+    const all =
+      handle &&
+      paragraph(
+        textLink('/admin/history', `${t('Product: {handle}', { handle })} ×`),
+        'active-filters breakable',
+      )
     const list = await historyTable(
       shop,
       [t('Changed by'), t('Product'), t('noun|Change')],
@@ -108,8 +112,7 @@ export const historyPages = [
         changeHtml(shop.i18n, entry),
       ],
     )
-    const body = html`${pageHead(t('Product history'))} ${handle !== undefined && all} ${list}
-    ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
-    return { title: t('History'), body }
+    const more = nextPageLink('/admin/history', { handle, limit: String(limit) }, next)
+    return { ...headedView(t('Product history'), [all, list, more]), title: t('History') }
   }),
 ]

@@ -4,6 +4,7 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import {
+  pageHead,
   rowCheckbox,
   searchInput,
   selectAllCheckbox,
@@ -41,6 +42,7 @@ import {
   parseTypedFilters,
   removalLink,
   toFilter,
+  toFilterHref,
 } from '#http/shop/catalog/storefront/filters.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice } from '#node/shop/catalog/variant.ts'
@@ -162,20 +164,21 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const list = await productTable(shop, products, { filter, total: found.total })
   const { q: _q, ...others } = filter
   const isUntaxed = query.untaxed === true
-  const toggled = path + toQueryString({ ...filter, untaxed: isUntaxed ? '' : 'true' })
   const searchField = searchInput(query.q, { placeholder: t('Search products') })
-  const body = html`<header class="page-head">
-      <h1>${t('Products')} ${smallText(found.total.toLocaleString(getAdminLanguage()))}</h1>
-      ${toolbar(buttonLink('/admin/new', t('New product'), 'needs-write'), hasRoute(shop, '/admin/import') ? importAndExportLinks() : '')}
-    </header>
+  const heading = html`${t('Products')} ${smallText(found.total.toLocaleString(getAdminLanguage()))}`
+  const actions = toolbar(
+    buttonLink('/admin/new', t('New product'), 'needs-write'),
+    hasRoute(shop, '/admin/import') ? importAndExportLinks() : '',
+  )
+  const body = html`${pageHead(heading, actions)}
     ${filterTabs(t('Status'), path, filter, 'status', [[undefined, t('All')], ...listStatusChoices()])}
     ${searchForm(path, t('Find products'), [hidden(others), searchField])}
     <details class="filter-panel">
       <summary>${t('Filter')}</summary>
       <div class="facets chips">${facetPanel(panel, facets)}</div>
-      ${isUntaxed ? '' : paragraph(textLink(toggled, t('Products with untaxed variants')))}
+      ${!isUntaxed && paragraph(textLink(toFilterHref(panel, { untaxed: 'true' }), t('Products with untaxed variants')))}
     </details>
-    ${activeFilters(panel, isUntaxed ? [removalLink(panel.i18n, toggled, t('Untaxed'))] : [])}
+    ${activeFilters(panel, isUntaxed ? [removalLink(panel, { untaxed: '' }, t('Untaxed'))] : [])}
     ${isPriceInvalid && alert(panel.i18n.t('catalog.priceInvalid'))} ${saveFilterLink(filter)}
     ${products.length === 0 ? emptyState(t('No products found.')) : list}
     ${nextPageLink(path, filter, found.next)}`

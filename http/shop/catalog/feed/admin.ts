@@ -9,15 +9,16 @@ import { readQuery } from '#http/core/routes/input.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { itemList, paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
 import { settingPages } from '#http/core/ui/forms/editor.ts'
-import { pair, section } from '#http/core/ui/forms/fields.ts'
+import { anchoredSection, pair, section } from '#http/core/ui/forms/fields.ts'
 import { settingsHead } from '#http/core/ui/forms/form-page.ts'
 import { Invalid } from '#http/core/ui/forms/input.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { productHref } from '#http/shop/catalog/paths.ts'
+import { productLink } from '#http/shop/catalog/paths.ts'
 import { expectsNetPrices } from '#http/shop/catalog/shown-prices.ts'
 import { getBaseUrl } from '#http/shop/catalog/storefront/sitemap.ts'
 import { splitLines } from '#node/shop/catalog/attributes.ts'
+import { compact } from '#util/lists.ts'
 import { audienceSchema, audienceSetting, wordsMax } from './audience.ts'
 import { feedPath } from './feed.ts'
 import { listRefused } from './problems.ts'
@@ -42,16 +43,19 @@ async function refusedSection({ shop, context }: AdminVisit): Promise<{ content:
   const { items, next } = await listRefused(shop, after)
   const rows = items.map(
     ({ product, reasons }) =>
-      html`${textLink(productHref(product.handle), product.title)}:
-      ${reasons.map((reason) => t(reason)).join(' ')}`,
+      html`${productLink(product.handle, product.title)}: ${reasons.map((reason) => t(reason)).join(' ')}`,
   )
   const none =
     after === '' && next === null ? t('Souk has found none.') : t('Souk has found none among these products.')
-  const content = html`<section class="box" id="refused">
-    <h2>${t('Products that Google will refuse')}</h2>
-    ${rows.length === 0 ? paragraph(none) : itemList(rows)}
-    ${next !== null && paragraph(textLink(`/admin/feed?after=${encodeURIComponent(next)}#refused`, t('Check further products')))}
-  </section>`
+  const content = anchoredSection(
+    'refused',
+    t('Products that Google will refuse'),
+    rows.length === 0 ? paragraph(none) : itemList(rows),
+    next !== null &&
+      paragraph(
+        textLink(`/admin/feed?after=${encodeURIComponent(next)}#refused`, t('Check further products')),
+      ),
+  )
   return { content }
 }
 
@@ -61,10 +65,11 @@ async function feedView(visit: AdminVisit): Promise<View> {
   const intro = t(
     'The feed lists every variant of your active products, with its current price and availability.',
   )
-  const firstStep = tLink(
-    'In <a>Merchant Center</a>, add products from a file.',
-    'https://merchants.google.com/',
-  )
+  const steps = [
+    tLink('In <a>Merchant Center</a>, add products from a file.', 'https://merchants.google.com/'),
+    t('Enter this URL, and have Google fetch it daily.'),
+    t('Enter your shipping rates and return policy there. They are not in the feed.'),
+  ]
   const needs = [
     t('A photo of at least 500 × 500 pixels. Souk can’t measure a photo at another host.'),
     t('The vendor as the brand, and the barcode (GTIN, EAN or UPC) if the product has one.'),
@@ -82,23 +87,18 @@ async function feedView(visit: AdminVisit): Promise<View> {
   const urls = listLanguages(shop).flatMap(({ i18n, inOwnLanguage }) =>
     codes.map((code) => {
       const url = nameCurrency(withCurrency(shop, code), getBaseUrl(shop, context) + i18n.toPath(feedPath))
-      const note = [inOwnLanguage ? i18n.locale : [], codes.length > 1 ? code : []].flat().join(', ')
+      const note = compact([inOwnLanguage && i18n.locale, codes.length > 1 && code]).join(', ')
       return html`<label>${t('Feed URL')}${note && ` (${note})`} <input readonly value="${url}" /></label>`
     }),
   )
+  const instructions = html`${paragraph(intro)} ${urls}
+    <ol>
+      ${steps.map((step) => html`<li>${step}</li>`)}
+    </ol>
+    <a role="button" class="secondary outline" href="${feedPath}" download>${t('Download feed')}</a>`
   const body = html`${settingsHead(shop, '/admin/feed')}
     <div class="settings">
-      ${warningsHtml(shop)}
-      <section class="box">
-        <h2>Google Merchant Center</h2>
-        ${paragraph(intro)} ${urls}
-        <ol>
-          <li>${firstStep}</li>
-          <li>${t('Enter this URL, and have Google fetch it daily.')}</li>
-          <li>${t('Enter your shipping rates and return policy there. They are not in the feed.')}</li>
-        </ol>
-        <a role="button" class="secondary outline" href="${feedPath}" download>${t('Download feed')}</a>
-      </section>
+      ${warningsHtml(shop)} ${section('Google Merchant Center', instructions)}
       ${section(t('What Google needs'), itemList(needs))} ${refused.content}
     </div>`
   return { title: t('Product feed'), body }

@@ -7,7 +7,7 @@ import { findImageUrl } from '#http/core/ui/image.ts'
 import { isLetterSize } from '#http/shop/catalog/properties.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { parseImageUrl } from '#util/image.ts'
-import { unique } from '#util/lists.ts'
+import { compact, unique } from '#util/lists.ts'
 import { prepareProduct } from './items.ts'
 
 /**
@@ -23,7 +23,7 @@ function checkPhoto(src: string | undefined): string | null {
   if (src === undefined) return msg('It has no photo.')
   if (/\.svg(?:\?|$)/i.test(src)) return msg('Its image is a drawing in SVG.')
   const size = parseImageUrl(src)
-  const isSmall = size !== null && Math.min(size.width, size.height) < photoPixelsMin
+  const isSmall = size && Math.min(size.width, size.height) < photoPixelsMin
   return isSmall ? msg('Its photo is smaller than 500 × 500 pixels.') : null
 }
 
@@ -60,7 +60,7 @@ function listReasons(shop: AppContext, stored: Product): string[] {
       isClothing && !hasColor() && msg('If it is clothing, it needs a color for each variant.'),
     ]
   })
-  return unique(reasons).filter((reason) => typeof reason === 'string')
+  return compact(unique(reasons))
 }
 
 /** A page of refused products. `next` is the handle after which the next page begins, or null at the end. */

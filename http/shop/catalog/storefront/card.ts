@@ -84,7 +84,7 @@ export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false
   const focalPoint = product.images.find(({ src }) => src === image)?.focalPoint
   const second = findSecondPhoto(listed)
   const hover = second && html`data-photo="${second}"`
-  const other = showsMainPhoto(shop, listed) ? '' : 'data-other-photo'
+  const other = !showsMainPhoto(shop, listed) && 'data-other-photo'
   return html`<a class="product-card" href="${productPath(product.handle, variant)}" ${hover} ${other}>
     ${productImage(image, '', 'card', isAtTop, { focalPoint, frame: shop.branding.theme.photoRatio })}
     <span class="card-title">${translateTitle(i18n, product)}</span>

@@ -19,7 +19,7 @@ import {
   findShippingRates,
   listShippingOptions,
 } from '#node/shop/quotes/shipping.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, compact } from '#util/lists.ts'
 
 /** What a product's page promises about one variant. */
 export type Promises = {
@@ -118,7 +118,7 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
   const isSoldOut = node.stock.isSoldOut(variant.id)
   return {
     promotions: toTitles(advertised.filter((one) => one === promotion || !waivers.includes(one))),
-    delivery: isSoldOut ? [] : texts.filter(Boolean).map(inCountry),
+    delivery: isSoldOut ? [] : compact(texts).map(inCountry),
     shipsFree: shipsFree && !isSoldOut,
   }
 }

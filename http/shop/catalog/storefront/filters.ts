@@ -13,9 +13,8 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { productsQuery } from '#http/shop/catalog/schemas.ts'
 import type { FacetCount, ProductFacets } from '#node/shop/search/product-query.ts'
 import type { Currency } from '#util/currencies.ts'
-import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { filterKeys, fromKeys, mapValues } from '#util/objects.ts'
+import { filterKeys, mapValues } from '#util/objects.ts'
 import type { Translate } from '#util/text-contexts.ts'
 
 /** What the facet menus need to render their links. */
@@ -48,29 +47,17 @@ export function toFilter(query: z.output<typeof productsQuery>): FormValues {
   return mapValues<unknown, string>(omitUndefined(filters), String)
 }
 
-/** Returns the non-empty query parameters, with the typed prices `from` and `to` converted to minor units. */
-export function parseFilterParams(query: FormValues, currency: Currency): { [name: string]: string } {
-  const { from, to, ...rest } = filterKeys(query, (name) => query[name] !== '')
-  return {
-    ...rest,
-    ...(from && { minPrice: parseMinorUnits('from', from, currency) }),
-    ...(to && { maxPrice: parseMinorUnits('to', to, currency) }),
-  }
-}
-
-/** Like `parseFilterParams`, but leaves out both typed prices if one is mistyped, such as `abc` or `-5`. */
+/**
+ * Returns the non-empty query parameters, with the typed prices `from` and `to` converted to minor units. It
+ * leaves out both typed prices if one is mistyped, such as `abc` or `-5`.
+ */
 export function parseTypedFilters(query: FormValues, currency: Currency) {
-  const { from, to, ...others } = query
-  const isPriceInvalid = [from, to].some(
-    (text) => text && typeof parseTypedPrice(text, currency) !== 'number',
-  )
-  return { params: parseFilterParams(isPriceInvalid ? others : query, currency), isPriceInvalid }
-}
-
-function parseMinorUnits(name: string, text: string, currency: Currency): string {
-  const amount = parseTypedPrice(text, currency)
-  if (typeof amount === 'number') return String(amount)
-  throw invalidField(name, amount)
+  const { from, to, ...params } = filterKeys(query, (name) => query[name] !== '')
+  const [min, max] = [from, to].map((text) => text && parseTypedPrice(text, currency))
+  const isPriceInvalid = [min, max].some((amount) => amount !== undefined && typeof amount !== 'number')
+  if (!isPriceInvalid && from) params['minPrice'] = String(min)
+  if (!isPriceInvalid && to) params['maxPrice'] = String(max)
+  return { params, isPriceInvalid }
 }
 
 /** Converts a typed price to minor units. Accepts both `$1,000.50` and `1.000,50 €`. */
@@ -82,17 +69,21 @@ function parseTypedPrice(text: string, { digits }: Currency) {
   return parsePrice(whole.replace(',', '.'), digits)
 }
 
+/** Returns the URL of the list with a `change` to its filters. An empty value removes a filter. */
+export function toFilterHref({ path, filter }: FacetPanel, change: QueryValues = {}): string {
+  return path + toQueryString({ ...filter, ...change })
+}
+
 /** Renders a link that toggles a filter value. */
-function filterLink({ path, filter }: FacetPanel, change: FormValues, label: string, count?: number): Html {
-  const isCurrent = Object.entries(change).every(([name, value]) => (filter[name] ?? '') === value)
-  const none = fromKeys(Object.keys(change), () => '')
-  const href = path + toQueryString({ ...filter, ...(isCurrent ? none : change) })
+function filterLink(panel: FacetPanel, change: FormValues, label: string, count?: number): Html {
+  const isCurrent = Object.entries(change).every(([name, value]) => (panel.filter[name] ?? '') === value)
+  const href = toFilterHref(panel, isCurrent ? mapValues(change, () => '') : change)
   // Mark the link as `nofollow`, unless it leads to the whole catalog or a whole category. Those are the only
   // filtered lists that search engines should index.
   const isIndexed = /^\/products(\?category=[^&]*)?$/.test(href)
   return html`<a
     href="${href}"
-    ${isIndexed ? '' : raw('rel="nofollow"')}
+    ${!isIndexed && raw('rel="nofollow"')}
     ${isCurrent && raw('aria-current="true"')}
   >
     <span>${label}</span>${count !== undefined && smallText(count)}
@@ -176,24 +167,24 @@ function priceRange({ filter: { minPrice, maxPrice }, currency, i18n }: FacetPan
   return `${money(minPrice)} – ${money(maxPrice)}`
 }
 
-/** Renders an active filter as a link to the list without it. */
-export function removalLink(i18n: I18n, href: string, text: string): Html {
-  return html`<a href="${href}" rel="nofollow" aria-label="${i18n.t('catalog.without', { choice: text })}"
+/** Renders an active filter as a link to the list without it. `change` removes the filter. */
+export function removalLink(panel: FacetPanel, change: QueryValues, text: string): Html {
+  return html`<a
+    href="${toFilterHref(panel, change)}"
+    rel="nofollow"
+    aria-label="${panel.i18n.t('catalog.without', { choice: text })}"
     >${text} ×</a
   > `
 }
 
 /** Renders the active filters, each as a link that removes it, followed by the `others`. */
 export function activeFilters(panel: FacetPanel, others: readonly Html[] = []): Html | '' {
-  const { path, filter, i18n } = panel
-  const { category, vendor, tag } = filter
+  const { category, vendor, tag } = panel.filter
   const active = Object.entries({ category, vendor, tag, price: priceRange(panel) })
   const links = active.flatMap(([name, text]) => {
     if (text === undefined) return []
     const none = name === 'price' ? { minPrice: '', maxPrice: '', currency: '' } : { [name]: '' }
-    return [
-      removalLink(i18n, path + toQueryString({ ...filter, ...none }), toLabel(panel, name, String(text))),
-    ]
+    return [removalLink(panel, none, toLabel(panel, name, String(text)))]
   })
   links.push(...others)
   return links.length === 0 ? '' : paragraph(links, 'active-filters breakable')

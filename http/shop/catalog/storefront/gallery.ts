@@ -79,7 +79,7 @@ export function gallery(i18n: I18n, product: Product, photos: readonly Photo[]):
     <div class="product-images">
       ${photos.length === 0 ? productImage(null, translateTitle(i18n, product), 'page') : photos.map(slide)}
     </div>
-    ${photos.length < 2 ? '' : html`<div class="thumbnails">${photos.map(thumbnail)}</div>`}
+    ${photos.length > 1 && html`<div class="thumbnails">${photos.map(thumbnail)}</div>`}
   </section>`
 }
 

@@ -6,8 +6,8 @@
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
 import { hidden, smallText, submitButton } from '#http/core/ui/components.ts'
-import { toQueryString } from '#http/core/ui/format.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { countProducts } from '#http/shop/catalog/actions.ts'
 import { formatOptionFilter } from '#http/shop/catalog/schemas.ts'
 import { attributeSetting } from '#node/shop/catalog/attribute-setting.ts'
 import { toOptionKey, toValueKey } from '#node/shop/search/option-keys.ts'
@@ -85,7 +85,7 @@ function optionMenu(
  * availability. `attributes` let htmx submit the form.
  */
 export function optionFilters(
-  { node: { search, settings } }: SharedContext,
+  shop: SharedContext,
   panel: FacetPanel,
   query: ProductQuery,
   chosen: Chosen,
@@ -94,12 +94,12 @@ export function optionFilters(
   const { i18n, path, filter } = panel
   const isInStock = chosen.available === true
   const controls: Html[] = []
-  const facets = search.variantFacets(query)
-  const showsAll = settings.read(attributeSetting).value.filters.length > 0
+  const facets = shop.node.search.variantFacets(query)
+  const showsAll = shop.node.settings.read(attributeSetting).value.filters.length > 0
   for (const option of facets.options) {
     const others = query.options?.filter(({ name }) => toOptionKey(name) !== toOptionKey(option.name)) ?? []
     const countAny = (values: OptionValue[]): number =>
-      search.products({ ...query, options: [...others, ...values], limit: 1 }).total
+      countProducts(shop, { ...query, options: [...others, ...values] })
     const menu = optionMenu(
       panel,
       option,
@@ -124,19 +124,17 @@ export function optionFilters(
 }
 
 /** Renders the selected options and availability, each as a link that removes it. */
-export function activeOptionFilters(
-  { i18n, path, filter, translate }: FacetPanel,
-  { option = [], available }: Chosen,
-): Html[] {
+export function activeOptionFilters(panel: FacetPanel, { option = [], available }: Chosen): Html[] {
+  const { i18n, translate } = panel
   const links = option.map((one) => {
     const others = option.filter((other) => other !== one).map(formatOptionFilter)
     return removalLink(
-      i18n,
-      path + toQueryString({ ...filter, option: others }),
+      panel,
+      { option: others },
       i18n.labeled(translate(one.name, 'option'), translate(one.value, toValueContext(one.name))),
     )
   })
   if (available === undefined) return links
   const text = i18n.t(available ? 'catalog.available' : 'product.soldOut')
-  return [...links, removalLink(i18n, path + toQueryString({ ...filter, available: '' }), text)]
+  return [...links, removalLink(panel, { available: '' }, text)]
 }

@@ -25,6 +25,7 @@ import { toQueryString, type QueryValues } from '#http/core/ui/format.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import {
+  countProducts,
   toScopedQuery,
   toProductQuery,
   requirePathProduct,
@@ -42,7 +43,7 @@ import {
   type ProductSort,
 } from '#node/shop/search/product-query.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { descending, unique } from '#util/lists.ts'
+import { compact, descending, unique } from '#util/lists.ts'
 import { priceAmountMax } from '#util/money.ts'
 import { truncate } from '#util/unicode.ts'
 import { card } from './card.ts'
@@ -53,6 +54,7 @@ import {
   removalLink,
   parseTypedFilters,
   toFilter,
+  toFilterHref,
   type FacetPanel,
 } from './filters.ts'
 import { activeOptionFilters, excessParameter, optionFilters } from './option-filters.ts'
@@ -100,27 +102,29 @@ function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isMan
  * Renders the "Show more" link. It reloads the product list with a higher `limit`, so that the Back button
  * restores the scroll position. At the maximum `limit`, the link leads to the next page by cursor instead.
  */
-function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, query: ProductQuery): Html | '' {
-  const { next, total, items } = shown
-  const { limit, cursor } = query
+function pagination(
+  panel: FacetPanel,
+  { next, total, items }: ProductPage,
+  { limit, cursor }: ProductQuery,
+): Html | '' {
+  const { i18n } = panel
   if (next === null && cursor === undefined && total <= listLimitDefault) return ''
-  const first =
-    cursor === undefined ? '' : textLink(`${path}${toQueryString(filter)}`, i18n.t('catalog.first'))
   const isLong = limit >= listLimitMax
   const more = isLong
-    ? { ...filter, cursor: next ?? '' }
-    : { ...filter, cursor, limit: String(Math.min(listLimitMax, limit + listLimitDefault)) }
+    ? { cursor: next ?? '' }
+    : { cursor, limit: String(Math.min(listLimitMax, limit + listLimitDefault)) }
   const count = i18n.t('catalog.shown', { shown: items.length, total })
-  const href = `${path}${toQueryString(more)}`
+  const href = toFilterHref(panel, more)
   const link = html`<a
     role="button"
     class="next"
-    href="${href}${isLong ? '' : `#product-${items.length}`}"
-    ${isLong ? '' : html`hx-get="${href}" hx-sync="#results:abort" ${swaps} hx-replace-url="true"`}
+    href="${href}${!isLong && `#product-${items.length}`}"
+    ${!isLong && html`hx-get="${href}" hx-sync="#results:abort" ${swaps} hx-replace-url="true"`}
     >${i18n.t(isLong ? 'catalog.next' : 'catalog.more')}</a
   >`
   return html`<nav class="pages show-more">
-    ${first} ${cursor === undefined && html`<span>${count}</span>`} ${next !== null && link}
+    ${cursor === undefined ? html`<span>${count}</span>` : textLink(toFilterHref(panel), i18n.t('catalog.first'))}
+    ${next !== null && link}
   </nav>`
 }
 
@@ -136,17 +140,14 @@ function categoryLinks(i18n: I18n, categories: readonly FacetCount[]): Html {
 
 /** Renders the empty state: a link to the list at `path` without filters, and suggested categories. */
 function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filter }: FacetPanel): Html {
-  const { search } = shop.node
-  const { q, scope, tagHandles, sort, limit } = query
-  const { total } = search.products(
-    omitUndefined({ q, scope, nearest: true, status: 'active', sort, limit } as const),
-  )
+  const { q, scope, tagHandles, sort } = query
+  const total = countProducts(shop, { ...omitUndefined({ q, scope }), nearest: true, status: 'active', sort })
   const isFiltered = Object.keys(filter).some((name) => name !== 'q' && name !== 'sort')
   const isTooNarrow = total > 0 && (isFiltered || tagHandles !== undefined)
   const message = q === undefined ? i18n.t('catalog.empty') : i18n.t('catalog.none', { q })
   const everywhere = i18n.t('catalog.everywhere', { count: total })
-  const clearFilters = paragraph(buttonLink(`${path}${toQueryString({ q })}`, everywhere))
-  const categories = search.categories()
+  const clearFilters = paragraph(buttonLink(path + toQueryString({ q }), everywhere))
+  const categories = shop.node.search.categories()
   return html`<div class="empty-state">
     ${paragraph(isTooNarrow ? i18n.t('catalog.noneFiltered') : message)} ${isTooNarrow && clearFilters}
     ${categories.length > 0 && [paragraph(i18n.t('catalog.tips')), categoryLinks(i18n, categories)]}
@@ -170,11 +171,11 @@ function readListQuery({ shop, query: given, queries }: SharedVisit) {
   const q = truncate(typed, queryTextLengthMax)
   const { params, isPriceInvalid } = parseTypedFilters({ ...given, q }, currency)
   const { i18n } = shop
-  const problems = [
-    isPriceInvalid ? i18n.t('catalog.priceInvalid') : [],
-    option.length > optionValuesMax ? i18n.t('catalog.filtersCut', { max: optionValuesMax }) : [],
-    q.length < typed.length ? i18n.t('catalog.searchCut', { max: queryTextLengthMax }) : [],
-  ].flat()
+  const problems = compact([
+    isPriceInvalid && i18n.t('catalog.priceInvalid'),
+    option.length > optionValuesMax && i18n.t('catalog.filtersCut', { max: optionValuesMax }),
+    q.length < typed.length && i18n.t('catalog.searchCut', { max: queryTextLengthMax }),
+  ])
   const query = checkQuery({ ...params, ...options }, productsQuery)
   // A link's bounds are in the currency that it names, or else in the shop's own. So the merchant's link to
   // gifts under €50 keeps its meaning in every currency. Typed prices are in the currency of the page.
@@ -223,11 +224,9 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   const tags = tagHandles.map(encodeURIComponent).join('+')
   const tagsPath = `${collectionPath(collection ?? { handle: 'all' })}/${tags}`
   const path = tagHandles.length === 0 ? listPath : tagsPath
-  const pathFilters =
-    tagHandles.length === 0
-      ? []
-      : [removalLink(i18n, listPath + toQueryString(filter), tagHandles.join(' + '))]
   const panel = { path, filter, total: found.total, currency, currencyCode, i18n, translate }
+  const withoutTags = { ...panel, path: listPath }
+  const pathFilters = tagHandles.length === 0 ? [] : [removalLink(withoutTags, {}, tagHandles.join(' + '))]
   const q = query.q?.trim() ?? ''
   const topic = collection?.title ?? query.category ?? query.tag
   const topicContext = collection ? 'collection' : query.category === undefined ? 'tag' : 'category'
@@ -240,7 +239,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   </h1>`
   const options = optionFilters(shop, panel, wanted, query, submitsOnChange(path))
   const skipLink =
-    found.total === 0 ? '' : html`<a class="skip-filters" href="#product-0">${i18n.t('catalog.skip')}</a>`
+    found.total > 0 && html`<a class="skip-filters" href="#product-0">${i18n.t('catalog.skip')}</a>`
   const cards = products.map(
     (product, index) => html`<li id="product-${index}">${card(shop, product, index < topCardsCount)}</li>`,
   )
@@ -258,7 +257,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
       >
       ${found.total !== 0 && sortForm(panel, wanted.sort, collection?.sort === 'manual')}
     </div>
-    ${isEmpty && noResults(shop, wanted, { ...panel, path: listPath })}
+    ${isEmpty && noResults(shop, wanted, withoutTags)}
     <ul class="product-grid plain-list">
       ${cards}
     </ul>
@@ -271,7 +270,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
     ...(!isWhole && { 'X-Robots-Tag': 'noindex, nofollow' }),
     ...(isPartial && { Refresh: String(partialRefreshSeconds) }),
   }
-  const canonical = isIndexable && { canonical: path + toQueryString(filter) }
+  const canonical = isIndexable && { canonical: toFilterHref(panel) }
   const menuPath = (collection !== null || (q === '' && named === undefined)) && { menuPath: listPath }
   // Only the first page of results reports a search to the merchant's analytics, so that a search counts once.
   const event = { name: 'search', params: { search_term: q, results: found.total } }

@@ -16,6 +16,7 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { computeUnitPrice, type Measurement, type Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import { chargesTax, hasRates, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { compact } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { shipsFreeAtHome } from './delivery.ts'
 
@@ -77,7 +78,7 @@ export function unitPriceNote(i18n: I18n, price: Money, measurement: Measurement
 /** Links a text to the shipping policy. Returns null if the shop has none. */
 function linkShipping({ node }: SharedContext, text: string): Html | null {
   const page = node.content.findLegalPage('shipping')
-  return page === null ? null : textLink(contentPageHref(page), text)
+  return page && textLink(contentPageHref(page), text)
 }
 
 /**
@@ -111,7 +112,7 @@ export function productNotes(shop: SharedContext, variant: Variant, shipsFree: b
         price: formatUnitPrice(i18n, price, measurement),
       })}<br />`
   const tax = terms && i18n.t(`product.${taxable ? terms.tax : 'noTax'}`)
-  const shipping = terms !== null && requiresShipping ? i18n.t(`product.${terms.shipping}`) : null
+  const shipping = terms && requiresShipping && i18n.t(`product.${terms.shipping}`)
   const note = shipsFree
     ? linkShipping(shop, i18n.t('catalog.shipping'))
     : shipping && (linkShipping(shop, shipping) ?? shipping)
@@ -137,16 +138,17 @@ export function listNotes(shop: SharedContext, product: Product, stored: Product
         country: countryName(i18n, node.quotes.checkoutSettings.country!),
       })
     : i18n.t(`catalog.${terms.shipping}`)
-  const text = [i18n.t(`catalog.${taxable ? terms.tax : 'noTax'}`), requiresShipping && shipping]
-    .filter(Boolean)
-    .join(', ')
+  const text = compact([
+    i18n.t(`catalog.${taxable ? terms.tax : 'noTax'}`),
+    requiresShipping && shipping,
+  ]).join(', ')
   return html`${unitPrice} ${smallText(text, 'price-note')}`
 }
 
 /** Renders the link to the shipping policy that follows a list whose notes mention shipping. */
 export function listShippingLink(shop: SharedContext): Html | '' {
-  const link = getTerms(shop)?.isInLists === true ? linkShipping(shop, shop.i18n.t('catalog.shipping')) : null
-  return link === null ? '' : paragraph(link, 'price-note')
+  const link = getTerms(shop)?.isInLists && linkShipping(shop, shop.i18n.t('catalog.shipping'))
+  return link ? paragraph(link, 'price-note') : ''
 }
 
 /**

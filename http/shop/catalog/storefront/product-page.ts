@@ -63,11 +63,17 @@ function buttons(i18n: I18n, { name, field, values }: OptionChoice): Html {
   const button = (choice: OptionValue): Html => {
     const { value, label = i18n.translate(value, toValueContext(name)), isChosen, isAvailable } = choice
     const obstacle = describeObstacle(i18n, choice)
-    const state = raw(`${isChosen ? 'checked' : ''} ${isAvailable ? '' : 'disabled'}`)
     return html`<label>
-      <input type="radio" name="${field}" value="${value}" ${state} required />
+      <input
+        type="radio"
+        name="${field}"
+        value="${value}"
+        ${isChosen && 'checked'}
+        ${!isAvailable && 'disabled'}
+        required
+      />
       ${isColorOption(name) && swatch(value)}
-      <span>${label}${obstacle !== null && html` ${smallText(obstacle, 'visually-hidden')}`}</span>
+      <span>${label}${obstacle && html` ${smallText(obstacle, 'visually-hidden')}`}</span>
     </label>`
   }
   return html`<fieldset class="option chips breakable">
@@ -80,10 +86,8 @@ function menu(i18n: I18n, { name, field, values }: OptionChoice): Html {
   const item = (choice: OptionValue): Html => {
     const { value, label = i18n.translate(value, toValueContext(name)), isChosen, isAvailable } = choice
     const obstacle = describeObstacle(i18n, choice)
-    const state = isChosen ? 'selected' : isAvailable ? '' : 'disabled'
-    return html`<option value="${value}" ${state}>
-      ${obstacle === null ? label : `${label} (${obstacle})`}
-    </option>`
+    const state = isChosen ? 'selected' : !isAvailable && 'disabled'
+    return html`<option value="${value}" ${state}>${label}${obstacle && ` (${obstacle})`}</option>`
   }
   return html`<div class="option-menu breakable">
     <label for="${field}">${i18n.translate(name, 'option')}</label>
@@ -138,20 +142,20 @@ function buyForm(
   quantity = '1',
 ): Html {
   const { i18n, node } = shop
-  const isSoldOut = node.stock.isSoldOut(chosen.variant.id)
+  const { variant, promotions, shipsFree } = chosen
+  const isSoldOut = node.stock.isSoldOut(variant.id)
   const path = productPath(product.handle)
   const showChoice = html`<noscript>
     <button class="link" formmethod="get" formaction="${path}" formnovalidate>
       ${i18n.t('product.showChoice')}
     </button>
   </noscript>`
-  const { promotions } = chosen
-  const saleBadge = findFormerPrice(chosen.variant) && badge(i18n.t('product.sale'), 'sale')
+  const saleBadge = findFormerPrice(variant) && badge(i18n.t('product.sale'), 'sale')
   return html`<div class="inline">
-      <p class="price" aria-live="polite">${variantPrice(i18n, chosen.variant)}</p>
+      <p class="price" aria-live="polite">${variantPrice(i18n, variant)}</p>
       ${saleBadge}
     </div>
-    ${saleNotes(shop, chosen.variant)} ${productNotes(shop, chosen.variant, chosen.shipsFree)}
+    ${saleNotes(shop, variant)} ${productNotes(shop, variant, shipsFree)}
     ${promotions.length > 0 && itemList(promotions, 'promotions plain-list')}
     <form class="add" method="post" action="/cart/items" autocomplete="off">
       <div
@@ -166,7 +170,7 @@ function buyForm(
       >
         ${variantChoice(shop, product, chosen)}
       </div>
-      ${inputs}${stockNote(shop, chosen.variant)}
+      ${inputs}${stockNote(shop, variant)}
       <div class="buy row">
         <input
           type="number"
@@ -195,7 +199,7 @@ function describeSubstitute(i18n: I18n, product: Product, variant: Variant, quer
 }
 
 function filterLink(name: 'category' | 'vendor' | 'tag', value: string, label = value): Html {
-  const rel = name === 'category' ? '' : raw(' rel="nofollow"')
+  const rel = name !== 'category' && raw(' rel="nofollow"')
   return html`<a href="/products${toQueryString({ [name]: value })}" ${rel}>${label}</a>`
 }
 
@@ -208,7 +212,7 @@ function breadcrumbs(shop: SharedContext, product: Product): Html {
   return html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
     <ul>
       <li>${textLink('/', i18n.t('catalog.home'))}</li>
-      ${product.category !== '' && html`<li>${filterLink('category', product.category, i18n.translate(product.category, 'category'))}</li>`}
+      ${product.category && html`<li>${filterLink('category', product.category, i18n.translate(product.category, 'category'))}</li>`}
       ${productBreadcrumbs.render(shop, product)}
     </ul>
   </nav>`
@@ -248,6 +252,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
   const { title, description, seoTitle, seoDescription } = translateProductTexts(i18n, product)
   const chosen = selectVariant(product, query, ({ id }) => shop.node.stock.isSoldOut(id))
   const { variant } = chosen
+  const shown = { product, variant }
   const photos = listPhotos(product, variant)
   const tagLinks = tags.map((tag) => html`${filterLink('tag', tag, i18n.translate(tag, 'tag'))} `)
   // Detect a request that the add-to-cart form sent because the shopper selected an option. Only those
@@ -255,21 +260,20 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
   const isChoice = 'quantity' in query
   const inputs = productInputs.render(shop, { product: stored, typed: query })
   const topics =
-    tags.length === 0
-      ? ''
-      : html`<nav class="tags breakable" aria-label="${i18n.t('product.topics')}">${tagLinks}</nav>`
+    tags.length > 0 &&
+    html`<nav class="tags breakable" aria-label="${i18n.t('product.topics')}">${tagLinks}</nav>`
   const promises = listPromises(shop, stored.variants[product.variants.indexOf(variant)]!)
   const body = html`${breadcrumbs(shop, stored)}
     <article class="product" id="product">
       ${gallery(i18n, product, photos)}
       <div class="product-info">
-        ${vendor !== '' && paragraph(filterLink('vendor', vendor), 'vendor breakable')}
+        ${vendor && paragraph(filterLink('vendor', vendor), 'vendor breakable')}
         <h1>${title}</h1>
-        ${chosen.isExact ? '' : alert(describeSubstitute(i18n, product, variant, query))}
+        ${!chosen.isExact && alert(describeSubstitute(i18n, product, variant, query))}
         ${buyForm(shop, product, { ...chosen, ...promises }, inputs, query['quantity'])}
-        ${productActions.render(shop, { product, variant })} ${deliveryNotes(promises)}
+        ${productActions.render(shop, shown)} ${deliveryNotes(promises)}
         <div class="description">${safeDescription(description)}</div>
-        ${attributeTable(i18n, product)} ${productBlocks.render(shop, { product, variant })}
+        ${attributeTable(i18n, product)} ${productBlocks.render(shop, shown)}
         ${variant.sku !== null && paragraph(i18n.t('product.sku', { sku: variant.sku }), 'sku')} ${topics}
       </div>
     </article>
@@ -289,10 +293,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
   }
   return productViews
     .list(shop)
-    .reduce(
-      (extended, { extend }) => ({ ...extended, ...extend(shop, extended, { product, variant }) }),
-      view,
-    )
+    .reduce((extended, { extend }) => ({ ...extended, ...extend(shop, extended, shown) }), view)
 }
 
 /**
@@ -311,5 +312,5 @@ export function resolveVariant(
   const { variant, isExact } = selectVariant(product, fields)
   if (isExact && !shop.node.stock.isSoldOut(variant.id)) return { fields: { ...others, variant: variant.id } }
   const typed = filterKeys(others, (field) => /^(option\d+|quantity)$/.test(field))
-  return { page: `${productPath(product.handle)}${toQueryString(typed)}` }
+  return { page: productPath(product.handle) + toQueryString(typed) }
 }

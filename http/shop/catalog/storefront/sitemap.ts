@@ -6,6 +6,7 @@ import { type Page, publicFile } from '#http/core/routes/page.ts'
 import { markCompressible } from '#http/core/server/compression.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { escapeHtml, toQueryString } from '#http/core/ui/format.ts'
+import { countProducts } from '#http/shop/catalog/actions.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { sitemapPaths } from '#http/shop/catalog/slots.ts'
@@ -99,7 +100,7 @@ function sitemap(shop: AppContext, context: Context): string {
     if (!/^[1-9]\d{0,5}$/.test(page)) throw notFound('the sitemap has no such page')
     return sitemapPage(shop, base, Number(page))
   }
-  const { total } = shop.node.search.products({ status: 'active', sort: 'title', limit: 1 })
+  const total = countProducts(shop, { status: 'active' })
   const length = Math.max(1, Math.ceil(total / urlsPerPage))
   // `/sitemap.xml` covers all languages, and `/fr/sitemap.xml` only French.
   const urls = (shop.inOwnLanguage ? [shop] : listLanguages(shop)).flatMap(({ i18n }) =>

@@ -25,7 +25,7 @@ import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import type { Measurement, Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
-import { sum } from '#util/lists.ts'
+import { compact, sum } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
@@ -140,14 +140,14 @@ function describeOffer(shop: SharedContext, variant: Variant, url: string): obje
   })
   const former = findFormerPrice(variant)
   const { price, unitPriceMeasurement: measurement } = variant
-  const specifications = [
+  const specifications = compact([
     measurement && { ...describePrice(price), referenceQuantity: describeQuantity(measurement) },
     former && { priceType: 'https://schema.org/StrikethroughPrice', ...describePrice(former) },
-  ].flatMap((one) => (one === null ? [] : { '@type': 'UnitPriceSpecification', ...one }))
+  ]).map((one) => ({ '@type': 'UnitPriceSpecification', ...one }))
   return {
     '@type': 'Offer',
     url,
-    ...describePrice(variant.price),
+    ...describePrice(price),
     priceValidUntil: variant.saleEndsAt ? toLastDay(variant.saleEndsAt, shop.i18n.timeZone) : undefined,
     priceSpecification: specifications.length > 1 ? specifications : specifications[0],
     ...describeAvailability(shop, variant),
@@ -283,7 +283,7 @@ export function toCollectionData(
 export function toShopData(shop: SharedContext): object[] {
   const { name, description, logo } = shop.branding.brand
   const url = toAbsolute(shop, '/')
-  const logoUrl = logo === undefined ? undefined : toAbsolute(shop, shop.assets.logoUrl())
+  const logoUrl = logo && toAbsolute(shop, shop.assets.logoUrl())
   return [
     { '@type': 'WebSite', name, url },
     { '@type': 'OnlineStore', name, url, description, logo: logoUrl },

@@ -1,6 +1,7 @@
 /** Adapts the filters of a product list to another language than the shop's own. */
 
 import type { SharedContext } from '#http/core/context.ts'
+import { countProducts } from '#http/shop/catalog/actions.ts'
 import { toOptionKey } from '#node/shop/search/option-keys.ts'
 import type { ProductQuery } from '#node/shop/search/product-query.ts'
 import { toValueContext, type Translate } from '#util/text-contexts.ts'
@@ -10,9 +11,8 @@ import { toValueContext, type Translate } from '#util/text-contexts.ts'
  * unless an active product has that name. Otherwise a visitor could read the translations of drafts.
  */
 export function createFilterTranslator(shop: SharedContext, query: ProductQuery): Translate {
-  const { search } = shop.node
-  const isUsed = (filter: Pick<ProductQuery, 'category' | 'tag' | 'options'>): boolean =>
-    search.products({ status: 'active', sort: 'title', limit: 1, ...filter }).total > 0
+  const isUsed = (filter: Partial<ProductQuery>): boolean =>
+    countProducts(shop, { status: 'active', ...filter }) > 0
   return (text, context) => {
     const translation = shop.i18n.translate(text, context)
     if (translation === text) return text
@@ -22,7 +22,7 @@ export function createFilterTranslator(shop: SharedContext, query: ProductQuery)
       context === 'option' ? name === text : value === text && toValueContext(name) === context,
     )
     if (options.length === 0 || isUsed({ options })) return translation
-    const hasProducts = search
+    const hasProducts = shop.node.search
       .variantFacets(query)
       .options.some(({ name, values }) => name === text && values.some(({ count }) => count > 0))
     return hasProducts && context === 'option' ? translation : text

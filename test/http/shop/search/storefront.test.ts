@@ -1,7 +1,7 @@
 /** Storefront search, filters and variant selection. */
 
 import { expect, test } from 'vitest'
-import { parseFilterParams } from '#http/shop/catalog/storefront/filters.ts'
+import { parseTypedFilters } from '#http/shop/catalog/storefront/filters.ts'
 import { listPhotos } from '#http/shop/catalog/storefront/gallery.ts'
 import { selectVariant } from '#http/shop/catalog/storefront/options.ts'
 import { parseSynonyms, formatSynonyms } from '#http/shop/search/admin.ts'
@@ -134,7 +134,7 @@ test.each([
   ['1.000,5 €', '100050'],
   ['49.9', '4990'],
 ])('the typed price %j parses to %s cents', (typed, cents) => {
-  expect(parseFilterParams({ from: typed }, { code: 'USD', digits: 2 })).toEqual({ minPrice: cents })
+  expect(parseTypedFilters({ from: typed }, { code: 'USD', digits: 2 }).params).toEqual({ minPrice: cents })
 })
 
 test.each(['/products?from=abc', '/admin/products?to=-5', '/products?from=99999999999999999999'])(

@@ -3,15 +3,17 @@
  * product as text, including invalid input and the variants on other pages of the form.
  */
 
-import { formatAmount, type AmountFormat } from '#http/core/ui/forms/numbers.ts'
+import type { AppContext } from '#http/core/context.ts'
+import { formatAmount, getAmountFormat, type AmountFormat } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { toDay, toLastDay } from '#http/core/ui/i18n/days.ts'
 import type { Image } from '#http/shop/images/admin/section.ts'
 import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
-import { variantTitle, type Variant } from '#node/shop/catalog/variant.ts'
+import { deliveryNames, variantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import type { VariantId } from '#util/ids.ts'
 import type { Money } from '#util/money.ts'
+import { fromKeys } from '#util/objects.ts'
 import { formatMeasurement } from './measurement.ts'
 import { formatMetadata } from './metadata.ts'
 
@@ -112,6 +114,9 @@ export function toOptionDraft(name: string, values: Iterable<string>): OptionDra
   return { name, values: Array.from(values, (value) => ({ value, text: value })), added: '' }
 }
 
+/** The inputs whose text is the value of the variant's field with the same name, or empty without a value. */
+export const plainInputs = ['sku', 'barcode', 'image', 'weightGrams', 'taxClass', ...deliveryNames] as const
+
 function toVariantDraft(
   variant: Variant,
   names: readonly string[],
@@ -121,41 +126,32 @@ function toVariantDraft(
   const { id, title, options, scheduledSale: sale } = variant
   const format = (money?: Money | null): string => (money ? formatAmount(money.amount, locale, digits) : '')
   return {
+    ...blankVariantTexts,
+    ...fromKeys(plainInputs, (name) => String(variant[name] ?? '')),
     id,
     values: names.map((name) => (Object.hasOwn(options, name) ? (options[name] ?? null) : null)),
     name: title === variantTitle(options) ? '' : title,
-    sku: variant.sku ?? '',
     price: format(variant.price),
     compareAtPrice: format(variant.compareAtPrice),
     cost: format(variant.cost),
-    saleLastDay: variant.saleEndsAt === null ? '' : toLastDay(variant.saleEndsAt, timeZone),
+    saleLastDay: variant.saleEndsAt ? toLastDay(variant.saleEndsAt, timeZone) : '',
     scheduledPrice: format(sale?.price),
     scheduledFirstDay: sale ? toDay(sale.startsAt, timeZone) : '',
     scheduledLastDay: sale?.endsAt ? toLastDay(sale.endsAt, timeZone) : '',
-    image: variant.image ?? '',
-    barcode: variant.barcode ?? '',
-    weightGrams: String(variant.weightGrams ?? ''),
-    customsCode: variant.customsCode ?? '',
-    originCountry: variant.originCountry ?? '',
-    releaseDate: variant.releaseDate ?? '',
     taxable: variant.taxable ? checked : '',
     requiresShipping: variant.requiresShipping ? checked : '',
-    taxClass: variant.taxClass ?? '',
     ...formatMeasurement(variant.unitPriceMeasurement, locale),
     metadata: formatMetadata(variant.metadata),
-    stock: '',
-    remove: '',
   }
 }
 
 /** Returns the unedited form of a product, or the empty form for null. */
-export function toDraft(product: ProductFields | null, currency: AmountFormat, timeZone: string): Draft {
+export function toDraft(shop: AppContext, product: ProductFields | null, handle = ''): Draft {
   const view = { filter: '', page: 1 }
   if (product === null)
     return { texts: blankTexts, images: [], attributes: [], options: [], variants: [blankVariant], ...view }
   const { title, description, vendor, category, status, seoTitle, seoDescription, images } = product
-  const tags = product.tags.join(', ')
-  const metadata = formatMetadata(product.metadata)
+  const currency = getAmountFormat(shop)
   const names = product.options.map(({ name }) => name)
   return {
     texts: {
@@ -163,18 +159,18 @@ export function toDraft(product: ProductFields | null, currency: AmountFormat, t
       description,
       vendor,
       category,
-      tags,
+      tags: product.tags.join(', '),
       status,
       isGiftCard: String(product.isGiftCard ?? false),
       seoTitle,
       seoDescription,
-      metadata,
-      handle: '',
+      metadata: formatMetadata(product.metadata),
+      handle,
     },
     images,
     attributes: product.attributes,
     options: product.options.map(({ name, values }) => toOptionDraft(name, values)),
-    variants: product.variants.map((variant) => toVariantDraft(variant, names, currency, timeZone)),
+    variants: product.variants.map((variant) => toVariantDraft(variant, names, currency, shop.i18n.timeZone)),
     ...view,
   }
 }
@@ -187,4 +183,13 @@ export function toCombinationKey(values: VariantDraft['values']): string {
 /** Returns the name under which the form lists a variant. */
 export function nameVariant({ name, values, id }: VariantDraft): string {
   return values.filter(Boolean).join(' / ') || name || (id === null ? t('New variant') : t('Default variant'))
+}
+
+/** Returns whether any input of a scheduled sale is filled in. */
+export function hasScheduledSale({
+  scheduledPrice,
+  scheduledFirstDay,
+  scheduledLastDay,
+}: VariantDraft): boolean {
+  return scheduledPrice + scheduledFirstDay + scheduledLastDay !== ''
 }

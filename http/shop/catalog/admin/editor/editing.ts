@@ -44,13 +44,7 @@ export function parseVersion(text = ''): number {
 
 /** Returns the source of a form that edits `product`. */
 export function toSource(shop: AppContext, product: Product, version = product.catalogVersion): Source {
-  const draft = toDraft(product, getAmountFormat(shop), shop.i18n.timeZone)
-  return {
-    base: product,
-    stored: { ...draft, texts: { ...draft.texts, handle: product.handle } },
-    version,
-    copyOf: null,
-  }
+  return { base: product, stored: toDraft(shop, product, product.handle), version, copyOf: null }
 }
 
 /**
@@ -58,8 +52,7 @@ export function toSource(shop: AppContext, product: Product, version = product.c
  * metadata.
  */
 export function toNewSource(shop: AppContext, from: string | undefined): Source {
-  const toStored = (base: ProductFields | null) => toDraft(base, getAmountFormat(shop), shop.i18n.timeZone)
-  if (from === undefined) return { base: null, stored: toStored(null), version: null, copyOf: null }
+  if (from === undefined) return { base: null, stored: toDraft(shop, null), version: null, copyOf: null }
   const product = requireProduct(shop, parseHandle(from))
   const variants = product.variants.map((variant) => ({
     ...variant,
@@ -70,7 +63,7 @@ export function toNewSource(shop: AppContext, from: string | undefined): Source 
   }))
   const title = truncate(t('Copy of {title}', { title: product.title }), 500).trim()
   const base = { ...product, title, status: 'draft', variants, metadata: undefined } as const
-  return { base, stored: toStored(base), version: null, copyOf: product.handle }
+  return { base, stored: toDraft(shop, base), version: null, copyOf: product.handle }
 }
 
 /**
@@ -126,8 +119,7 @@ export async function readEditing(visit: AdminVisit, handle: Handle | null): Pro
 
 /** Validates a form, and converts it to a patch. */
 export function validateEditing(shop: AppContext, { draft, errors, source }: Editing): PatchResult {
-  if (hasErrors(errors)) return { errors }
-  return toPatch(shop, draft, source.base && source.stored, source.base)
+  return hasErrors(errors) ? { errors } : toPatch(shop, draft, source.base && source.stored, source.base)
 }
 
 /**
@@ -148,7 +140,7 @@ export async function save(
   { shop, staff }: AdminVisit,
   form: FormValues,
   change: ProductChange,
-  stock: ImportedProduct['stock'] = [],
+  stock?: ImportedProduct['stock'],
 ): Promise<void> {
   const { op, handle } = change
   for (let { ifMatch } = change, retries = 0; ; retries += 1) {

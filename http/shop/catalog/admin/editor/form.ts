@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { hidden, submitButton } from '#http/core/ui/components.ts'
+import { actionBar, hidden, submitButton } from '#http/core/ui/components.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { getSlugSpellings, slugify } from '#http/core/ui/format.ts'
-import { untitledSection, type Field, richTextHint } from '#http/core/ui/forms/fields.ts'
+import { untitledSection, type Choice, type Field, richTextHint } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { attributeInputs } from '#http/shop/catalog/admin/attribute-inputs.ts'
@@ -57,10 +57,10 @@ function seoSection(form: Section, handle: Handle | null): Html {
 }
 
 function organizationSection(form: Section): Html {
-  const kinds = [
+  const kinds: Choice[] = [
     ['false', t('Goods or a service')],
     ['true', t('Gift card')],
-  ] as const
+  ]
   const offersGiftCards =
     form.draft.texts.isGiftCard === 'true' ||
     form.shop.node.settings.read(giftCardSetting).value.isMultiPurpose
@@ -100,8 +100,14 @@ export function productForm(
     errors,
     canWrite,
   }
-  const preview = `${productHref(handle ?? '-')}/preview`
-  const baseVersion = source.version?.toString()
+  const previewButton = html`<button
+    class="secondary outline"
+    formaction="${productHref(handle ?? '-')}/preview"
+    formtarget="_blank"
+    formnovalidate
+  >
+    ${t('Preview')}
+  </button>`
   const state = encodeState(draft, source.stored)
   const isUnsaved = canWrite && given !== source.stored
   return html`<form
@@ -112,13 +118,8 @@ export function productForm(
     data-use-image="${t('Use {name}', { name: '{name}' })}"
     data-image-name="${t('Image {number}', { number: '{number}' })}"
   >
-    ${hidden({ key: randomUUID(), baseVersion, from: source.copyOf ?? '', state })}
-    <div class="actions">
-      ${submitButton(t('Save'))}
-      <button class="secondary outline" formaction="${preview}" formtarget="_blank" formnovalidate>
-        ${t('Preview')}
-      </button>
-    </div>
+    ${hidden({ key: randomUUID(), baseVersion: source.version?.toString(), from: source.copyOf ?? '', state })}
+    ${actionBar(submitButton(t('Save')), previewButton)}
     <div class="columns">
       <div>
         ${untitledSection([text(form, 'title', t('Title'), { isOptional: false, lengthMax: 500 }), text(form, 'description', t('Description'), { rows: 8, isRich: true, hint: t(richTextHint) })])}

@@ -51,9 +51,17 @@ export function draftField(
  * option (see `applySteps`). `target` is the form's URL, with the fragment of the section to scroll to.
  */
 export function stepButton(target: string, step: string, text: string, label?: string): Html {
-  const name = label === undefined ? '' : html`aria-label="${label}" title="${label}"`
-  const attributes = html`name="step" value="${step}" formaction="${target}" ${name}`
-  return html`<button class="secondary outline" formnovalidate ${attributes}>${text}</button>`
+  const name = label && html`aria-label="${label}" title="${label}"`
+  return html`<button
+    class="secondary outline"
+    formnovalidate
+    name="step"
+    value="${step}"
+    formaction="${target}"
+    ${name}
+  >
+    ${text}
+  </button>`
 }
 
 /** Renders the input of metadata, closed unless it has an error. */
@@ -61,4 +69,9 @@ export function metadataField(errors: Errors, name: string, value: string): Html
   const hint = t('One per line, such as “erp_id: 4711”. Customers don’t see them.')
   const input = draftField(errors, name, t('Keys and values'), value, { rows: 3, hint })
   return disclosure(t('Metadata'), input, name in errors)
+}
+
+/** Renders a row of `stepButton`s. */
+export function stepButtons(...buttons: (Html | false)[]): Html {
+  return html`<div class="buttons toolbar">${buttons}</div>`
 }

@@ -36,6 +36,7 @@ const problems: readonly string[] = [
 ]
 
 function describeProblem(issue: z.core.$ZodIssue): string {
+  if (issue.code === 'too_big') return t('This exceeds the maximum of 1,000,000.')
   const sentence = `This ${issue.message}.`
   return problems.includes(sentence) ? t(sentence) : toSentence(getIssueMessage(issue))
 }
@@ -74,9 +75,8 @@ export function readMeasurement(inputs: Inputs, locale: string): Measurement | I
   const parsed = measurementSchema.safeParse(toMeasurement(quantity, reference))
   if (parsed.success) return parsed.data
   const issue = parsed.error.issues[0]!
-  const { path, code } = issue
   return {
-    input: path[0] === 'quantityValue' ? 'quantity' : 'reference',
-    message: code === 'too_big' ? t('This exceeds the maximum of 1,000,000.') : describeProblem(issue),
+    input: issue.path[0] === 'quantityValue' ? 'quantity' : 'reference',
+    message: describeProblem(issue),
   }
 }

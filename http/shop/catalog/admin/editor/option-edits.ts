@@ -8,7 +8,7 @@ import { type Errors, hasErrors } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { getSeparators } from '#http/core/ui/i18n/price.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { unique } from '#util/lists.ts'
+import { compact, unique } from '#util/lists.ts'
 import {
   blankVariant,
   toCombinationKey,
@@ -54,8 +54,11 @@ function findSeparator(text: string, locale: string): string | RegExp {
  */
 export function splitValues(text: string, locale: string): string[] {
   const values = text.split(findSeparator(text, locale), formFieldsMax).map((value) => value.trim())
-  return unique(values).filter((value) => value !== '')
+  return compact(unique(values))
 }
+
+/** Returns whether a variant is not marked for removal. */
+export const isKept = ({ remove }: VariantDraft): boolean => remove === ''
 
 function isCleared({ value, text }: OptionDraft['values'][number]): boolean {
   return text === '' && value !== ''
@@ -128,9 +131,7 @@ function renameValues(variants: VariantDraft[], { values }: OptionDraft, column:
  */
 function dropRepeated(variants: readonly VariantDraft[]): VariantDraft[] {
   const groups = Map.groupBy(variants, ({ values }) => toCombinationKey(values))
-  return [...groups.values()].flatMap(
-    (group) => group.find(({ remove }) => remove === '') ?? group.slice(0, 1),
-  )
+  return Array.from(groups.values(), (group) => group.find(isKept) ?? group[0]!)
 }
 
 /**
@@ -145,7 +146,7 @@ function addValues(
 ): VariantDraft[] | null {
   if (added.length === 0) return variants
   const prefixKey = ({ values }: VariantDraft): string => toCombinationKey(values.slice(0, column))
-  const remaining = variants.filter(({ remove }) => remove === '')
+  const remaining = variants.filter(isKept)
   const templates = new Map(remaining.map((one) => [toCombinationKey(one.values.with(column, null)), one]))
   if (variants.length + templates.size * added.length > variantsMax) return null
   const groups = Map.groupBy(templates.values(), prefixKey)

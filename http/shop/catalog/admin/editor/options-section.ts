@@ -1,10 +1,10 @@
 import { html } from 'hono/html'
 import { finePrint, itemList, smallText } from '#http/core/ui/components.ts'
-import { datalist, disclosure } from '#http/core/ui/forms/fields.ts'
+import { anchoredSection, datalist, disclosure } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { optionsMax, toOptionDraft, type OptionDraft } from './draft.ts'
-import { stepButton, draftField, type Section } from './inputs.ts'
+import { stepButton, draftField, stepButtons, type Section } from './inputs.ts'
 
 /** An option with more values than this shows only those of the variants on the page. */
 const shownValuesMax = 100
@@ -28,7 +28,7 @@ function valuesHtml({ errors, action, rows }: Section, { name, values }: OptionD
     shown: shown.length,
     total: values.length,
   })
-  const note = shown.length < values.length ? smallText(partial) : ''
+  const note = shown.length < values.length && smallText(partial)
   return html`${itemList(items, 'option-values plain-list')} ${note} ${datalist(`known-${column}`, known)}`
 }
 
@@ -41,7 +41,7 @@ function optionHtml(section: Section, option: OptionDraft, column: number): Html
     column === 0 ? [t('option|Size'), 'S, M, L'] : [t('Color'), t('Red, Blue')]
   const example = (text: string) => ({ placeholder: isSpare ? t('e.g. {example}', { example: text }) : '' })
   const buttons = [
-    column === 0 ? '' : stepButton(target, `up.${column}`, '↑', t('Move {name} up', { name })),
+    column > 0 && stepButton(target, `up.${column}`, '↑', t('Move {name} up', { name })),
     stepButton(target, `remove.${column}`, '×', t('Remove the option {name}', { name })),
   ]
   const valuesLabel = values.length === 0 ? t('Values, separated by commas') : t('Add values')
@@ -51,7 +51,7 @@ function optionHtml(section: Section, option: OptionDraft, column: number): Html
   >
     ${draftField(errors, `option.${column}`, t('Option name'), name, example(nameExample))}
     ${draftField(errors, `values.${column}`, valuesLabel, added, example(valuesExample))}
-    <div class="option-tools">${isSpare ? '' : buttons}</div>
+    <div class="option-tools">${!isSpare && buttons}</div>
     ${values.length > 0 && valuesHtml(section, option, column)}
   </fieldset>`
 }
@@ -65,12 +65,12 @@ export function optionsSection(section: Section): Html {
   const help = hasOptions
     ? t('Edit a name or a value to rename it. Its variants keep their prices and stay in shoppers’ carts.')
     : t('Add options if the product comes in several sizes or colors.')
-  return html`<section class="box" id="options">
-    <h2>${t('Options')}</h2>
-    ${finePrint(help)} ${options.map((option, column) => optionHtml(section, option, column))}
-    ${options.length < optionsMax && another}
-    <div class="buttons toolbar">
-      ${stepButton(`${section.action}#variants`, 'update', t('Update variants'))}
-    </div>
-  </section>`
+  return anchoredSection(
+    'options',
+    t('Options'),
+    finePrint(help),
+    options.map((option, column) => optionHtml(section, option, column)),
+    options.length < optionsMax && another,
+    stepButtons(stepButton(`${section.action}#variants`, 'update', t('Update variants'))),
+  )
 }

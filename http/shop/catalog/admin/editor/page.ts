@@ -25,11 +25,13 @@ import {
   smallText,
   table,
   textLink,
+  titledView,
+  toolbar,
 } from '#http/core/ui/components.ts'
 import { toQueryString, slugify } from '#http/core/ui/format.ts'
 import { type Errors, hasErrors, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
-import { t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { withUsages } from '#http/core/ui/usages.ts'
@@ -47,7 +49,7 @@ import type { Product, ProductFields } from '#node/shop/catalog/product.ts'
 import { SoukError, isSoukError, requireFound, rethrowUnexpected } from '#util/errors.ts'
 import { handleSchema } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
-import { sumBy, unique } from '#util/lists.ts'
+import { compact, sumBy, unique } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
 import {
   parseVersion,
@@ -77,9 +79,7 @@ function backToList(): Html {
   return breadcrumb('/admin/products', t('Products'))
 }
 
-function describeProductConflict(): string {
-  return t('Someone else changed this product while you were editing.')
-}
+const productConflict = msg('Someone else changed this product while you were editing.')
 
 async function deleteForm(shop: AppContext, { handle, title, catalogVersion }: Product) {
   const effect = t('This removes the product from the shop. Existing orders are not affected.')
@@ -111,26 +111,20 @@ function savedHref(handle: Handle): string {
 async function editView(visit: AdminVisit, product: Product, state: FormState, isSaved = false) {
   const { shop } = visit
   const { handle, title, status, catalogVersion, updatedAt } = product
-  const link = textLink(productPath(handle), t('View in shop'))
+  const link = status === 'active' && textLink(productPath(handle), t('View in shop'))
   const [sections, history] = await Promise.all([
     Promise.all((state.sections ?? readSections(visit, {})).map(({ render }) => render(product))),
     productHistory(visit, handle, catalogVersion),
   ])
-  const duplicateHref = `${newPath}${toQueryString({ from: handle })}`
+  const actions = toolbar(
+    html`<span>${link} ${smallText(tHtml('updated {time}', { time: relativeTime(shop, updatedAt) }))}</span>`,
+    buttonLink(newPath + toQueryString({ from: handle }), t('Duplicate'), 'needs-write secondary outline'),
+    await deleteForm(shop, product),
+  )
   const body = html`${backToList()}
-    <header class="page-head">
-      <h1>${title} ${badge(formatProductStatus(status), status)}</h1>
-      <div class="toolbar">
-        <span
-          >${status === 'active' && link}
-          ${smallText(tHtml('updated {time}', { time: relativeTime(shop, updatedAt) }))}</span
-        >
-        ${buttonLink(duplicateHref, t('Duplicate'), 'needs-write secondary outline')}
-        ${await deleteForm(shop, product)}
-      </div>
-    </header>
-    ${isSaved && notice(t('Saved.'))} ${alert(state.message ?? null)}
-    ${productForm(shop, handle, state, sections)} ${history}`
+  ${pageHead(html`${title} ${badge(formatProductStatus(status), status)}`, actions)}
+  ${isSaved && notice(t('Saved.'))} ${alert(state.message ?? null)}
+  ${productForm(shop, handle, state, sections)} ${history}`
   return { title, body, scripts, status: state.status ?? 200 }
 }
 
@@ -188,8 +182,8 @@ function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: Pr
     'Save again to overwrite their changes, or <a>discard yours</a>.',
     productHref(saved.handle),
   )
-  const message = html`${t('Not saved.')} ${describeProductConflict()} ${t('See the history below.')}
-  ${differences} ${advice}`
+  const message = html`${t('Not saved.')} ${t(productConflict)} ${t('See the history below.')} ${differences}
+  ${advice}`
   return { source: toSource(shop, saved), draft, message, status: 412 }
 }
 
@@ -234,8 +228,7 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
     return await show(toConflictState(shop, editing.draft, requireProduct(shop, handle), own))
   }
   handle = handles.handle
-  const outcomes = await Promise.all(sections.map((section) => section.save()))
-  const failures = outcomes.filter((failure) => failure !== null)
+  const failures = compact(await Promise.all(sections.map((section) => section.save())))
   if (failures[0] === undefined) return seeOther(shop, savedHref(handle))
   return await show({
     source: toSource(shop, requireProduct(shop, handle)),
@@ -250,12 +243,11 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   const review = toReviewState(editing)
   if (review !== null) return newView(shop, review)
   const { texts } = editing.draft
-  const handle =
-    handleSchema.safeParse(texts.handle || slugify(texts.title, shop.branding.brand.locale)).data ?? null
+  const handle = handleSchema.safeParse(texts.handle || slugify(texts.title, shop.branding.brand.locale)).data
   const read = validateEditing(shop, editing)
-  if ('errors' in read || handle === null) {
+  if ('errors' in read || !handle) {
     const errors = {
-      ...(handle === null && { handle: t('Use letters, numbers and hyphens, such as linen-shirt.') }),
+      ...(!handle && { handle: t('Use letters, numbers and hyphens, such as linen-shirt.') }),
       ...('errors' in read && read.errors),
     }
     return newView(shop, toInvalidState(editing, errors))
@@ -283,7 +275,7 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
  * message.
  */
 async function failedActionView(visit: AdminVisit, product: Product, outcome: string, error: SoukError) {
-  const conflict = `${describeProductConflict()} ${t('Review their changes first.')}`
+  const conflict = `${t(productConflict)} ${t('Review their changes first.')}`
   const message = `${outcome} ${error.code === 'precondition-failed' ? conflict : describeError(error)}`
   const { status } = problemKinds[error.code]
   return await editView(visit, product, { source: toSource(visit.shop, product), message, status })
@@ -337,10 +329,13 @@ async function previewProduct(visit: AdminVisit): Promise<Response | View> {
   const editing = await readEditing(visit, handle === '-' ? null : handle)
   const read = validateEditing(shop, editing)
   if ('errors' in read) {
-    const body = html`<h1>${t('Preview unavailable')}</h1>
-      ${paragraph(t('The form has errors:'))} ${itemList(unique(Object.values(read.errors)))}
-      ${paragraph(t('Close this tab and correct the form.'))}`
-    return { title: t('Preview'), body, status: 400 }
+    const view = titledView(
+      t('Preview unavailable'),
+      paragraph(t('The form has errors:')),
+      itemList(unique(Object.values(read.errors))),
+      paragraph(t('Close this tab and correct the form.')),
+    )
+    return { ...view, title: t('Preview'), status: 400 }
   }
   const fields = applyPatch(handle, read.fields, editing.source.base)
   const product = { ...fields, handle, catalogVersion: 0, updatedAt: toIsoTime(shop.now()) }
@@ -353,11 +348,11 @@ async function showProduct(visit: AdminVisit): Promise<View> {
   const product = shop.node.catalog.product(handle)
   if (product === null) return await deletedView(visit, handle)
   const source = toSource(shop, product)
-  const page = context.req.query('page')
+  const { page, saved } = context.req.query()
   const draft = page === undefined ? source.stored : { ...source.stored, page: Number(page) }
   const canWrite = hasPermission(staff, 'catalog:write')
   const state = { source, draft, canWrite, hidesCosts: !hasPermission(staff, 'costs:read') }
-  return await editView(visit, product, state, context.req.query('saved') === 'true')
+  return await editView(visit, product, state, saved === 'true')
 }
 
 const writer = adminPage('catalog:write')

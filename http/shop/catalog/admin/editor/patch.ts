@@ -28,7 +28,6 @@ import {
   variantsMax,
   type Variant,
   type VariantPatch,
-  deliveryNames,
 } from '#node/shop/catalog/variant.ts'
 import { stockQuantityMax, type ImportedStock } from '#node/shop/stock/stock.ts'
 import { invalidRequest } from '#util/field-errors.ts'
@@ -38,21 +37,34 @@ import { indexBy } from '#util/lists.ts'
 import { getIssueMessage } from '#util/message.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { priceAmountMax } from '#util/money.ts'
-import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
+import {
+  blankVariant,
+  hasScheduledSale,
+  plainInputs,
+  toCombinationKey,
+  type Draft,
+  type VariantDraft,
+} from './draft.ts'
 import { readMeasurement } from './measurement.ts'
 import { formatMetadata, readMetadata } from './metadata.ts'
-import { describeExcess, describeTooManyVariants, optionLengthMax } from './option-edits.ts'
-import type { Row } from './paging.ts'
+import { describeExcess, describeTooManyVariants, isKept, optionLengthMax } from './option-edits.ts'
 
 /** What a conversion reads, and the errors that it collects by input name. */
 type Conversion = {
   readonly shop: AppContext
   readonly draft: Draft
   readonly stored: Draft | null
-  readonly storedById: ReadonlyMap<VariantId | null, VariantDraft>
-  readonly baseById: ReadonlyMap<VariantId | null, Variant>
   readonly currency: AmountFormat
   readonly errors: { [name: string]: string }
+}
+
+/** The conversion of one variant. A new variant has no `before` and no `base`. */
+type VariantConversion = Conversion & {
+  readonly index: number
+  readonly variant: VariantDraft
+  /** The unedited inputs of `base`. */
+  readonly before: VariantDraft | undefined
+  readonly base: Variant | undefined
 }
 
 /** The patch that saves a form, with the first stock of its variants, or the form's errors by input name. */
@@ -60,21 +72,20 @@ export type PatchResult =
   | { readonly fields: ProductPatch; readonly stock: (ImportedStock | null)[] }
   | { readonly errors: Errors }
 
-/** Turns an error message from `readAmount` into a sentence, and adds an example of a valid price. */
-export function describePriceError(message: string, { locale, digits }: AmountFormat): string {
+/** Parses a typed price to minor units. Returns an error message with an example if it is invalid. */
+export function readPrice(typed: string, { locale, digits }: AmountFormat): number | string {
+  const amount = readAmount(typed, locale, digits)
+  if (typeof amount === 'number') return amount
   const example = formatAmount(12_999, locale, digits)
-  return `${message}. ${t('Use a format such as {example}.', { example })}`
+  return `${amount}. ${t('Use a format such as {example}.', { example })}`
 }
 
-function describeIssue(name: string, issue: z.core.$ZodIssue | undefined): string {
-  if (issue?.code === 'too_big') return describeExcess(issue.maximum.toLocaleString(getAdminLanguage()))
+function describeIssue(name: string, issue: z.core.$ZodIssue): string {
+  if (issue.code === 'too_big') return describeExcess(issue.maximum.toLocaleString(getAdminLanguage()))
   if (name === 'title') return t('Enter a title.')
   if (name === 'weightGrams') return t('Enter a whole number of grams, such as 250.')
-  return name === 'status'
-    ? t('Select a status.')
-    : t('Invalid value: {reason}.', {
-        reason: translateMessage(issue ? getIssueMessage(issue) : 'not valid'),
-      })
+  if (name === 'status') return t('Select a status.')
+  return t('Invalid value: {reason}.', { reason: translateMessage(getIssueMessage(issue)) })
 }
 
 /**
@@ -108,96 +119,86 @@ function convertTexts({ draft: { texts, images }, stored, errors }: Conversion):
   return (parsed.data ?? {}) as ProductPatch
 }
 
+/** Records the first error of a variant's input, and returns an empty patch. */
+function reject({ errors, index }: VariantConversion, name: string, message: string): VariantPatch {
+  errors[`${name}.${index}`] ??= message
+  return {}
+}
+
 /** Returns the fields of a variant that differ from the stored ones, or all of them for a new variant. */
-function convertVariantFields({ currency, errors, storedById }: Conversion, [index, variant]: Row) {
+function convertVariantFields(row: VariantConversion): VariantPatch {
+  const { currency, variant, before } = row
   const { code, locale, digits } = currency
-  const before = storedById.get(variant.id)
   const patch: { [name: string]: unknown } = {}
   const isEdited = (name: keyof VariantDraft): boolean => variant[name] !== before?.[name]
   for (const name of (['price', 'compareAtPrice', 'cost'] as const).filter(isEdited)) {
-    const amount = readAmount(variant[name], locale, digits)
-    const input = `${name}.${index}`
-    if (variant[name] === '' && name === 'price') errors[input] = t('Enter a price.')
-    else if (variant[name] === '') patch[name] = null
-    else if (typeof amount === 'string') errors[input] = describePriceError(amount, currency)
+    const amount = variant[name] === '' ? null : readPrice(variant[name], currency)
+    if (amount === null && name === 'price') reject(row, name, t('Enter a price.'))
+    else if (amount === null) patch[name] = null
+    else if (typeof amount === 'string') reject(row, name, amount)
     else if (amount <= priceAmountMax) patch[name] = { amount, currency: code }
-    else errors[input] = describeExcess(formatAmount(priceAmountMax, locale, digits))
+    else reject(row, name, describeExcess(formatAmount(priceAmountMax, locale, digits)))
   }
-  for (const name of (
-    ['sku', 'barcode', 'image', 'weightGrams', 'taxClass', ...deliveryNames] as const
-  ).filter(isEdited)) {
+  for (const name of plainInputs.filter(isEdited)) {
     const text = name === 'weightGrams' ? readDecimal(variant[name], locale) : variant[name]
     const value = name === 'weightGrams' && /^\d{1,15}$/.test(text) ? Number(text) : text || null
     const { data, error } = variantPatchSchema.shape[name].safeParse(value)
-    if (error === undefined) patch[name] = data
-    else errors[`${name}.${index}`] = describeIssue(name, error.issues[0])
+    if (error) reject(row, name, describeIssue(name, error.issues[0]!))
+    else patch[name] = data
   }
   for (const name of (['taxable', 'requiresShipping'] as const).filter(isEdited))
     patch[name] = variant[name] !== ''
   if (isEdited('quantity') || isEdited('reference')) {
     const read = readMeasurement(variant, locale)
-    if (read !== null && 'input' in read) errors[`${read.input}.${index}`] = read.message
-    else if (read === null && variant.reference !== (before?.reference ?? '') && variant.reference !== '')
-      errors[`quantity.${index}`] = t('Enter the total quantity, such as 250 g.')
+    if (read && 'input' in read) reject(row, read.input, read.message)
+    else if (read === null && variant.reference !== '' && isEdited('reference'))
+      reject(row, 'quantity', t('Enter the total quantity, such as 250 g.'))
     else patch['unitPriceMeasurement'] = read
   }
-  return patch as VariantPatch
+  return patch
 }
 
 /**
  * Returns the `saleEndsAt` part of a variant's patch, if staff edited the sale's last day. If they edited
  * only the price, the patch repeats the existing end date, so that the price change doesn't clear it.
  */
-function convertSaleEnd(conversion: Conversion, [index, variant]: Row, patch: VariantPatch): VariantPatch {
-  const { shop, errors, storedById, baseById } = conversion
-  const base = baseById.get(variant.id)
-  if (variant.saleLastDay === (storedById.get(variant.id)?.saleLastDay ?? ''))
+function convertSaleEnd(row: VariantConversion, patch: VariantPatch): VariantPatch {
+  const { shop, variant, before = blankVariant, base } = row
+  if (variant.saleLastDay === before.saleLastDay)
     return patch.price && base?.saleEndsAt ? { saleEndsAt: base.saleEndsAt } : {}
   const end = readSaleEnd(shop, variant.saleLastDay)
+  if ('error' in end) return reject(row, 'saleLastDay', end.error)
   const { price, compareAtPrice } = { ...base, ...patch }
-  if ('error' in end) errors[`saleLastDay.${index}`] = end.error
-  else if (end.endsAt === null || (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
+  if (end.endsAt === null || (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
     return { saleEndsAt: end.endsAt }
-  else errors[`compareAtPrice.${index}`] ??= t('Enter the price after the sale. It must be above the price.')
-  return {}
+  return reject(row, 'compareAtPrice', t('Enter the price after the sale. It must be above the price.'))
 }
 
 /**
  * Returns the `scheduledSale` part of a variant's patch, if staff edited it. The form has only dates, so a
  * start or end whose date is unchanged retains its stored time of day.
  */
-function convertScheduledSale(
-  conversion: Conversion,
-  [index, variant]: Row,
-  patch: VariantPatch,
-): VariantPatch {
-  const { shop, errors, currency, storedById, baseById } = conversion
+function convertScheduledSale(row: VariantConversion, patch: VariantPatch): VariantPatch {
+  const { shop, currency, variant, before = blankVariant, base } = row
   const names = ['scheduledPrice', 'scheduledFirstDay', 'scheduledLastDay'] as const
-  const isKept = (name: (typeof names)[number]) =>
-    variant[name] === (storedById.get(variant.id)?.[name] ?? '')
-  const base = baseById.get(variant.id)
-  const before = base?.scheduledSale
-  if (names.every(isKept)) return patch.price && before ? { scheduledSale: before } : {}
-  if (names.every((name) => variant[name] === '')) return { scheduledSale: null }
-  const reject = (name: (typeof names)[number], message: string): VariantPatch => {
-    errors[`${name}.${index}`] = message
-    return {}
-  }
-  if (variant.scheduledPrice === '') return reject('scheduledPrice', t('Enter a price.'))
-  const amount = readAmount(variant.scheduledPrice, currency.locale, currency.digits)
-  if (typeof amount === 'string') return reject('scheduledPrice', describePriceError(amount, currency))
+  const isSame = (name: keyof VariantDraft): boolean => variant[name] === before[name]
+  const sale = base?.scheduledSale
+  if (names.every(isSame)) return patch.price && sale ? { scheduledSale: sale } : {}
+  if (!hasScheduledSale(variant)) return { scheduledSale: null }
+  const amount =
+    variant.scheduledPrice === '' ? t('Enter a price.') : readPrice(variant.scheduledPrice, currency)
+  if (typeof amount === 'string') return reject(row, 'scheduledPrice', amount)
   const { price, compareAtPrice } = { ...base, ...patch }
   if (amount >= Math.max(price?.amount ?? 0, compareAtPrice?.amount ?? 0))
-    return reject('scheduledPrice', t('Enter a price below the regular price.'))
-  const start =
-    before && isKept('scheduledFirstDay') ? before : readSaleStart(shop, variant.scheduledFirstDay)
-  if ('error' in start) return reject('scheduledFirstDay', start.error)
-  const end = before && isKept('scheduledLastDay') ? before : readSaleEnd(shop, variant.scheduledLastDay)
-  if ('error' in end) return reject('scheduledLastDay', end.error)
+    return reject(row, 'scheduledPrice', t('Enter a price below the regular price.'))
+  const start = sale && isSame('scheduledFirstDay') ? sale : readSaleStart(shop, variant.scheduledFirstDay)
+  if ('error' in start) return reject(row, 'scheduledFirstDay', start.error)
+  const end = sale && isSame('scheduledLastDay') ? sale : readSaleEnd(shop, variant.scheduledLastDay)
+  if ('error' in end) return reject(row, 'scheduledLastDay', end.error)
   const { startsAt } = start
   const { endsAt } = end
   if (endsAt !== null && endsAt <= startsAt)
-    return reject('scheduledLastDay', t('The last day is before the first.'))
+    return reject(row, 'scheduledLastDay', t('The last day is before the first.'))
   return { scheduledSale: { price: { amount, currency: currency.code }, startsAt, endsAt } }
 }
 
@@ -208,17 +209,18 @@ function toOptionValues({ options }: Draft, { values }: VariantDraft): [string, 
   })
 }
 
-function convertVariant(conversion: Conversion, row: Row): VariantPatch {
-  const { draft, stored, storedById, errors } = conversion
-  const [index, variant] = row
-  const before = storedById.get(variant.id)
-  const patch = convertVariantFields(conversion, row)
-  Object.assign(patch, convertSaleEnd(conversion, row, patch), convertScheduledSale(conversion, row, patch))
-  const { metadata } = conversion.baseById.get(variant.id) ?? {}
-  Object.assign(patch, convertMetadata(conversion, `metadata.${index}`, variant.metadata, metadata))
+function convertVariant(row: VariantConversion): VariantPatch {
+  const { draft, stored, errors, index, variant, before, base } = row
+  const patch = convertVariantFields(row)
+  Object.assign(
+    patch,
+    convertSaleEnd(row, patch),
+    convertScheduledSale(row, patch),
+    convertMetadata(row, `metadata.${index}`, variant.metadata, base?.metadata),
+  )
   if (variant.id !== null) patch.id = variant.id
   const entries = toOptionValues(draft, variant)
-  const earlier = stored === null || before === undefined ? null : toOptionValues(stored, before)
+  const earlier = stored && before && toOptionValues(stored, before)
   if (variant.name === before?.name && isIdenticalJson(entries, earlier)) return patch
   for (const [column, value] of variant.values.entries())
     if (value !== null && value.length > optionLengthMax)
@@ -228,7 +230,7 @@ function convertVariant(conversion: Conversion, row: Row): VariantPatch {
   const options = Object.fromEntries(entries)
   const title = variant.name || variantTitle(options)
   const { error } = variantPatchSchema.shape.title.safeParse(title)
-  if (error !== undefined) errors[`name.${index}`] = describeIssue('name', error.issues[0])
+  if (error) reject(row, 'name', describeIssue('name', error.issues[0]!))
   return { ...patch, options, title }
 }
 
@@ -239,12 +241,12 @@ export function parseStockQuantity(text: string): number | string {
 }
 
 /** Returns the stock that staff entered for a new variant, or null if they entered none. */
-function convertStock({ currency, errors }: Conversion, [index, { stock }]: Row): ImportedStock | null {
-  const text = readDecimal(stock.trim(), currency.locale)
+function convertStock(row: VariantConversion): ImportedStock | null {
+  const text = readDecimal(row.variant.stock, row.currency.locale)
   if (text === '') return null
   const quantity = parseStockQuantity(text)
   if (typeof quantity === 'number') return { quantity }
-  errors[`stock.${index}`] = quantity
+  reject(row, 'stock', quantity)
   return null
 }
 
@@ -252,18 +254,15 @@ function convertStock({ currency, errors }: Conversion, [index, { stock }]: Row)
  * Reports an error for variants with identical option values, since a shopper could not choose between them.
  * Duplicates that were already stored that way are tolerated.
  */
-function checkCombinations({ errors, storedById }: Conversion, rows: readonly Row[]): void {
-  const storedKey = ([index, { id }]: Row): string | number => {
-    const before = storedById.get(id)
-    return before === undefined ? index : toCombinationKey(before.values)
-  }
-  const withValues = rows.filter(([, { values }]) => values.some((value) => value !== null))
-  for (const group of Map.groupBy(withValues, ([, { values }]) => toCombinationKey(values)).values()) {
-    if (group.length === 1) continue
-    const original = group.find((row) => storedKey(row) === toCombinationKey(row[1].values)) ?? group[0]
-    for (const row of group)
-      if (original !== undefined && storedKey(row) !== storedKey(original))
-        errors[`value.${row[0]}.0`] = t('Another variant has the same option values.')
+function checkCombinations(rows: readonly VariantConversion[]): void {
+  const storedKey = ({ index, before }: VariantConversion): string | number =>
+    before ? toCombinationKey(before.values) : index
+  const withValues = rows.filter(({ variant }) => variant.values.some((value) => value !== null))
+  for (const [key, group] of Map.groupBy(withValues, ({ variant }) => toCombinationKey(variant.values))) {
+    const keys = group.map(storedKey)
+    const original = keys.includes(key) ? key : keys[0]
+    for (const [at, { errors, index }] of group.entries())
+      if (keys[at] !== original) errors[`value.${index}.0`] = t('Another variant has the same option values.')
   }
 }
 
@@ -274,7 +273,7 @@ function checkCombinations({ errors, storedById }: Conversion, rows: readonly Ro
 function convertOptions({ draft, stored, errors }: Conversion): ProductFields['options'] {
   const collect = (variants: readonly VariantDraft[], column: number) =>
     new Set(variants.map(({ values }) => values[column]))
-  const remaining = draft.variants.filter(({ remove }) => remove === '')
+  const remaining = draft.variants.filter(isKept)
   return draft.options.flatMap(({ name, values: all }, column) => {
     const storedColumn = stored?.options.findIndex((option) => option.name === name) ?? -1
     const lost = collect(draft.variants, column)
@@ -302,21 +301,25 @@ export function toPatch(
 ): PatchResult {
   const errors: Conversion['errors'] = {}
   const storedById = indexBy(stored?.variants ?? [], 'id')
-  const baseById = indexBy(base?.variants ?? [], 'id')
-  const conversion = { shop, draft, stored, storedById, baseById, currency: getAmountFormat(shop), errors }
+  const baseById: ReadonlyMap<VariantId | null, Variant> = indexBy(base?.variants ?? [], 'id')
+  const conversion = { shop, draft, stored, currency: getAmountFormat(shop), errors }
   const { attributes } = draft
   const attributeError = describeAttributeError(attributes)
   if (attributeError !== undefined) errors['attributes'] = attributeError
-  const rows = [...draft.variants.entries()].filter(([, { remove }]) => remove === '')
+  const rows = draft.variants.flatMap((variant, index) =>
+    isKept(variant)
+      ? { ...conversion, index, variant, before: storedById.get(variant.id), base: baseById.get(variant.id) }
+      : [],
+  )
   const fields = {
     ...convertTexts(conversion),
     ...convertMetadata(conversion, 'metadata', draft.texts.metadata, base?.metadata),
     ...(!isSameJson(attributes, base?.attributes ?? []) && { attributes }),
     options: convertOptions(conversion),
-    variants: rows.map((row) => convertVariant(conversion, row)),
+    variants: rows.map(convertVariant),
   }
-  const stock = rows.map((row) => convertStock(conversion, row))
-  checkCombinations(conversion, rows)
+  const stock = rows.map(convertStock)
+  checkCombinations(rows)
   if (rows.length === 0) errors['variants'] = t('A product needs at least one variant.')
   if (rows.length > variantsMax) errors['variants'] = describeTooManyVariants()
   return hasErrors(errors) ? { errors } : { fields, stock }

@@ -10,6 +10,12 @@ const imageInputs = 'select[name^="image."]'
 const placeholderUrl = '/drawings/placeholder.svg'
 
 /**
+ * Finds the product's image for a choice of an image input.
+ * @param {string} value
+ */
+const findImage = (value) => form.elements[`picture.${value}.src`]?.closest('li')?.querySelector('img')
+
+/**
  * Shows the chosen image beside a variant's name.
  * @param {HTMLSelectElement} select
  */
@@ -17,7 +23,7 @@ function showImage(select) {
   const preview = select.closest('.variant-row')?.querySelector('img')
   if (!preview) return
   preview.dataset.own ??= preview.src
-  const chosen = form.elements[`picture.${select.value}.src`]?.closest('li')?.querySelector('img')?.src
+  const chosen = findImage(select.value)?.src
   preview.removeAttribute('srcset')
   preview.src = chosen ?? (select.value === '' ? placeholderUrl : preview.dataset.own)
 }
@@ -34,16 +40,13 @@ function showImagePicker(details) {
   const picker = document.createElement('div')
   picker.className = 'image-picker'
   for (const { value, text } of select.options) {
-    const image = form.elements[`picture.${value}.src`]?.closest('li')?.querySelector('img')
+    const image = findImage(value)
     if (!image) continue
     const button = document.createElement('button')
     button.type = 'button'
     button.value = value
-    button.setAttribute(
-      'aria-label',
-      form.dataset.useImage.replace('{name}', () => text),
-    )
-    button.setAttribute('aria-pressed', String(value === select.value))
+    button.ariaLabel = form.dataset.useImage.replace('{name}', () => text)
+    button.ariaPressed = String(value === select.value)
     button.append(image.cloneNode())
     button.addEventListener('click', () => {
       select.value = value
@@ -102,7 +105,7 @@ form.addEventListener('input', ({ target }) => {
   const select = /** @type {HTMLSelectElement} */ (target)
   showImage(select)
   for (const button of target.closest('details')?.querySelectorAll('.image-picker button') ?? [])
-    button.setAttribute('aria-pressed', String(button.value === select.value))
+    button.ariaPressed = String(button.value === select.value)
 })
 
 // In the option and variant filter inputs, make Enter press that section's update button. By default it would

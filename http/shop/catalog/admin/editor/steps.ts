@@ -4,10 +4,11 @@
  */
 
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
-import { readAmount, type AmountFormat } from '#http/core/ui/forms/numbers.ts'
+import type { AmountFormat } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { compact } from '#util/lists.ts'
 import { truncate } from '#util/unicode.ts'
 import { blankVariant, type Draft } from './draft.ts'
 import {
@@ -18,7 +19,7 @@ import {
   moveOptionUp,
 } from './option-edits.ts'
 import { findMatchingRows, showVariant } from './paging.ts'
-import { describePriceError } from './patch.ts'
+import { readPrice } from './patch.ts'
 import { filterLengthMax, keepImage, readImageChoice } from './submission.ts'
 
 /** A draft after the requested edits. */
@@ -42,8 +43,7 @@ function applyOptionButton(draft: Draft, step: string): Draft {
  * Applies the "Edit all variants" inputs (price, image and tax class) to the variants that match the filter.
  * Returns null if those inputs are empty.
  */
-function editMatching(draft: Draft, form: FormValues): Draft | null {
-  const price = (form['all.price'] ?? '').trim()
+function editMatching(draft: Draft, form: FormValues, price: string): Draft | null {
   const hasImage = (form['all.image'] ?? keepImage) !== keepImage
   const taxClass = parseTaxClassChoice(form['all.taxClass'])
   if (price === '' && !hasImage && taxClass === null) return null
@@ -73,7 +73,7 @@ function describeCounts(added: number, removed: number, changed: number): string
     removed !== 0 && t('{removed, plural, one {# variant} other {# variants}} removed.', { removed }),
     changed !== 0 && t('{changed, plural, one {# variant} other {# variants}} changed.', { changed }),
   ]
-  return sentences.filter(Boolean).join(' ')
+  return compact(sentences).join(' ')
 }
 
 /**
@@ -82,12 +82,12 @@ function describeCounts(added: number, removed: number, changed: number): string
  * saved, even if staff pressed "Save".
  */
 export function applySteps(submitted: Draft, form: FormValues, currency: AmountFormat): StepResult {
-  const step = form['step'] ?? ''
-  const price = (form['all.price'] ?? '').trim()
-  const amount = price === '' ? 0 : readAmount(price, currency.locale, currency.digits)
+  const { step = '' } = form
+  const price = form['all.price']?.trim() ?? ''
+  const amount = price === '' ? 0 : readPrice(price, currency)
   const failed = (errors: Errors) => ({ draft: submitted, errors, summary: '', needsReview: true })
-  if (typeof amount === 'string') return failed({ 'all.price': describePriceError(amount, currency) })
-  const changed = editMatching(submitted, form)
+  if (typeof amount === 'string') return failed({ 'all.price': amount })
+  const changed = editMatching(submitted, form, price)
   const edited = applyOptionEdits(applyOptionButton(changed ?? submitted, step), currency.locale)
   if ('errors' in edited) {
     // The pressed button may have moved an option or a value. Validate again without that move, because the

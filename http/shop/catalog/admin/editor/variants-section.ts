@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import { emptyState } from '#http/core/ui/admin-lists.ts'
 import { hidden, notice, smallText, strongText, textLink } from '#http/core/ui/components.ts'
 import {
+  anchoredSection,
   checkable,
   type Choice,
   disclosure,
@@ -9,7 +10,7 @@ import {
   type Field,
   fieldError,
 } from '#http/core/ui/forms/fields.ts'
-import { readAmount, type AmountFormat, formatMoney, getAmountFormat } from '#http/core/ui/forms/numbers.ts'
+import { type AmountFormat, formatMoney, getAmountFormat } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -21,11 +22,19 @@ import { findTaxClass } from '#node/shop/quotes/tax-rate.ts'
 import { unique } from '#util/lists.ts'
 import { priceAmountMax } from '#util/money.ts'
 import { truncate } from '#util/unicode.ts'
-import { checked, nameVariant, type Draft, type VariantDraft, type VariantTexts } from './draft.ts'
-import { stepButton, draftField, metadataField, type Section } from './inputs.ts'
+import {
+  checked,
+  hasScheduledSale,
+  nameVariant,
+  type Draft,
+  type VariantDraft,
+  type VariantTexts,
+} from './draft.ts'
+import { stepButton, draftField, metadataField, stepButtons, type Section } from './inputs.ts'
 import { readMeasurement } from './measurement.ts'
 import { findMissingCombinations } from './option-edits.ts'
 import { pageLength, type Row } from './paging.ts'
+import { readPrice } from './patch.ts'
 import { filterLengthMax, keepImage } from './submission.ts'
 
 /** With more variants than this, the form offers a filter. */
@@ -49,9 +58,9 @@ type List = Section & {
 
 function toImageChoices({ images }: Draft): Choice[] {
   const choices = images.map(({ src, alt }, index): Choice => {
-    const name = alt || (src.startsWith('/pictures/') ? '' : (src.split('?')[0]?.split('/').at(-1) ?? ''))
+    const name = alt || (src.startsWith('/pictures/') ? '' : src.split('?')[0]!.split('/').at(-1)!)
     const short = truncate(name, imageNameLengthMax)
-    return [String(index), `${t('Image {number}', { number: index + 1 })}${short === '' ? '' : `: ${short}`}`]
+    return [String(index), `${t('Image {number}', { number: index + 1 })}${short && `: ${short}`}`]
   })
   return [['', t('No image')], ...choices]
 }
@@ -59,7 +68,7 @@ function toImageChoices({ images }: Draft): Choice[] {
 function imageField({ draft, errors, imageChoices }: List, [index, { image }]: Row): Html {
   const position = draft.images.findIndex(({ src }) => src === image)
   const isOther = image !== '' && position === -1
-  const value = isOther ? keepImage : image === '' ? '' : String(position)
+  const value = isOther ? keepImage : image && String(position)
   const choices = isOther ? [...imageChoices, [keepImage, t('Its own image')] as const] : imageChoices
   return draftField(errors, `image.${index}`, t('Image'), value, { choices })
 }
@@ -78,10 +87,6 @@ function taxClassField({ errors, taxClasses }: List, [index, { taxClass }]: Row)
 function variantFields(errors: Errors, [index, variant]: Row) {
   return (name: keyof VariantTexts, label: string, more?: Partial<Field>): Html =>
     draftField(errors, `${name}.${index}`, label, variant[name], more)
-}
-
-function checkbox([index, variant]: Row, name: keyof VariantTexts, label: string): Html {
-  return checkable('checkbox', `${name}.${index}`, [checked, label], variant[name] !== '')
 }
 
 /**
@@ -105,10 +110,8 @@ function explainPriorPrice({ shop, source }: List, { id, price, compareAtPrice }
 }
 
 function getCompareAtHint(variant: VariantDraft, list: List): string {
-  const { price, compareAtPrice } = variant
-  const { locale, digits } = list.currency
-  const now = readAmount(price, locale, digits)
-  const former = readAmount(compareAtPrice, locale, digits)
+  const now = readPrice(variant.price, list.currency)
+  const former = readPrice(variant.compareAtPrice, list.currency)
   const isHidden = typeof now === 'number' && typeof former === 'number' && former <= now
   return isHidden ? t('Shown only if above the price.') : explainPriorPrice(list, variant)
 }
@@ -116,13 +119,9 @@ function getCompareAtHint(variant: VariantDraft, list: List): string {
 function getUnitPriceHint(variant: VariantDraft, { currency, shop }: List): string {
   const measurement = readMeasurement(variant, currency.locale)
   if (measurement === null || 'input' in measurement) return ''
-  const amount = readAmount(variant.price, currency.locale, currency.digits)
+  const amount = readPrice(variant.price, currency)
   if (typeof amount === 'string' || amount > priceAmountMax) return ''
   return formatUnitPrice(shop.i18n, { amount, currency: currency.code }, measurement)
-}
-
-function hasScheduledSale({ scheduledPrice, scheduledFirstDay, scheduledLastDay }: VariantDraft): boolean {
-  return scheduledPrice + scheduledFirstDay + scheduledLastDay !== ''
 }
 
 function scheduledSaleHtml({ errors, matchesCount }: List, row: Row): Html | '' {
@@ -151,14 +150,13 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
       type: 'date',
       hint: t('After it, the compare-at price becomes the price.'),
     }),
-    ...values,
+    values,
     isOnly && variant.image === '' ? '' : imageField(list, row),
-    list.hidesCosts
-      ? ''
-      : text('cost', t('Cost'), {
-          inputMode: 'decimal',
-          hint: t('Per unit, without tax. Customers and packers don’t see it.'),
-        }),
+    !list.hidesCosts &&
+      text('cost', t('Cost'), {
+        inputMode: 'decimal',
+        hint: t('Per unit, without tax. Customers and packers don’t see it.'),
+      }),
     text('barcode', t('Barcode')),
     text('weightGrams', t('Weight in grams'), { inputMode: 'numeric' }),
     text('customsCode', t('Customs code'), { hint: t('The HS code, such as 6109 10.') }),
@@ -179,10 +177,12 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
       ? hidden({ [`position.${index}`]: '1' })
       : draftField(errors, `position.${index}`, t('Position'), String(index + 1), { inputMode: 'numeric' }),
   ]
+  const checkbox = (name: keyof VariantTexts, label: string): Html =>
+    checkable('checkbox', `${name}.${index}`, [checked, label], variant[name] !== '')
   const boxes = [
-    checkbox(row, 'taxable', t('Charge tax')),
-    checkbox(row, 'requiresShipping', t('Requires shipping')),
-    isOnly ? '' : checkbox(row, 'remove', t('Remove this variant')),
+    checkbox('taxable', t('Charge tax')),
+    checkbox('requiresShipping', t('Requires shipping')),
+    !isOnly && checkbox('remove', t('Remove this variant')),
   ]
   return html`<div class="variant-fields">${fields}</div>
     ${scheduledSaleHtml(list, row)}
@@ -233,7 +233,7 @@ function rowHtml(list: List, row: Row): Html {
   const [, variant] = row
   const isOnly = draft.variants.length === 1 && draft.options.length === 0 && variant.remove === ''
   const text = variantFields(errors, row)
-  const skuCount = variant.sku === '' ? 0 : (bySku.get(variant.sku)?.length ?? 0)
+  const skuCount = variant.sku === '' ? 0 : bySku.get(variant.sku)!.length
   const amount = { inputMode: 'decimal', attributes: html`class="amount"` } as const
   const main = [
     text('price', t('Price in {currency}', { currency: currency.code }), {
@@ -266,53 +266,48 @@ function rowHtml(list: List, row: Row): Html {
 }
 
 function toolsHtml({ draft, errors, action, matchesCount, imageChoices, taxClasses, unapplied }: List): Html {
-  const target = `${action}#variants`
+  const tools = (button: string, ...fields: (Html | false)[]): Html =>
+    html`<div class="variant-tools row">${fields} ${stepButton(`${action}#variants`, 'update', button)}</div>`
   const filterField = draftField(errors, 'filter', t('Find variants'), draft.filter, {
     type: 'search',
     lengthMax: filterLengthMax,
     placeholder: t('Option value, SKU or barcode'),
   })
-  const finder = html`<div class="variant-tools row">
-    ${filterField} ${stepButton(target, 'update', t('Find'))}
-  </div>`
   const { 'all.price': price = '', 'all.image': image = keepImage, 'all.taxClass': taxClass = '' } = unapplied
   const taxChoices = listTaxClassChoices(taxClasses)
   const newImage = draftField(errors, 'all.image', t('New image'), image, {
     choices: [[keepImage, t('Unchanged')], ...imageChoices],
   })
   const newTaxClass =
-    taxChoices.length === 0
-      ? ''
-      : draftField(errors, 'all.taxClass', t('New tax class'), taxClass, {
-          choices: [['', t('Unchanged')], ...taxChoices],
-        })
-  const tools = html`<div class="variant-tools row">
-    ${draftField(errors, 'all.price', t('New price'), price, { inputMode: 'decimal' })} ${newImage}
-    ${newTaxClass} ${stepButton(target, 'update', t('Apply'))}
-  </div>`
+    taxChoices.length > 0 &&
+    draftField(errors, 'all.taxClass', t('New tax class'), taxClass, {
+      choices: [['', t('Unchanged')], ...taxChoices],
+    })
+  const newPrice = draftField(errors, 'all.price', t('New price'), price, { inputMode: 'decimal' })
   const summary =
     draft.filter === ''
       ? t('Edit all {count, plural, one {# variant} other {# variants}}', { count: matchesCount })
       : t('Edit all {count, plural, one {# matching variant} other {# matching variants}}', {
           count: matchesCount,
         })
-  return html`${(draft.variants.length > unfilteredMax || draft.filter !== '') && finder}
-  ${disclosure(summary, tools, price !== '' || image !== keepImage || taxClass !== '')}`
+  return html`${(draft.variants.length > unfilteredMax || draft.filter !== '') && tools(t('Find'), filterField)}
+  ${disclosure(summary, tools(t('Apply'), newPrice, newImage, newTaxClass), price !== '' || image !== keepImage || taxClass !== '')}`
 }
 
 function pagerHtml({ action, page, pagesCount, matchesCount, rows, canWrite }: Section): Html | '' {
   if (pagesCount === 1) return ''
-  const turn = (to: number, text: string): Html | '' => {
-    if (to < 1 || to > pagesCount) return ''
+  const turn = (to: number, text: string): Html | false => {
+    if (to < 1 || to > pagesCount) return false
     const link = textLink(`${action}?page=${to}#variants`, text)
     return canWrite ? stepButton(`${action}#variants`, `page.${to}`, text) : link
   }
   const first = (page - 1) * pageLength
   const range = { first: first + 1, last: first + rows.length, total: matchesCount }
-  return html`<div class="buttons toolbar">
-    ${turn(page - 1, t('Previous'))} ${turn(page + 1, t('Next'))}
-    ${smallText(t('{first}–{last} of {total, number}. Save applies your changes on all pages.', range))}
-  </div>`
+  return stepButtons(
+    turn(page - 1, t('Previous')),
+    turn(page + 1, t('Next')),
+    smallText(t('{first}–{last} of {total, number}. Save applies your changes on all pages.', range)),
+  )
 }
 
 /**
@@ -332,19 +327,22 @@ export function variantsSection(section: Section): Html {
   const fillLabel = t('Add {count, plural, one {# missing combination} other {# missing combinations}}', {
     count: missingCount,
   })
-  const buttons = html`<div class="buttons toolbar">
-    ${count < variantsMax && stepButton(target, 'add', t('Add variant'))}
-    ${missingCount !== 0 && stepButton(target, 'fill', fillLabel)}
-  </div>`
+  const buttons = stepButtons(
+    count < variantsMax && stepButton(target, 'add', t('Add variant')),
+    missingCount !== 0 && stepButton(target, 'fill', fillLabel),
+  )
   const heading = isSimple
     ? t('Price and details')
     : html`${t('Variants')} ${smallText(count.toLocaleString(getAdminLanguage()))}`
-  return html`<section class="box" id="variants">
-    <h2>${heading}</h2>
-    ${summary !== '' && notice(`${summary} ${t('Not saved yet: review the variants, then save.')}`)}
-    ${fieldError('error-variants', errors['variants'])} ${count > 1 && toolsHtml(list)}
-    <div class="variant-rows">${rows.map((row) => rowHtml(list, row))}</div>
-    ${rows.length === 0 && emptyState(t('No variants found.'))} ${pagerHtml(section)}
-    ${isSimple ? '' : buttons}
-  </section>`
+  return anchoredSection(
+    'variants',
+    heading,
+    summary && notice(`${summary} ${t('Not saved yet: review the variants, then save.')}`),
+    fieldError('error-variants', errors['variants']),
+    count > 1 && toolsHtml(list),
+    html`<div class="variant-rows">${rows.map((row) => rowHtml(list, row))}</div>`,
+    rows.length === 0 && emptyState(t('No variants found.')),
+    pagerHtml(section),
+    !isSimple && buttons,
+  )
 }

@@ -35,6 +35,7 @@ import {
   type DiscountFields,
   type DiscountStatus,
 } from '#node/shop/discounts/discount.ts'
+import { compact } from '#util/lists.ts'
 import { truncate } from '#util/unicode.ts'
 import { pathCode } from './actions.ts'
 import { findObstacle, obstacleTexts } from './dependencies.ts'
@@ -56,16 +57,14 @@ const badges: { readonly [status in DiscountStatus]: readonly [style: string, la
 /** Renders a discount's current status. If it would be active or scheduled but gives nothing, it says why. */
 function statusBadge(shop: AppContext, discount: Discount): Html {
   const status = getDiscountStatus(discount, toIsoTime(shop.now()))
-  const obstacle = status === 'active' || status === 'scheduled' ? findObstacle(shop, discount) : null
-  const [style, label] = badges[status]
-  if (obstacle === null) return badge(t(label), style)
-  return html`${status === 'active' ? badge(t('Gives nothing'), 'hold') : badge(t(label), style)}
-  ${smallText(t(obstacleTexts[obstacle]))}`
+  const obstacle = (status === 'active' || status === 'scheduled') && findObstacle(shop, discount)
+  const [style, label] = obstacle && status === 'active' ? ['hold', msg('Gives nothing')] : badges[status]
+  return html`${badge(t(label), style)} ${obstacle && smallText(t(obstacleTexts[obstacle]))}`
 }
 
 function discountRow(shop: AppContext, discount: Discount): (Html | string)[] {
   const { code, title, isAutomatic, uses, usesMax } = discount
-  const conditions = [isAutomatic ? t('automatic') : [], listConditions(shop, discount)].flat().join(' · ')
+  const conditions = compact([isAutomatic && t('automatic'), ...listConditions(shop, discount)]).join(' · ')
   return [
     html`${textLink(`${path}/${encodeURIComponent(code)}`, code)}${title && smallText(title)}`,
     withDetail(capitalize(describeValue(shop, discount)), capitalize(conditions)),
@@ -206,7 +205,7 @@ const formPages = editPages({
         t('discount|Availability'),
         [pair(fields.startsAt, fields.endsAt), fields.isEnabled],
         t('Both days are included, in the shop’s time zone ({timeZone}).', {
-          timeZone: visit.shop.node.quotes.checkoutSettings.timeZone,
+          timeZone: visit.shop.i18n.timeZone,
         }),
       ),
       html`<p

@@ -17,7 +17,13 @@ import { writeProblems } from '#http/core/routes/problems.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
 import { type HeaderList, mapPage } from '#http/core/routes/responses.ts'
-import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
+import {
+  ifMatchHeader,
+  readIfMatch,
+  replaceSpec,
+  toEtagHeader,
+  unmatchedRevision,
+} from '#http/core/routes/versions.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import {
   discountCodeLengthMax,
@@ -29,14 +35,13 @@ import {
   type Discount,
   type DiscountFields,
 } from '#node/shop/discounts/discount.ts'
-import { listMethodNames } from '#node/shop/quotes/shipping.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined, positiveInt, variantIdSchema, optionalInt, nullableInt } from '#util/id-schemas.ts'
 import { unique } from '#util/lists.ts'
 import { requireDiscount, pathCode } from './actions.ts'
-import { findObstacle, type Obstacle, obstacleTexts } from './dependencies.ts'
+import { findObstacle, listShopMethods, type Obstacle, obstacleTexts } from './dependencies.ts'
 
 const codeField = z
   .string()
@@ -153,17 +158,17 @@ function toResult(shop: AppContext, discount: Discount, headers: HeaderList = {}
  * Converts a request body to the fields of a discount.
  * @throws `invalid-request` for a shipping method or a collection that the shop does not have
  */
-function toFields({ node }: AppContext, code: string, body: z.output<typeof discountBody>): DiscountFields {
+function toFields(shop: AppContext, code: string, body: z.output<typeof discountBody>): DiscountFields {
   const { enabled, oncePerCustomer, uses: _uses, status: _status, obstacle: _obstacle, ...rest } = body
   const { collections, excludesReduced, automatic, title, quantityMin, ...fields } = rest
-  const known = listMethodNames(node.quotes.checkoutSettings.shippingRates)
+  const known = listShopMethods(shop)
   const named = (body.value.type === 'free-shipping' && body.value.methods) || []
   const unknown = named.findIndex((name) => !known.includes(name))
   if (unknown >= 0) throw invalidField(`value.methods.${unknown}`, 'must be the name of a shipping method')
-  const missing = collections?.findIndex((handle) => node.collections.find(handle) === null) ?? -1
+  const missing = collections?.findIndex((handle) => shop.node.collections.find(handle) === null) ?? -1
   if (missing >= 0) throw invalidField(`collections.${missing}`, 'there is no such collection')
   const scope = omitUndefined({
-    collections: collections === null ? undefined : unique(collections),
+    collections: collections ? unique(collections) : undefined,
     excludesReduced: excludesReduced || undefined,
     isAutomatic: automatic || undefined,
     title: title ?? undefined,
@@ -188,7 +193,7 @@ function serializeNow(shop: AppContext, discount: Discount): object {
  */
 function readRevision(context: Context): number | undefined {
   const revision = readIfMatch(context)
-  return revision === 0 ? Number.MAX_SAFE_INTEGER : (revision ?? undefined)
+  return revision === 0 ? unmatchedRevision : (revision ?? undefined)
 }
 
 async function replace(shop: AppContext, context: Context, fields: DiscountFields): Promise<Discount> {

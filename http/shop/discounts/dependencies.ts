@@ -20,6 +20,11 @@ export const obstacleTexts = {
 /** A reason why a discount gives nothing. */
 export type Obstacle = keyof typeof obstacleTexts
 
+/** Returns the names of the shop's shipping methods. */
+export function listShopMethods({ node }: AppContext): string[] {
+  return listMethodNames(node.quotes.checkoutSettings.shippingRates)
+}
+
 function findGiftObstacle({ node }: AppContext, id: VariantId): Obstacle | null {
   const variant = node.catalog.variant(id)
   if (variant === null) return 'gift-deleted'
@@ -43,7 +48,7 @@ export function findObstacle(
   if (collections?.some((handle) => hasProducts(shop, handle)) === false) return 'no-products'
   if (value.type === 'gift') return findGiftObstacle(shop, value.variant)
   if (value.type !== 'free-shipping' || value.methods === undefined) return null
-  const known = listMethodNames(shop.node.quotes.checkoutSettings.shippingRates)
+  const known = listShopMethods(shop)
   return value.methods.some((name) => known.includes(name)) ? null : 'no-shipping-method'
 }
 

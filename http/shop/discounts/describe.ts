@@ -5,7 +5,8 @@ import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { toDay, toLastDay } from '#http/core/ui/i18n/days.ts'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
-import { listMethodNames } from '#node/shop/quotes/shipping.ts'
+import { compact } from '#util/lists.ts'
+import { listShopMethods } from './dependencies.ts'
 
 const dayStyle = { dateStyle: 'medium', timeZone: 'UTC' } as const
 
@@ -18,7 +19,7 @@ export function describeValue(shop: AppContext, { value }: Pick<DiscountFields, 
     return t('a gift: {title}', { title: isDeleted ? t('{name} (deleted)', { name: title }) : title })
   }
   if (value.type === 'free-shipping') {
-    const known = listMethodNames(shop.node.quotes.checkoutSettings.shippingRates)
+    const known = listShopMethods(shop)
     const methods = value.methods?.map((name) =>
       known.includes(name) ? name : t('{name} (renamed or deleted)', { name }),
     )
@@ -41,18 +42,18 @@ export function nameCollection({ node }: AppContext, handle: string): string {
 /** Returns a discount's conditions, each as a part of a sentence. */
 export function listConditions(shop: AppContext, discount: Omit<DiscountFields, 'code'>): string[] {
   const { subtotalMin, quantityMin, isOncePerCustomer, startsAt, endsAt, collections } = discount
-  const { timeZone } = shop.node.quotes.checkoutSettings
+  const { timeZone } = shop.i18n
   const format = (day: string): string => new Date(day).toLocaleDateString(getAdminLanguage(), dayStyle)
   const names = collections?.map((handle) => nameCollection(shop, handle)).join(', ')
-  return [
+  return compact([
     names !== undefined && t('only for {names}', { names }),
     discount.excludesReduced && t('not for reduced items'),
     quantityMin !== undefined && t('when they buy at least {count}', { count: quantityMin }),
     subtotalMin !== null && t('on orders from {amount}', { amount: formatMoney(shop, subtotalMin) }),
     isOncePerCustomer && t('once per customer'),
-    startsAt !== null && t('from {day}', { day: format(toDay(startsAt, timeZone)) }),
-    endsAt !== null && t('through {day}', { day: format(toLastDay(endsAt, timeZone)) }),
-  ].filter((text) => typeof text === 'string')
+    startsAt && t('from {day}', { day: format(toDay(startsAt, timeZone)) }),
+    endsAt && t('through {day}', { day: format(toLastDay(endsAt, timeZone)) }),
+  ])
 }
 
 /** Returns one sentence that says what a discount does. */

@@ -34,7 +34,7 @@ export function findGift(shop: AppContext, text: string): VariantId | null {
   const pick = (variants: readonly Titled[], title: string): Titled[] =>
     variants.filter((one) => one.title.toLowerCase() === title.toLowerCase())
   const [, title = '', handle] = /^(.+) \(([^()]+)\)$/s.exec(text) ?? []
-  const product = handle === undefined ? null : catalog.product(handle as Handle)
+  const product = handle ? catalog.product(handle as Handle) : null
   const only = (found: readonly { id: VariantId }[]) => (found.length === 1 ? found[0]!.id : null)
   return (
     only(catalog.variantsBySku(text as Sku, 2)) ??

@@ -23,10 +23,10 @@ import {
   promotionUnitsMax,
   type Discount,
 } from '#node/shop/discounts/discount.ts'
-import { listMethodNames } from '#node/shop/quotes/shipping.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { Temporal } from '#util/temporal.ts'
+import { listShopMethods } from './dependencies.ts'
 import { nameCollection } from './describe.ts'
 import { findGift, giftLengthMax, nameGift } from './gifts.ts'
 
@@ -42,7 +42,7 @@ function forPromotion<Value>(input: Input<Value | undefined>): Input<Value | und
   )
 }
 
-function giftInput(input: InputTypes, shop: AppContext, stored: Discount['value'] | undefined) {
+function giftInput(input: InputTypes, shop: AppContext, stored?: Discount['value']) {
   const hint = t('Enter a SKU, or search by title. Its stock limits the number of gifts. It may be a draft.')
   return input.text(t('Gift'), { hint, lengthMax: giftLengthMax, suggestions: [] }).convert<VariantId>(
     (text) => {
@@ -58,17 +58,13 @@ function giftInput(input: InputTypes, shop: AppContext, stored: Discount['value'
  * Returns the checkboxes for the shipping methods that a free-shipping code pays for. They include methods
  * that the stored code names but that no longer exist.
  */
-function methodsInput(
-  { node }: AppContext,
-  stored: Discount['value'] | undefined,
-): Input<string[] | undefined> {
+function methodsInput(shop: AppContext, stored?: Discount['value']): Input<string[] | undefined> {
   const named = (stored?.type === 'free-shipping' && stored.methods) || []
-  const names = new Set([...listMethodNames(node.quotes.checkoutSettings.shippingRates), ...named])
+  const names = new Set([...listShopMethods(shop), ...named])
   const prefix = 'method.'
-  const explanation = t(
-    'Without a method or a highest price, only the cheapest delivery within your country is free.',
+  const intro = introText(
+    t('Without a method or a highest price, only the cheapest delivery within your country is free.'),
   )
-  const intro = introText(explanation)
   return new Input<string[] | undefined>({
     format: (methods = []) => toChecked(methods, prefix),
     parse: (typed) => listChecked(typed, prefix),
@@ -115,9 +111,8 @@ function flagInput(input: InputTypes, name: string, label: string, hint: string)
     .convert<true | undefined>((isSet) => isSet || undefined, Boolean)
 }
 
-function valueInput(input: InputTypes, shop: AppContext, stored: Discount['value'] | undefined) {
-  const { node } = shop
-  const hint = node.quotes.checkoutSettings.pricesIncludeTax ? t('Including tax.') : t('Before tax.')
+function valueInput(input: InputTypes, shop: AppContext, stored?: Discount['value']) {
+  const hint = shop.node.quotes.checkoutSettings.pricesIncludeTax ? t('Including tax.') : t('Before tax.')
   const isMultiBuy = ({ type }: FormValues): boolean => type === 'multi-buy'
   const parts = {
     type: input.radios(t('discount|Type'), [
@@ -165,20 +160,21 @@ function valueInput(input: InputTypes, shop: AppContext, stored: Discount['value
  * Returns the input for a discount's first or last day. If the API has set a time of day, that time is
  * preserved unless the day is changed.
  */
-function dayInput(input: InputTypes, shop: AppContext, end: 'first' | 'last', stored: string | null = null) {
-  const { timeZone } = shop.node.quotes.checkoutSettings
+function dayInput(input: InputTypes, shop: AppContext, end: 'first' | 'last', stored?: string | null) {
+  const { timeZone } = shop.i18n
   const format = (instant: string): string => (end === 'first' ? toDay : toLastDay)(instant, timeZone)
   const parse = (day: string): string | Invalid => {
-    if (stored !== null && day === format(stored)) return stored
+    if (stored && day === format(stored)) return stored
     if (!day.startsWith('2')) return new Invalid(t('Enter a date, such as 2027-01-31.'))
     return toStartOfDay(day, timeZone, end === 'first' ? 0 : 1)
   }
-  const local = stored === null ? null : Temporal.Instant.from(stored).toZonedDateTimeISO(timeZone)
-  const time = local?.toPlainTime().toString({ smallestUnit: 'minute' }) ?? ''
+  const local = stored && Temporal.Instant.from(stored).toZonedDateTimeISO(timeZone)
   const hint =
-    local === null || local.equals(local.startOfDay())
+    !local || local.equals(local.startOfDay())
       ? ''
-      : t('At {time}, unless you change the day.', { time })
+      : t('At {time}, unless you change the day.', {
+          time: local.toPlainTime().toString({ smallestUnit: 'minute' }),
+        })
   const day = input.day(end === 'first' ? t('First day') : t('Last day'), { name: `${end}Day`, hint })
   return day.convert(parse, format).optional()
 }

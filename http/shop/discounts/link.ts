@@ -77,7 +77,7 @@ async function checkCode(visit: Visit, code: string) {
 
 function codeView(shop: AppContext, code: string, refusal: DiscountRefusal | null, next: string): View {
   const { i18n } = shop
-  const reason = refusal === null ? '' : discountRefusalText(i18n, refusal, getCurrency(shop).code)
+  const reason = refusal ? discountRefusalText(i18n, refusal, getCurrency(shop).code) : ''
   const text = isFinalRefusal(refusal) ? reason : i18n.t('discount.kept', { code, reason })
   const content = html`${paragraph(text, 'breakable')} ${paragraph(buttonLink(next, i18n.t('cart.look')))}`
   return narrowView(i18n.t('discount.code'), content)

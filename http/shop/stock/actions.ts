@@ -92,8 +92,8 @@ async function listTracked(
   const [after = ''] = parseCursor(cursor, /^v\.([\w-]+)$/)
   const id = Buffer.from(after, 'base64url').toString().replaceAll('\0', '')
   const found = await node.stock.listTracked(filter, id, limit + 1)
-  const last = found.length > limit ? found[limit - 1] : undefined
-  const next = last === undefined ? null : `v.${Buffer.from(last.variant).toString('base64url')}`
+  const last = found.length > limit && found[limit - 1]
+  const next = last ? `v.${Buffer.from(last.variant).toString('base64url')}` : null
   return { items: found.slice(0, limit), next }
 }
 
@@ -104,16 +104,16 @@ async function listNamed(
 ): Promise<StockPage> {
   const { catalog } = shop.node
   const first = Number(parseCursor(cursor, /^n\.(\d{1,4})$/)[0] ?? 0)
-  const product = handle === undefined ? null : catalog.product(handle)
-  const bySku = handle === undefined && sku !== undefined ? catalog.variantsBySku(sku, variantsMax) : []
-  const named = product === null ? bySku.map((info) => toStockItem(info, null)) : listVariants(product)
+  const product = handle && catalog.product(handle)
+  const bySku = !handle && sku ? catalog.variantsBySku(sku, variantsMax) : []
+  const named = product ? listVariants(product) : bySku.map((info) => toStockItem(info, null))
   const found = (await readLevels(shop, named.slice(first)))
     .map((item, at) => ({ item, at: first + at }))
     .filter(({ item }) => (sku === undefined || item.sku === sku) && hasState(item.level, state))
   const following = found[limit]
   return {
     items: found.slice(0, limit).map(({ item }) => item),
-    next: following === undefined ? null : `n.${following.at}`,
+    next: following ? `n.${following.at}` : null,
   }
 }
 

@@ -7,6 +7,7 @@ import { introText } from '#http/core/ui/components.ts'
 import { slugify } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import {
+  inputTag,
   type Choice,
   datalist,
   fieldGroup,
@@ -17,7 +18,6 @@ import {
 import { Input, type InputFields, Invalid } from '#http/core/ui/forms/input.ts'
 import { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
-import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { imageFormLimits } from '#http/shop/images/uploads.ts'
 import {
@@ -30,7 +30,7 @@ import {
 import type { FacetCount } from '#node/shop/search/product-query.ts'
 import { lengthsMax } from '#util/content-fields.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { unique } from '#util/lists.ts'
+import { compact, unique } from '#util/lists.ts'
 import { getRevision, isStoredSince, requireRevision } from '#util/revisions.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
@@ -63,8 +63,8 @@ function isRetry({ node }: AppContext, added: Collection, newSince: number): boo
 }
 
 function readValues(typed: FormValues, name: string): string[] {
-  const values = Array.from({ length: filterValuesMax }, (_, at) => typed[`${name}.${at}`]?.trim() ?? '')
-  return unique(values.filter((value) => value !== ''))
+  const values = Array.from({ length: filterValuesMax }, (_, at) => typed[`${name}.${at}`]?.trim())
+  return unique(compact(values))
 }
 
 /**
@@ -79,18 +79,18 @@ function conditionInput(label: string, known: readonly FacetCount[]): Input<stri
     render: (form, name) => {
       const values = readValues(form.typed, name)
       const length = Math.min(filterValuesMax, values.length + 2 - (values.length % 2))
-      const control = (index: number): Html =>
-        html`<input
-          name="${name}.${index}"
-          value="${values[index]}"
-          list="${name}"
-          maxlength="${lengthsMax.name}"
-          autocomplete="off"
-          placeholder="${index === 0 ? t('Any') : t('or')}"
-          aria-label="${label} ${index + 1}"
-        />`
-      const controls = pair(Array.from({ length }, (_, index) => control(index)))
-      const content = html`<div class="values">${controls} ${datalist(name, suggestions)}</div>`
+      const controls = Array.from({ length }, (_, index) =>
+        inputTag({
+          name: `${name}.${index}`,
+          value: values[index] ?? '',
+          list: name,
+          maxlength: lengthsMax.name,
+          autocomplete: 'off',
+          placeholder: index === 0 ? t('Any') : t('or'),
+          'aria-label': `${label} ${index + 1}`,
+        }),
+      )
+      const content = html`<div class="values">${pair(controls)} ${datalist(name, suggestions)}</div>`
       return fieldGroup(form, name, label, content)
     },
   })
@@ -193,9 +193,15 @@ export const collectionFormPages = editPages({
     ...(stored
       ? { title: stored.value.title, head: await collectionHead(shop, stored.value, 'Details') }
       : { listLabel: t('Collections') }),
-    fields: html`${section(t('Collection'), [fields.title, fields.handle, fields.description])}
-    ${section(t('Products'), [fields.type, fields.filter, fields.sort])}
-    ${section(t('Image'), fields.image, t('Without an image, lists of collections show that of the first product.'))}
-    ${section(t('Visibility'), [fields.published, fields.inMenu])}`,
+    fields: [
+      section(t('Collection'), [fields.title, fields.handle, fields.description]),
+      section(t('Products'), [fields.type, fields.filter, fields.sort]),
+      section(
+        t('Image'),
+        fields.image,
+        t('Without an image, lists of collections show that of the first product.'),
+      ),
+      section(t('Visibility'), [fields.published, fields.inMenu]),
+    ],
   }),
 })

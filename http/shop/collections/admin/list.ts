@@ -3,20 +3,21 @@ import type { AppContext } from '#http/core/context.ts'
 import { collectionPath } from '#http/core/paths.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
-import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { readForm } from '#http/core/routes/page.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import { pageHead, addLink, listTable, moveButtons } from '#http/core/ui/admin-lists.ts'
 import { badge, introText, smallText } from '#http/core/ui/components.ts'
 import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { paginate, listPageLength } from '#http/core/ui/forms/record-pages.ts'
-import { attempt } from '#http/core/ui/forms/submission.ts'
+import { runAction } from '#http/core/ui/forms/submission.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import { rowThumbnail } from '#http/core/ui/image.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { collectionsMax, type Collection, requireFound } from '#node/shop/collections/collection.ts'
 import { listSectionCollections } from '#node/shop/theme/schema/sections.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { compact } from '#util/lists.ts'
 import { addPath, editHref, listPath } from './components.ts'
 
 function listAlternatives(values: readonly string[]): string {
@@ -38,7 +39,7 @@ export function describeMembers(shop: AppContext, { filter, products }: Collecti
     minPrice !== null && t('from {price}', { price: formatMoney(shop, minPrice) }),
     maxPrice !== null && t('up to {price}', { price: formatMoney(shop, maxPrice) }),
   ]
-  return capitalize(parts.filter(Boolean).join(' · ')) || t('All products')
+  return capitalize(compact(parts).join(' · ')) || t('All products')
 }
 
 function row(shop: AppContext, collection: Collection, index: number): (Html | string)[] {
@@ -48,7 +49,7 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
   const links = menu?.flatMap((item) => [item, ...item.links])
   const isInMenu = links?.some(({ href }) => href === collectionPath(collection)) ?? inMenu
   const isOnHome = home.flatMap(listSectionCollections).includes(handle)
-  const places = [isInMenu ? t('Menu') : [], isOnHome ? t('Home page') : []].flat()
+  const places = compact([isInMenu && t('Menu'), isOnHome && t('Home page')])
   return [
     rowThumbnail(image?.src),
     html`<a id="collection-${index + 1}" href="${editHref(collection)}">${title}</a
@@ -78,14 +79,14 @@ function listView(visit: AdminVisit, message: Html | ''): View {
 async function moveCollection(visit: AdminVisit): Promise<View | Response> {
   const { shop, context } = visit
   const position = Number((await readForm(context))['position'])
-  const move = async (): Promise<Response> => {
+  const move = async (): Promise<string> => {
     if (!Number.isInteger(position) || position < 1 || position > collectionsMax)
       throw invalidField('position', t('not a position in the list'))
     await shop.node.collections.put(pathParameter(context, 'handle'), requireFound, position)
     const page = position > listPageLength ? `?page=${Math.ceil(position / listPageLength)}` : ''
-    return seeOther(shop, `${listPath}${page}#collection-${position}`)
+    return `${listPath}${page}#collection-${position}`
   }
-  return await attempt(move, (message) => listView(visit, message))
+  return await runAction(visit, move, listView)
 }
 
 /** The admin pages that list and reorder the collections. */

@@ -3,7 +3,7 @@
  * here. For a saved filter, the page only lists the matching products.
  */
 
-import { html, raw } from 'hono/html'
+import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax, largeForm } from '#http/core/limits.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
@@ -18,6 +18,7 @@ import {
   searchForm,
 } from '#http/core/ui/admin-lists.ts'
 import {
+  actionBar,
   badge,
   hidden,
   nextPageLink,
@@ -28,8 +29,9 @@ import {
   postForm,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
-import { type FormValues, section } from '#http/core/ui/forms/fields.ts'
+import { inputTag, type FormValues, section } from '#http/core/ui/forms/fields.ts'
 import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
+import { listPageLength, paginate } from '#http/core/ui/forms/record-pages.ts'
 import { attempt, assignErrors } from '#http/core/ui/forms/submission.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { rowThumbnail } from '#http/core/ui/image.ts'
@@ -47,7 +49,6 @@ import { collectionHead, editHref, listPath } from './components.ts'
 import { describeMembers } from './list.ts'
 
 const path = `${listPath}/:handle/products`
-const pageLength = 50
 /** How many results the "Add products" search shows per page. */
 const foundPageLength = 20
 
@@ -70,12 +71,12 @@ function productCells(product: Product | null, handle: string): Html[] {
   const thumb = rowThumbnail(product?.images[0]?.src)
   if (product === null) return [thumb, html`${handle} ${badge(t('product|deleted'))}`]
   const { title, status, category } = product
-  const statusBadge = status === 'active' ? '' : badge(formatProductStatus(status), status)
+  const statusBadge = status !== 'active' && badge(formatProductStatus(status), status)
   return [thumb, html`${productLink(handle, title)} ${statusBadge}${smallText(category)}`]
 }
 
 function matchingProducts(shop: AppContext, collection: Collection, { cursor }: Place): Html {
-  const found = shop.node.search.products(toScopedQuery(collection, { cursor, limit: pageLength }))
+  const found = shop.node.search.products(toScopedQuery(collection, { cursor, limit: listPageLength }))
   const { total, next } = found
   const rows = parseProducts(found).map((one) => productCells(one, one.handle))
   const matches = listTable(
@@ -84,7 +85,7 @@ function matchingProducts(shop: AppContext, collection: Collection, { cursor }: 
     rows,
     t('No active product matches this filter.'),
   )
-  const list = html`${matches} ${nextPageLink(pageHref(collection), {}, next)}`
+  const list = [matches, nextPageLink(pageHref(collection), {}, next)]
   return section(
     t('{count, plural, one {# product} other {# products}}', { count: total }),
     list,
@@ -92,43 +93,38 @@ function matchingProducts(shop: AppContext, collection: Collection, { cursor }: 
   )
 }
 
-function chosenProducts(shop: AppContext, collection: Collection, place: Place, typed: FormValues): Html {
+function chosenProducts(visit: AdminVisit, collection: Collection, place: Place, typed: FormValues): Html {
   const { products, sort } = collection
   if (products.length === 0) return emptyState(t('No products yet. Select some below.'))
-  const pages = Math.ceil(products.length / pageLength)
-  const page = Math.min(Number(place.page ?? 1), pages)
-  const first = (page - 1) * pageLength
-  const rows = products.slice(first, first + pageLength).map((handle, index) => {
-    const product = shop.node.catalog.product(handle as Handle)
+  const { first, shown, turns } = paginate(visit, pageHref(collection), products, place)
+  const rows = shown.map((handle, index) => {
+    const product = visit.shop.node.catalog.product(handle as Handle)
     const title = product?.title ?? handle
     const position = String(first + index + 1)
+    const name = `position.${handle}`
+    const input = inputTag({
+      type: 'number',
+      name,
+      value: typed[name] ?? position,
+      min: 1,
+      max: chosenProductsMax,
+      'aria-label': t('Position of {title}', { title }),
+    })
     return [
-      html`${hidden({ [`was.${handle}`]: position })}<input
-          type="number"
-          name="position.${handle}"
-          value="${typed[`position.${handle}`] ?? position}"
-          min="1"
-          max="${chosenProductsMax}"
-          aria-label="${t('Position of {title}', { title })}"
-        />`,
+      html`${hidden({ [`was.${handle}`]: position })}${input}`,
       ...productCells(product, handle),
-      html`<input
-        type="checkbox"
-        name="remove.${handle}"
-        value="on"
-        aria-label="${t('Remove {title}', { title })}"
-        ${raw(`remove.${handle}` in typed ? 'checked' : '')}
-      />`,
+      inputTag({
+        type: 'checkbox',
+        name: `remove.${handle}`,
+        value: 'on',
+        'aria-label': t('Remove {title}', { title }),
+        checked: `remove.${handle}` in typed,
+      }),
     ]
   })
-  const link = (to: number, text: string): Html | '' =>
-    to < 1 || to > pages ? '' : textLink(pageHref(collection, { ...place, page: String(to) }), text)
   const form = html`<form class="chosen" method="post" action="${pageHref(collection, place)}">
     ${table('list members', [t('Position'), '', t('Product'), t('Remove')], rows)}
-    <div class="actions">
-      ${submitButton(t('Save changes'))} ${link(page - 1, t('Previous page'))}
-      ${link(page + 1, t('Next page'))}
-    </div>
+    ${actionBar(submitButton(t('Save changes')), turns)}
   </form>`
   const intro =
     sort === 'manual'
@@ -145,12 +141,12 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
   const rows = parseProducts(found).map((product) => {
     const { handle, title } = product
     const box = chosen.has(handle)
-      ? html`<input
-          type="checkbox"
-          checked
-          disabled
-          aria-label="${t('{title} is in the collection', { title })}"
-        />`
+      ? inputTag({
+          type: 'checkbox',
+          checked: true,
+          disabled: true,
+          'aria-label': t('{title} is in the collection', { title }),
+        })
       : rowCheckbox(handle, title, `pick.${handle}` in typed)
     return [box, ...productCells(product, handle)]
   })
@@ -158,12 +154,11 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
     found.next && textLink(`${pageHref(collection, { ...place, cursor: found.next })}#add`, t('More results'))
   const results = postForm(
     pageHref(collection, place),
-    html`${table('list members', [], rows)}
-      <div class="actions">${submitButton(t('Add selected'))} ${more}</div>`,
+    html`${table('list members', [], rows)} ${actionBar(submitButton(t('Add selected')), more)}`,
   )
   const input = searchInput(q, { placeholder: t('Search products'), lengthMax: queryTextLengthMax })
   const search = searchForm(`${pageHref(collection)}#add`, t('Find products'), [hidden({ page }), input])
-  const content = html`${search} ${rows.length === 0 ? emptyState(t('No products found.')) : results}`
+  const content = [search, rows.length === 0 ? emptyState(t('No products found.')) : results]
   return html`<div id="add" class="needs-write">${section(t('Add products'), content)}</div>`
 }
 
@@ -173,7 +168,7 @@ async function productsView(visit: AdminVisit, message: Html | '', typed: FormVa
   const place = readPlace(visit)
   const products =
     collection.filter === null
-      ? [chosenProducts(shop, collection, place, typed), productPicker(shop, collection, place, typed)]
+      ? [chosenProducts(visit, collection, place, typed), productPicker(shop, collection, place, typed)]
       : matchingProducts(shop, collection, place)
   return settingsView(
     collection.title,

@@ -53,7 +53,7 @@ const readTileImage = trackReads({
   version: () => null,
   read: ({ node, handle }: { readonly node: SharedContext['node']; readonly handle: string }) => {
     const collection = node.collections.find(handle)
-    return collection === null ? undefined : knownTiles.get(collection)?.image
+    return collection ? knownTiles.get(collection)?.image : undefined
   },
   fingerprint: (image) => JSON.stringify(image),
 })
@@ -152,8 +152,7 @@ function collectionPage(visit: SharedVisit): View {
   const body = html`<section id="results">
     <header class="collection-head spread">
       <div>
-        ${heading}
-        ${description !== '' && html`<div class="description">${safeDescription(description)}</div>`}
+        ${heading} ${description && html`<div class="description">${safeDescription(description)}</div>`}
       </div>
       ${image && productImage(image.src, shop.i18n.translate(image.alt, 'collection'), 'page', true, image)}
     </header>
@@ -163,7 +162,7 @@ function collectionPage(visit: SharedVisit): View {
     ...view,
     body,
     description: plainText(description),
-    ...(image !== null && { image: fullImageUrl(image.src) }),
+    ...(image && { image: fullImageUrl(image.src) }),
     structuredData: toCollectionData(shop, collection, products),
   }
 }
@@ -182,7 +181,7 @@ function collectionsPage(visit: SharedVisit): View {
       )
     }
     <div class="pages">${textLink('/products', i18n.t('catalog.title'))} ${hasMore && next}</div>`
-  const canonical = page === 1 && shown.length > 0 ? { canonical: '/collections' } : {}
+  const canonical = page === 1 && shown.length > 0 && { canonical: '/collections' }
   return { title, body, ...canonical, menuPath: '/collections' }
 }
 

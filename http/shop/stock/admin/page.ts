@@ -12,6 +12,7 @@ import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead, searchInput, filterTabs, searchForm, emptyState } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import {
+  actionBar,
   alert,
   buttonLink,
   hidden,
@@ -56,14 +57,15 @@ function readQuery({ context }: AdminVisit) {
 /** Returns the URL of the current page of the list. */
 function formatHref(visit: AdminVisit, saved?: number): string {
   const { q, handle, sku, state, cursor } = readQuery(visit)
-  return `${path}${toQueryString({ q, handle, sku, state, cursor, saved: saved?.toString() })}`
+  return path + toQueryString({ q, handle, sku, state, cursor, saved: saved?.toString() })
 }
 
 function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Html {
   const canWrite = hasPermission(visit.staff, 'stock:write')
-  const actions = html`<div class="actions">
-    ${submitButton(t('Save'))} ${smallText(t('Quantities exclude units that are already ordered.'), 'muted')}
-  </div>`
+  const actions = actionBar(
+    submitButton(t('Save')),
+    smallText(t('Quantities exclude units that are already ordered.'), 'muted'),
+  )
   return html`<form method="post" action="${formatHref(visit)}" class="stock-form" autocomplete="off">
     ${hidden({ key })} ${stockTable(rows, { canWrite })} ${canWrite && actions}
   </form>`
@@ -77,10 +79,9 @@ type Content = {
 }
 
 function stockView(visit: AdminVisit, { rows, message, next = null, key = randomUUID() }: Content): View {
-  const { catalog } = visit.shop.node
   const { q, handle, sku, state, cursor } = readQuery(visit)
   const filter = { q, handle, sku, state }
-  const product = handle === undefined ? null : catalog.product(handle)
+  const product = handle && visit.shop.node.catalog.product(handle)
   const search = searchInput(q, {
     placeholder: t('Product, SKU or barcode'),
     label: t('Search variants'),
@@ -99,7 +100,7 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
     ${rows.length === 0 ? emptyState(emptyText) : formHtml(visit, rows, key)}
     <p>
       ${nextPageLink(path, filter, next)}
-      ${cursor !== undefined && textLink(`${path}${toQueryString(filter)}`, t('First page'))}
+      ${cursor !== undefined && textLink(path + toQueryString(filter), t('First page'))}
     </p>`
   return { title: t('Stock'), body, scripts: [stockScript] }
 }
@@ -113,7 +114,7 @@ async function showStock(visit: AdminVisit): Promise<View> {
       : t('Saved the stock of {count, plural, one {# variant} other {# variants}}.', {
           count: Number(saved ?? 0),
         })
-  return stockView(visit, { rows: items.map(toRow), next, message: saved === undefined ? '' : notice(text) })
+  return stockView(visit, { rows: items.map(toRow), next, message: saved ? notice(text) : '' })
 }
 
 async function saveStock(visit: AdminVisit): Promise<View | Response> {

@@ -10,8 +10,8 @@ import { computeCommandId } from '#http/core/routes/input.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { describeError } from '#http/core/ui/admin-components.ts'
 import { emptyState } from '#http/core/ui/admin-lists.ts'
-import { smallText, textLink } from '#http/core/ui/components.ts'
-import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { paragraph, smallText, textLink } from '#http/core/ui/components.ts'
+import { anchoredSection, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { productSections } from '#http/shop/catalog/slots.ts'
@@ -63,14 +63,9 @@ async function productStock(visit: AdminVisit, product: Product, typed: readonly
   const restText = t('of these and {count, plural, one {# more variant} other {# more variants}}', {
     count: rest,
   })
-  return html`<section class="box" id="stock">
-    <h2>${t('Stock')}</h2>
-    ${levels}
-    <p>
-      ${smallText(t('Quantities exclude units that are already ordered.'), 'muted')}
-      ${textLink(stockHref(handle), t('Manage stock'))} ${rest <= 0 ? '' : smallText(restText)}
-    </p>
-  </section>`
+  const note = html`${smallText(t('Quantities exclude units that are already ordered.'), 'muted')}
+  ${textLink(stockHref(handle), t('Manage stock'))} ${rest > 0 && smallText(restText)}`
+  return anchoredSection('stock', t('Stock'), levels, paragraph(note))
 }
 
 /**

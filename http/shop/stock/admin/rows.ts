@@ -3,10 +3,10 @@
  * save only the rows that were edited, and only if their stock hasn't changed since (compare-and-set).
  */
 
-import { html, raw } from 'hono/html'
+import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { badge, hidden, smallText } from '#http/core/ui/components.ts'
-import { type FormValues, fieldError } from '#http/core/ui/forms/fields.ts'
+import { inputTag, type FormValues, fieldError } from '#http/core/ui/forms/fields.ts'
 import { readDecimal } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -60,15 +60,15 @@ export function toRow(item: StockItem): StockRow {
 export function readRows({ node }: AppContext, form: FormValues): { rows: StockRow[]; deletedCount: number } {
   const rows: StockRow[] = []
   let deletedCount = 0
-  for (let at = 0; at < rowsMax && form[`variant.${at}`] !== undefined; at += 1) {
+  for (let at = 0; at < rowsMax && `variant.${at}` in form; at += 1) {
     const id = variantIdSchema.safeParse(form[`variant.${at}`]).data
     const level = stockLevelSchema.nullable().safeParse(tryParseJson(form[`seen.${at}`] ?? '')).data
     if (id === undefined || level === undefined)
       throw invalidRequest(t('the form is incomplete; reload the page'))
-    const quantity = (form[`quantity.${at}`] ?? '').trim()
+    const quantity = form[`quantity.${at}`]?.trim() ?? ''
     // If staff enter a quantity for an untracked variant, start tracking it, even if "Track" is not checked.
-    const isTracked = form[`tracked.${at}`] !== undefined || (level === null && quantity !== '')
-    const inputs = { isTracked, quantity, allowsOversell: form[`oversell.${at}`] !== undefined }
+    const isTracked = `tracked.${at}` in form || (level === null && quantity !== '')
+    const inputs = { isTracked, quantity, allowsOversell: `oversell.${at}` in form }
     const info = node.catalog.variant(id)
     if (info !== null) rows.push({ item: toStockItem(info, level), ...inputs })
     else if (isEdited(inputs, level)) deletedCount += 1
@@ -111,14 +111,14 @@ function toChange(row: StockRow, locale: string): StockChange | string | null {
  * errors, and the stock changes that the valid, edited rows ask for.
  */
 export function checkRows(given: readonly StockRow[], locale: string) {
-  const read = given.map((row) => toChange(row, locale))
-  return {
-    rows: given.map((row, at): StockRow =>
-      typeof read[at] === 'string' ? { ...row, error: read[at] } : row,
-    ),
-    errorCount: read.filter((one) => typeof one === 'string').length,
-    changes: read.filter((one): one is StockChange => typeof one === 'object' && one !== null),
-  }
+  const changes: StockChange[] = []
+  const rows = given.map((row): StockRow => {
+    const change = toChange(row, locale)
+    if (typeof change === 'string') return { ...row, error: change }
+    if (change) changes.push(change)
+    return row
+  })
+  return { rows, errorCount: rows.filter(({ error }) => error).length, changes }
 }
 
 /**
@@ -132,10 +132,10 @@ function withConflict(row: StockRow, quantity: number | null): StockRow {
     quantity === null
       ? t('Tracking was turned off.')
       : seen === null
-        ? t('The quantity changed to {quantity}.', { quantity: String(quantity) })
+        ? t('The quantity changed to {quantity}.', { quantity })
         : t('The quantity changed from {seen} to {quantity}.', {
-            seen: String(seen.quantity),
-            quantity: String(quantity),
+            seen: seen.quantity,
+            quantity,
           })
   return {
     ...row,
@@ -176,19 +176,27 @@ type TableOptions = {
 function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOptions): Html {
   const { canWrite, prefix = '' } = options
   const { variant, level, sku, handle, title, status } = row.item
-  const disabled = canWrite ? '' : 'disabled'
+  const identify = (name: string, label: string) => ({
+    name: `${prefix}${name}.${at}`,
+    'aria-label': `${label}: ${title}`,
+    disabled: !canWrite,
+  })
   const checkbox = (name: string, label: string, isChecked: boolean): Html =>
     html`<label class="inline"
-      ><input
-        type="checkbox"
-        name="${prefix}${name}.${at}"
-        value="on"
-        aria-label="${label}: ${title}"
-        ${isChecked && 'checked'}
-        ${disabled}
-      /><span aria-hidden="true">${label}</span></label
+      >${inputTag({ type: 'checkbox', ...identify(name, label), value: 'on', checked: isChecked })}<span
+        aria-hidden="true"
+        >${label}</span
+      ></label
     >`
-  const invalid = row.error === undefined ? '' : raw(`aria-invalid="true" aria-describedby="error-${at}"`)
+  const quantity = inputTag({
+    ...identify('quantity', t('Quantity')),
+    value: row.quantity,
+    inputmode: 'numeric',
+    maxlength: 20,
+    placeholder: t('Not tracked'),
+    ...(row.error && { 'aria-invalid': 'true', 'aria-describedby': `error-${at}` }),
+    autofocus: hasFocus,
+  })
   const showsStatus = status !== 'active' && options.name === undefined
   return html`<tr>
     <th scope="row">
@@ -198,17 +206,7 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
     </th>
     <td>
       ${hidden({ [`${prefix}variant.${at}`]: variant, [`${prefix}seen.${at}`]: JSON.stringify(level) })}
-      <input
-        name="${prefix}quantity.${at}"
-        value="${row.quantity}"
-        inputmode="numeric"
-        maxlength="20"
-        placeholder="${t('Not tracked')}"
-        aria-label="${t('Quantity')}: ${title}"
-        ${invalid}
-        ${hasFocus && 'autofocus'}
-        ${disabled}
-      />
+      ${quantity}
     </td>
     <td>${checkbox('tracked', t('stock|Track'), row.isTracked)}</td>
     <td>${checkbox('oversell', t('Sell when out of stock'), row.allowsOversell)}</td>
@@ -218,13 +216,11 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
 /** Renders the rows as a table of inputs. The first with an error gets the focus. */
 export function stockTable(rows: readonly StockRow[], options: TableOptions): Html {
   const firstError = rows.findIndex(({ error }) => error !== undefined)
+  const heads = [t('Variant'), t('Quantity'), t('stock|Track'), t('Sell when out of stock')]
   return html`<table class="list stock">
     <thead>
       <tr>
-        <th scope="col">${t('Variant')}</th>
-        <th scope="col">${t('Quantity')}</th>
-        <th scope="col">${t('stock|Track')}</th>
-        <th scope="col">${t('Sell when out of stock')}</th>
+        ${heads.map((head) => html`<th scope="col">${head}</th>`)}
       </tr>
     </thead>
     <tbody>

@@ -5,11 +5,12 @@ import type { AppContext } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { smallText, table, textLink, withDetail } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
+import { section } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { canSell, stockChangesMax, type StockLevel } from '#node/shop/stock/stock.ts'
-import { sumBy } from '#util/lists.ts'
+import { compact, sumBy } from '#util/lists.ts'
 import { stockBadge } from './rows.ts'
 
 /** The product list shows the total stock only for products with up to this many variants. */
@@ -24,7 +25,7 @@ export function stockHref(handle: string): string {
 }
 
 function totalHtml(levels: readonly (StockLevel | null)[]): Html {
-  const tracked = levels.filter((level) => level !== null)
+  const tracked = compact(levels)
   if (tracked.length === 0) return html`<span class="muted">${t('Not tracked')}</span>`
   const soldOutCount = tracked.filter((level) => !canSell(level)).length
   if (soldOutCount === levels.length) return html`${stockBadge(tracked[0]!)}`
@@ -64,8 +65,5 @@ export async function soldOutSection({ node }: AppContext): Promise<Html | ''> {
     ? t('{count, plural, one {# variant} other {# variants}}', { count: active.length })
     : t('View all')
   const link = textLink('/admin/stock?state=sold-out', count)
-  return html`<section class="box">
-    <h2>${t('Sold out')} ${smallText(link)}</h2>
-    ${table('list', [], rows)}
-  </section>`
+  return section(html`${t('Sold out')} ${smallText(link)}`, table('list', [], rows))
 }

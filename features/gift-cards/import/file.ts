@@ -26,6 +26,7 @@ import {
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { parsePrice } from '#http/core/ui/i18n/price.ts'
+import { LruMap } from '#util/lru.ts'
 import { nested, withValues } from '#util/message.ts'
 import { priceAmountMax } from '#util/money.ts'
 import { mapValues } from '#util/objects.ts'
@@ -64,15 +65,26 @@ export function openCardFile(bytes: Buffer, choice: FileChoice): Promise<Table> 
   return openFields(bytes, cardFields, choice)
 }
 
+/** The signs of currencies, by locale and code. Finding a sign costs several times as much as reading a row. */
+const signs = new LruMap<string, string>(100)
+
+/** Returns a currency's shortest sign, such as "$" for CAD. */
+function getSign(locale: string, currency: string): string {
+  return signs.getOrInsertComputed(
+    `${locale} ${currency}`,
+    () =>
+      new Intl.NumberFormat(locale, { style: 'currency', currency, currencyDisplay: 'narrowSymbol' })
+        .formatToParts(0)
+        .find(({ type }) => type === 'currency')!.value,
+  )
+}
+
 /** Returns the shop's currencies that fit what a row states, as codes or signs. By default it is the own. */
 function listCurrencies({ node, i18n }: AppContext, stated: readonly string[]): string[] {
   const offered = node.currency.listOffered()
   if (stated.length === 0) return offered.slice(0, 1)
   const isNamed = (currency: string, text: string): boolean =>
-    text.toUpperCase() === currency ||
-    new Intl.NumberFormat(i18n.locale, { style: 'currency', currency, currencyDisplay: 'narrowSymbol' })
-      .formatToParts(0)
-      .some(({ type, value }) => type === 'currency' && value === text)
+    text.toUpperCase() === currency || text === getSign(i18n.locale, currency)
   return offered.filter((currency) => stated.every((text) => isNamed(currency, text)))
 }
 

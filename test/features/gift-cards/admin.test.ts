@@ -1,6 +1,6 @@
 /** What staff and tills do with gift cards, and what the books say about them. */
 
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { setBrand } from '#test/fixtures/invoices.ts'
@@ -345,6 +345,15 @@ describe('imports', () => {
     const later = file.replace('20,00;bo', '5,00;bo').replace('1.012,50', '3,00')
     expect((await send(app, 'gift-cards/import', later)).json).toMatchObject({ created: 0, unchanged: 2 })
     expect((await callAdmin(app, 'gift-cards')).json['items']).toHaveLength(2)
+  })
+
+  test('the sign of a currency is not looked up again for each row', async () => {
+    const { app } = await startCardShop()
+    const rows = Array.from({ length: 50 }, (_, index) => `GOOD-CODE-${index},€5`)
+    using formats = vi.spyOn(Intl.NumberFormat.prototype, 'formatToParts')
+    const { json } = await send(app, 'gift-cards/import?dryRun', ['Code,Balance', ...rows].join('\n'))
+    expect(json['created']).toBe(50)
+    expect(formats.mock.calls.length).toBeLessThan(5)
   })
 
   test.each([

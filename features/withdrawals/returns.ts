@@ -6,7 +6,6 @@ import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { inLanguage } from '#http/core/languages.ts'
 import { translateItemTitle } from '#http/shop/catalog/titles.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
-import { findVariant } from '#http/shop/orders/shipping/ready.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
@@ -15,6 +14,9 @@ import { countOffered, listUnsettled } from './node/returns.ts'
 import { linkedMax, statementLengthsMax, type RequestedItem, type Withdrawal } from './node/withdrawal.ts'
 import { returnsSetting, type returnBody } from './schemas.ts'
 import { withdrawalsOf } from './service.ts'
+
+/** The most variants that all lines of an order together offer for an exchange. Each line has an equal share. */
+const exchangeChoicesMax = 2_500
 
 /** Returns where to send a parcel, in the language of `shop`. */
 export function getReturnAddress({ node, i18n }: AppContext): string {
@@ -26,11 +28,22 @@ export async function listOfOrder(shop: AppContext, { id }: OrderRecord, stale =
   return (await withdrawalsOf(shop).list({ order: id, limit: linkedMax }, { stale })).items
 }
 
-/** Returns the variants for which a line can be exchanged: the others of its product that can be bought. */
-function listSizes(shop: AppContext, { variant, isGift }: OrderRecord['lines'][number]): VariantId[] {
+/**
+ * Returns the variants for which a line can be exchanged: the others of its product that can be bought. If the
+ * product has more than the line's share, only those count that it lists closest to the line's own variant.
+ */
+function listSizes(shop: AppContext, { lines }: OrderRecord, line: number): VariantId[] {
+  const { variant, isGift } = lines[line]!
   const { catalog, stock } = shop.node
-  if (isGift || catalog.variant(variant)?.status !== 'active') return []
-  return findVariant(shop, variant).others.flatMap(({ id }) => (stock.isSoldOut(id) ? [] : id))
+  const info = catalog.variant(variant)
+  if (isGift || info?.status !== 'active') return []
+  const { variants } = catalog.product(info.handle)!
+  const share = Math.floor(exchangeChoicesMax / lines.length)
+  const centered = variants.findIndex(({ id }) => id === variant) - Math.floor(share / 2)
+  const start = Math.max(0, Math.min(centered, variants.length - 1 - share))
+  return variants
+    .slice(start, start + share + 1)
+    .flatMap(({ id }) => (id === variant || stock.isSoldOut(id) ? [] : id))
 }
 
 /** Returns the lines that can be returned, with their units and other sizes. `withdrawals` are those of the order. */
@@ -39,7 +52,7 @@ export function listOffered(shop: AppContext, order: OrderRecord, withdrawals: r
   const { days } = settings.read(returnsSetting).value
   if (days === 0) return []
   return countOffered(order, withdrawals, days, clusterTime.calendarMs()).flatMap((quantity, line) =>
-    quantity > 0 ? { line, quantity, exchangeFor: listSizes(shop, order.lines[line]!) } : [],
+    quantity > 0 ? { line, quantity, exchangeFor: listSizes(shop, order, line) } : [],
   )
 }
 
@@ -89,7 +102,7 @@ export async function submitReturn(
   // Answer a retry before checking the sizes, because one may have sold out since the first request.
   if ((await listOfOrder(shop, order)).some((one) => one.id === id)) return id
   for (const [index, { line, exchangeFor }] of items.entries())
-    if (exchangeFor && order.lines[line] && !listSizes(shop, order.lines[line]).includes(exchangeFor))
+    if (exchangeFor && order.lines[line] && !listSizes(shop, order, line).includes(exchangeFor))
       throw invalidField(`items.${index}.exchangeFor`, 'the item can’t be exchanged for this variant')
   const { name, email = '-' } = order.contact ?? {}
   const described = describeItems(inLanguage(shop, order.locale), order, items).map((one) => one.join(': '))

@@ -130,7 +130,10 @@ export type SharedContext = Pick<
   readonly oldUrls: Pick<OldUrls, 'hasRedirect'> | undefined
   readonly node: {
     readonly records: Pick<NodeApi['records'], 'find' | 'list' | 'listIdsWithProduct' | 'revision'>
-    readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'changeCount'>
+    readonly catalog: Pick<
+      NodeApi['catalog'],
+      'product' | 'productStatus' | 'currency' | 'version' | 'changeCount'
+    >
     readonly currency: Omit<NodeApi['currency'], 'put' | 'delete'>
     readonly search: Pick<
       NodeApi['search'],

@@ -95,7 +95,7 @@ export function listSectionProblems(shop: SharedContext, sections: readonly Sect
         t('The collection “{handle}” is skipped, because it is unpublished or does not exist.', { handle }),
       ),
     ...unique(products)
-      .filter((handle) => catalog.product(handle as Handle)?.status !== 'active')
+      .filter((handle) => catalog.productStatus(handle as Handle) !== 'active')
       .map((handle) =>
         t('The product “{handle}” is skipped, because it is not active or does not exist.', { handle }),
       ),

@@ -75,10 +75,15 @@ export class CatalogService {
   readonly changeCount = trackValue(() => this.#products.changeCount)
   /** Returns the shop's currency and its number of decimal digits. */
   readonly currency = trackValue(() => this.#options.currency())
-  readonly #productJson = trackReads({
+  /** Returns a product's status, or null if there is no such product. Its cost is the same for any product. */
+  readonly productStatus = trackReads({
+    version: () => this.#options.shop.products.changeCount,
+    read: (handle: Handle) => this.#options.shop.products.status(handle),
+  })
+  readonly #readProduct = trackReads({
     version: () => this.#products.changeCount,
-    read: (handle: Handle) => this.#products.text(handle),
-    fingerprint: (json) => json && hash('sha256', json, 'base64'),
+    read: (handle: Handle) => this.#products.read(handle),
+    fingerprint: (found) => found && hash('sha256', found.text, 'base64'),
   })
   readonly #rangeFingerprint = trackReads({
     version: () => this.#products.changeCount,
@@ -95,9 +100,9 @@ export class CatalogService {
     return this.#products.has(handle)
   }
 
+  /** Returns a product. Don't modify it, because other callers may share it. */
   product(handle: Handle): Product | null {
-    const json = this.#productJson(handle)
-    return json === null ? null : parseProduct(json)
+    return this.#readProduct(handle)?.product ?? null
   }
 
   /**

@@ -4,6 +4,7 @@ import { readPages } from '#node/core/sqlite/cursor.ts'
 import { Table } from '#node/core/state/table.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle } from '#util/ids.ts'
+import { LruMap } from '#util/lru.ts'
 import { encodeProduct, parseProduct, isNoGiftCard, needsNoShipping } from './canonical.ts'
 import { titleKey } from './normalize.ts'
 import type { Product } from './product.ts'
@@ -28,6 +29,14 @@ export function hashProductRow(row: ProductRow): number {
   return Number.parseInt(hash('sha256', text, 'hex').slice(0, 12), 16)
 }
 
+/** A product whose JSON has at least this many characters is kept after it has been parsed. */
+const largeLengthMin = 16 * 1024
+/** The most characters of JSON that the kept products have together. */
+const largeLengthTotalMax = 8 * 1024 * 1024
+
+/** A product, and the stored JSON from which it was parsed. */
+type ParsedProduct = { readonly text: string; readonly product: Product }
+
 /** The `products` and `variants` tables, which are always written together. */
 export class ProductTable extends Table {
   readonly #variants: VariantTable
@@ -36,6 +45,11 @@ export class ProductTable extends Table {
    * so listeners should only note the id and read the row later.
    */
   readonly written = new Emitter<[id: number]>()
+  /**
+   * The large products that were read last. Each line of a cart or an order reads its product, and parsing the
+   * largest product takes 20 ms. So 500 variants of that product would take ten seconds without this cache.
+   */
+  readonly #large = new LruMap<Handle, ParsedProduct>(largeLengthTotalMax)
   #changeCount = 0
 
   constructor(database: Database, variants: VariantTable) {
@@ -56,6 +70,7 @@ export class ProductTable extends Table {
   /** Increments `changeCount`, which invalidates all caches of product data. */
   invalidate(): void {
     this.#changeCount += 1
+    this.#large.clear()
   }
 
   /** Returns the stored JSON, which omits defaults. */
@@ -75,9 +90,25 @@ export class ProductTable extends Table {
     return this.connection.exists(sql)
   }
 
-  get(handle: Handle): Product | null {
+  /** Returns a product's status, without reading its JSON. */
+  status(handle: Handle): Product['status'] | null {
+    return this.connection.oneValue('SELECT status FROM products WHERE handle = ?', handle)
+  }
+
+  /** Returns a product with its stored JSON. Don't modify the product, because other callers may share it. */
+  read(handle: Handle): ParsedProduct | null {
+    const known = this.#large.get(handle)
+    if (known !== undefined) return known
     const text = this.text(handle)
-    return text === null ? null : parseProduct(text)
+    if (text === null) return null
+    const parsed = { text, product: parseProduct(text) }
+    if (text.length >= largeLengthMin) this.#large.set(handle, parsed, text.length)
+    return parsed
+  }
+
+  /** Returns only the product of `read`. */
+  get(handle: Handle): Product | null {
+    return this.read(handle)?.product ?? null
   }
 
   #emitWritten(id: number): void {

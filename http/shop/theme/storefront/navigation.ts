@@ -27,8 +27,8 @@ function isPublished({ node }: SharedContext, kind: string, handle: string): boo
   // Shopify's lists `all`, `vendors` and `types` lead to the list of products.
   if (kind === 'collections')
     return node.collections.find(handle)?.published ?? (/^(all|vendors|types)$/.test(handle) || undefined)
-  const product = node.catalog.product(handle as Handle)
-  return product === null ? undefined : product.status === 'active'
+  const status = node.catalog.productStatus(handle as Handle)
+  return status === null ? undefined : status === 'active'
 }
 
 /**

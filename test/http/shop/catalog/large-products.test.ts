@@ -1,0 +1,107 @@
+/** A request does not read a large product again for each line of a cart or an order, or for each link. */
+
+import { describe, expect, test, vi } from 'vitest'
+import { returnsSetting } from '#features/withdrawals/schemas.ts'
+import { ProductTable } from '#node/shop/catalog/products-table.ts'
+import { callAdmin, contact, euros, startCardShop } from '#test/features/gift-cards/card-shop.ts'
+import { setLanguages, translate } from '#test/fixtures/languages.ts'
+import { fetchFrom, guest } from '#test/fixtures/shop.ts'
+import { AdminClient } from '#test/http/admin-client.ts'
+import type { Handle, OrderId } from '#util/ids.ts'
+
+const handle = 'rug' as Handle
+const lineCount = 25
+const variants = Array.from({ length: 300 }, (_, index) => ({
+  id: `rug-${100 + index}`,
+  price: euros(1_000),
+  options: { Size: `${100 + index} cm` },
+}))
+
+/** Starts a shop with French, and with a rug in 300 sizes. `countReads` counts how often its JSON is read. */
+async function start() {
+  const { app } = await startCardShop()
+  await callAdmin(app, 'products/rug', { title: 'Rug', variants }, 'PUT')
+  await setLanguages(app, { fr: true })
+  await translate(app, 'fr', { Rug: 'Tapis' })
+  const countReads = async (work: () => Promise<unknown>): Promise<number> => {
+    using reads = vi.spyOn(ProductTable.prototype, 'text')
+    await work()
+    return reads.mock.calls.filter(([read]) => read === handle).length
+  }
+  return { app, countReads }
+}
+
+describe('an order of many variants of a large product', () => {
+  async function fillCart() {
+    const { app, countReads } = await start()
+    const { token } = await guest(app)
+    for (const { id } of variants.filter((_, index) => index % 12 === 0))
+      await fetchFrom(app, '/api/cart/items', { token, json: { variant: id, quantity: 1 } })
+    const place = async () => {
+      const request = { token, headers: { 'idempotency-key': 'k' }, json: { hash: '*', contact } }
+      const { json } = await fetchFrom(app, '/api/orders?language=fr', request)
+      const id = String(json['id']) as OrderId
+      return await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
+    }
+    return { app, token, countReads, place }
+  }
+
+  test('reads the product at most once on each node for the cart, the checkout and the packing', async () => {
+    const { app, token, countReads, place } = await fillCart()
+    const clerk = await AdminClient.at(app)
+    const reads = await countReads(async () => {
+      expect((await fetchFrom(app, '/fr/cart', { token })).text).toContain('Tapis')
+      const { id, number } = await place()
+      for (const path of [`/admin/orders/${id}/edit`, `/admin/orders/pack?order=${number}`])
+        expect((await clerk.get(path)).text).toContain('388 cm')
+    })
+    expect(reads).toBeLessThanOrEqual(3)
+  })
+
+  test('offers each line its share of the closest variants for an exchange, and accepts no other', async () => {
+    const { app, token, place } = await fillCart()
+    await app.node.settings.write(returnsSetting, { days: 30, address: 'Loom' }, 0)
+    const { id } = await place()
+    await app.node.orders.change(id, { to: 'shipped' })
+    const path = `/api/orders/${id}/returns`
+    const { offered } = JSON.parse((await fetchFrom(app, path, { token })).text) as {
+      offered: { exchangeFor: string[] }[]
+    }
+    expect(offered.map(({ exchangeFor }) => exchangeFor.length)).toEqual(Array(lineCount).fill(100))
+    const listEnds = (line: number) => [0, -1].map((at) => offered[line]!.exchangeFor.at(at))
+    expect(listEnds(0)).toEqual(['rug-101', 'rug-200'])
+    expect(listEnds(10)).toEqual(['rug-170', 'rug-270'])
+    expect(listEnds(24)).toEqual(['rug-299', 'rug-399'])
+    const ask = async (exchangeFor: string) => {
+      const json = { items: [{ line: 0, quantity: 1, reason: 'too-small', exchangeFor }] }
+      return (await fetchFrom(app, path, { token, json, headers: { 'idempotency-key': exchangeFor } })).status
+    }
+    expect(await ask('rug-201')).toBe(400)
+    expect(await ask('rug-200')).toBe(201)
+  })
+})
+
+test('a large product that was read is current after a dry run, a change and a deletion', async () => {
+  const { app } = await start()
+  const readStatus = () => app.node.catalog.product(handle)?.status
+  const body = { handles: [handle], change: { kind: 'status', status: 'draft' } }
+  expect((await callAdmin(app, 'products/bulk?dryRun=true', body)).json['updated']).toBe(1)
+  expect(readStatus()).toBe('active')
+  await callAdmin(app, 'products/bulk', body)
+  expect(readStatus()).toBe('draft')
+  await callAdmin(app, 'products/rug', undefined, 'DELETE')
+  expect(readStatus()).toBeUndefined()
+})
+
+test('a menu checks its links to products without reading them, and follows their status', async () => {
+  const { app } = await start()
+  await callAdmin(app, 'theme/draft', { menu: [{ label: 'Our rug', href: '/products/rug' }] }, 'PATCH')
+  await callAdmin(app, 'theme/publish', undefined, 'POST')
+  const readPage = async () => (await fetchFrom(app, '/products/mug')).text
+  using reads = vi.spyOn(ProductTable.prototype, 'read')
+  expect((await fetchFrom(app, '/cart')).text).toContain('Our rug')
+  expect(reads).not.toHaveBeenCalledWith(handle)
+  expect(await readPage()).toContain('Our rug')
+  await callAdmin(app, 'products/rug', { status: 'draft' }, 'PATCH')
+  expect(await readPage()).not.toContain('Our rug')
+})

@@ -5,7 +5,7 @@ import type { UserId } from '#util/ids.ts'
 import { addressSchema } from '#util/postal-address.ts'
 import { accountEventTypes, accountRecordSchema } from './account.ts'
 import { AccountTable } from './accounts-table.ts'
-import { UserService } from './accounts.ts'
+import { createUserService } from './accounts.ts'
 import { createAddressBook } from './address-book.ts'
 import { AddressTable } from './addresses-table.ts'
 import { accountCommands } from './commands.ts'
@@ -153,5 +153,8 @@ export const accountsModule = defineModule({
   erasedIndex: ({ accounts }) => accounts.erasedIndex(),
   eraseUser: ({ emailChanges }, user) => emailChanges.deleteAll(user),
   eraseLocalUser: ({ revocations }, user) => revocations.erase(user),
-  create: (core, { carts }) => ({ users: new UserService(core, carts), addresses: createAddressBook(core) }),
+  create: (core, { carts }) => ({
+    users: createUserService(core, carts),
+    addresses: createAddressBook(core),
+  }),
 })

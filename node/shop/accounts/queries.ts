@@ -6,6 +6,12 @@ import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './ac
 /** Longest e-mail address in a lookup. Must match the limit in `accountRecordSchema`. */
 export const emailLengthMax = 254
 
+const accountOfUser = {
+  level: 1,
+  request: z.object({ user: userIdSchema }),
+  response: accountRecordSchema.nullable(),
+} as const
+
 /** Finds an account by its e-mail, ignoring case. */
 export const accountByEmail = query('account-by-email', {
   level: 1,
@@ -13,17 +19,9 @@ export const accountByEmail = query('account-by-email', {
   response: accountRecordSchema.nullable(),
 })
 /** Finds an account by its id. */
-export const accountById = query('account-by-id', {
-  level: 1,
-  request: z.object({ user: userIdSchema }),
-  response: accountRecordSchema.nullable(),
-})
+export const accountById = query('account-by-id', accountOfUser)
 /** Finds an account by its id. If a password reset has replaced that account, returns the replacement. */
-export const accountOrSuccessor = query('account-or-successor', {
-  level: 1,
-  request: z.object({ user: userIdSchema }),
-  response: accountRecordSchema.nullable(),
-})
+export const accountOrSuccessor = query('account-or-successor', accountOfUser)
 /** Lists a page of accounts by id. */
 export const accountsAfter = query('accounts-after', {
   level: 1,

@@ -91,7 +91,7 @@ export function createRevocations(context: AccountContext) {
   }
 
   return {
-    start(): void {
+    start: (): void => {
       proposeBatch()
       purgeExpired(context)
     },

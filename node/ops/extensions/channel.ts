@@ -92,7 +92,6 @@ export function createHandlerChannel(context: ExtensionContext, members: Members
     table: (): ProgressTable => shop.extensions,
     saveCheckpoint: (checkpoint: Checkpoint): Promise<boolean> =>
       log.submit(saveHandlerProgress, checkpoint, { waitLocal: true }),
-    connectionLimit: () => ({ connectionsMax: Infinity, countsSlow: false }),
 
     async prepare(name: string, event: FeedEvent): Promise<Prepared<ReceiverResponse> | 'declined'> {
       const own = extensions.loaded.find((one) => one.name === name)

@@ -15,7 +15,7 @@ import { expireMails, queueMail } from './commands.ts'
 import { mailRunSetting, audiences, mailSetting, type Audience, type Mail } from './mail.ts'
 import { mailReportRpc, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { SmtpClient } from './port.ts'
-import { createMailPreviews, type MailPreviews } from './previews.ts'
+import { createMailPreviews } from './previews.ts'
 import { listExpiredMails, type QueuedMail } from './queued.ts'
 import { mergeStates, toAudience, toReader } from './readers.ts'
 import type { MailDelivery, MailProblem, MailResult, MailStatus } from './status.ts'
@@ -26,202 +26,120 @@ const resendTimeoutMs = 5_000
 const testText = 'This is a test email from your shop. Its SMTP server and sender address work.'
 
 /** Sends the shop's e-mails, as scheduled by the primary, and reports their status from any node. */
-export class MailService {
-  readonly previews: MailPreviews
-  readonly #context: MailContext
-  readonly #channel: MailChannel
-  readonly #dispatcher: Dispatcher<MailResult>
-  /** The configuration at the last tick. */
-  #configuration: { readonly smtp: SmtpClient | null; readonly revision: number } | null = null
-  #isSwitchingOn = false
+export function createMailService(context: MailContext & PatiencePort) {
+  const { alertAfterMs, log, logger, rpc, settings, shop, smtp } = context
+  const previews = createMailPreviews(context)
+  const channel = new MailChannel(context)
+  const dispatcher = new Dispatcher(context, channel)
 
-  constructor(context: MailContext & PatiencePort) {
-    this.#context = context
-    this.previews = createMailPreviews(context)
-    this.#channel = new MailChannel(context)
-    this.#dispatcher = new Dispatcher(context, this.#channel)
-    watchMail(context, this.#channel, context.alertAfterMs)
-    context.rpc.handle(mailReportRpc, async () => this.#report())
-    context.rpc.handle(retryMailRpc, async () => {
-      this.#dispatcher.retryNow()
-      return {}
-    })
-    context.rpc.handle(resendMailRpc, async (_from, { event, audience }) => {
-      const [row] = context.shop.events.after(event - 1, 1)
-      await this.#dispatcher.redeliver(toReader(audience, row?.type ?? ''), event)
-      return {}
-    })
-  }
+  watchMail(context, channel, alertAfterMs)
+  rpc.handle(retryMailRpc, async () => {
+    dispatcher.retryNow()
+    return {}
+  })
+  rpc.handle(resendMailRpc, async (_from, { event, audience }) => {
+    const [row] = shop.events.after(event - 1, 1)
+    await dispatcher.redeliver(toReader(audience, row?.type ?? ''), event)
+    return {}
+  })
 
-  start(): void {
-    every(this.#context.clock, tickIntervalMs, () => {
-      this.#switchOn()
-      this.#retryIfReconfigured()
-      this.#dispatcher.tick()
-    })
-    repeatingTask(this.#context, hourMs, () => this.#expire(), 'failed to delete expired e-mails')
-  }
+  return {
+    ...createStatus(context, channel, dispatcher),
+    previews,
+    isOn: () => isOn(context),
+    start: () => startJobs(context, dispatcher),
+    flushBeforeStop: dispatcher.finishAttempts,
+    counts: () => dispatcher.counts(),
 
-  /**
-   * Queues an extension's e-mail. Further calls with the same `key` and recipient within seven days have no
-   * effect.
-   *
-   * @throws `conflict` if too many e-mails are stored, `no-primary`, `outcome-unknown`
-   */
-  async queue(key: string, mail: QueuedMail): Promise<void> {
-    const owner = toComparableEmail(mail.to)
-    await this.#context.log.submit(queueMail, {
-      id: hash('sha256', JSON.stringify([key, owner])),
-      owner,
-      mail,
-    })
-  }
+    /**
+     * Queues an extension's e-mail. Further calls with the same `key` and recipient within seven days have no
+     * effect.
+     *
+     * @throws `conflict` if too many e-mails are stored, `no-primary`, `outcome-unknown`
+     */
+    async queue(key: string, mail: QueuedMail): Promise<void> {
+      const owner = toComparableEmail(mail.to)
+      await log.submit(queueMail, { id: hash('sha256', JSON.stringify([key, owner])), owner, mail })
+    },
 
-  async #expire(): Promise<void> {
-    const { log, shop, clusterTime } = this.#context
-    while (log.mayRunJobs() && listExpiredMails(shop.records, getTrustedMs(clusterTime), 1).length > 0)
-      if (!(await log.submit(expireMails, {}).catch(ignoreExpected))) return
-  }
+    /**
+     * Returns true if this node has an SMTP server and a sender address. Unlike `isOn`, this does not depend
+     * on a log entry having switched e-mail on.
+     */
+    canSend: (): boolean => smtp() !== null && settings.read(mailSetting).value.senderAddress !== null,
 
-  async flushBeforeStop(): Promise<void> {
-    await this.#dispatcher.finishAttempts()
-  }
+    /** Sends a test e-mail from this node, and returns the server's response. */
+    async test(to: string, senderName: string): Promise<MailDelivery> {
+      const html = `<!doctype html><html lang="en"><body><p>${testText}</p></body></html>`
+      const mail = { to, senderName, subject: 'Test email', text: testText, html, attachments: [] }
+      return await channel.sendTest(mail)
+    },
 
-  counts(): { readonly waiting: number; readonly failingMs: number } {
-    return this.#dispatcher.counts()
-  }
+    /**
+     * Makes one attempt to send an e-mail from this node, and returns whether it was accepted. The e-mail
+     * bypasses the queue, so it is not retried and can't be previewed.
+     */
+    async sendOnce(mail: Mail): Promise<boolean> {
+      const { problem, answer } = await channel.sendOnce(mail)
+      if (problem !== null) logger.warn({ reason: answer }, 'failed to send an e-mail to staff')
+      return problem === null
+    },
 
-  /**
-   * Returns true if e-mail is switched on, so that new events get their e-mails, either immediately or as
-   * soon as the SMTP server works. It reads only local data.
-   */
-  isOn(): boolean {
-    return this.#context.settings.read(mailRunSetting).value !== null
+    /**
+     * Like `sendOnce`, but returns the problem instead of logging it. Attempts with one `key` share a
+     * Message-ID.
+     */
+    async sendDirectly(mail: Mail, key: string): Promise<Pick<MailDelivery, 'problem' | 'answer'>> {
+      return await channel.sendOnce(mail, key)
+    },
+
+    /**
+     * Queues an e-mail again. It is rendered anew, so it goes to the order's current address.
+     * @throws SoukError `not-found`, `conflict` while e-mail is off or if the e-mail is out of date,
+     * `no-primary`, `overloaded` or `outcome-unknown`.
+     */
+    async resend(event: number, audience: Audience): Promise<void> {
+      const { mail } = await previews.get(event, audience)
+      if (mail.isObsolete) throw conflict('this email is out of date, so it can’t be sent again')
+      if (!isOn(context)) throw conflict('email is off, because no node has an SMTP server')
+      const primary = log.primary()
+      if (primary === null) throw noPrimary('no primary is known')
+      await rpc.request(primary.id, resendMailRpc, { event, audience }, { timeoutMs: resendTimeoutMs })
+    },
   }
+}
+
+/** The object that `createMailService` returns. */
+export type MailService = ReturnType<typeof createMailService>
+
+/** Reports the state of e-mail, and discards what waits. */
+function createStatus(context: MailContext, channel: MailChannel, dispatcher: Dispatcher<MailResult>) {
+  const { nodeConfig, rpc, settings, smtp } = context
+  rpc.handle(mailReportRpc, async () => report())
 
   /** Returns true if e-mail is on and has a sender address. */
-  isConfigured(): boolean {
-    return this.isOn() && this.#context.settings.read(mailSetting).value.senderAddress !== null
-  }
-
-  /**
-   * Returns true if this node has an SMTP server and a sender address. Unlike `isOn`, this does not depend on
-   * a log entry having switched e-mail on.
-   */
-  canSend(): boolean {
-    const { smtp, settings } = this.#context
-    return smtp() !== null && settings.read(mailSetting).value.senderAddress !== null
+  function isConfigured(): boolean {
+    return isOn(context) && settings.read(mailSetting).value.senderAddress !== null
   }
 
   /** Returns the state of e-mail in the whole cluster, collected from all live members. */
-  async status(): Promise<MailStatus> {
-    const reports = [this.#report(), ...(await collectReports(this.#context, mailReportRpc, {}))]
-    const isOn = this.isOn()
-    const primary = isOn ? reports.find(({ queues }) => queues.length > 0) : undefined
+  async function status(): Promise<MailStatus> {
+    const reports = [report(), ...(await collectReports(context, mailReportRpc, {}))]
+    const primary = isOn(context) ? reports.find(({ queues }) => queues.length > 0) : undefined
     const hasSmtp = reports.some((report) => report.hasSmtp)
     return {
-      isOn,
+      isOn: isOn(context),
       nodes: reports
         .map((report) => ({ node: report.node, hasSmtp: report.hasSmtp }))
         .toSorted(ascending(({ node }) => node)),
       queues: primary?.queues ?? [],
-      problem: primary === undefined ? null : hasSmtp ? this.#findProblem(primary) : 'no-smtp',
+      problem: primary === undefined ? null : hasSmtp ? findProblem(primary) : 'no-smtp',
       deliveries: mergeDeliveries(reports),
     }
   }
 
-  /** Sends a test e-mail from this node, and returns the server's response. */
-  async test(to: string, senderName: string): Promise<MailDelivery> {
-    const html = `<!doctype html><html lang="en"><body><p>${testText}</p></body></html>`
-    const mail = { to, senderName, subject: 'Test email', text: testText, html, attachments: [] }
-    return await this.#channel.sendTest(mail)
-  }
-
-  /**
-   * Makes one attempt to send an e-mail from this node, and returns whether it was accepted. The e-mail
-   * bypasses the queue, so it is not retried and can't be previewed.
-   */
-  async sendOnce(mail: Mail): Promise<boolean> {
-    const { problem, answer } = await this.#channel.sendOnce(mail)
-    if (problem !== null) this.#context.logger.warn({ reason: answer }, 'failed to send an e-mail to staff')
-    return problem === null
-  }
-
-  /**
-   * Like `sendOnce`, but returns the problem instead of logging it. Attempts with one `key` share a
-   * Message-ID.
-   */
-  async sendDirectly(mail: Mail, key: string): Promise<Pick<MailDelivery, 'problem' | 'answer'>> {
-    return await this.#channel.sendOnce(mail, key)
-  }
-
-  /**
-   * Queues an e-mail again. It is rendered anew, so it goes to the order's current address.
-   * @throws SoukError `not-found`, `conflict` while e-mail is off or if the e-mail is out of date,
-   * `no-primary`, `overloaded` or `outcome-unknown`.
-   */
-  async resend(event: number, audience: Audience): Promise<void> {
-    const { log, rpc } = this.#context
-    const { mail } = await this.previews.get(event, audience)
-    if (mail.isObsolete) throw conflict('this email is out of date, so it can’t be sent again')
-    if (!this.isOn()) throw conflict('email is off, because no node has an SMTP server')
-    const primary = log.primary()
-    if (primary === null) throw noPrimary('no primary is known')
-    await rpc.request(primary.id, resendMailRpc, { event, audience }, { timeoutMs: resendTimeoutMs })
-  }
-
-  /**
-   * Discards the waiting and the failed e-mails. If no node has an SMTP server, it also switches e-mail off.
-   * @throws SoukError `no-primary` or `outcome-unknown`.
-   */
-  async discard(): Promise<void> {
-    const { isOn, nodes } = await this.status()
-    const run = isOn && nodes.some(({ hasSmtp }) => hasSmtp) ? await this.#newRun() : null
-    await this.#context.settings.update(mailRunSetting, () => run)
-  }
-
-  async #newRun(): Promise<Run> {
-    const { feed, random } = this.#context
-    const { next } = await feed.read({ after: 'latest', types: [], limit: 1 })
-    return { id: random.bytes(16).toHex(), after: next }
-  }
-
-  /**
-   * Switches e-mail on if it is off and this node has an SMTP server. Delivery starts at the current end of
-   * the event feed, so older events get no e-mail.
-   */
-  #switchOn(): void {
-    const { smtp, members, settings, logger } = this.#context
-    if (this.#isSwitchingOn || smtp() === null || this.isOn() || !members.selfIsMember()) return
-    this.#isSwitchingOn = true
-    this.#newRun()
-      .then((run) => settings.update(mailRunSetting, (current) => current ?? run))
-      .then(
-        (run) => logger.info({ after: run?.after }, 'switched e-mail on'),
-        // Ignore expected errors, because the next tick retries.
-        ignoreExpected,
-      )
-      .finally(() => {
-        this.#isSwitchingOn = false
-      })
-  }
-
-  #retryIfReconfigured(): void {
-    const { log, rpc, settings } = this.#context
-    const smtp = this.#context.smtp()
-    const primary = log.primary()
-    const { revision } = settings.read(mailSetting)
-    if (primary === null || (this.#configuration?.smtp === smtp && this.#configuration.revision === revision))
-      return
-    this.#configuration = { smtp, revision }
-    // Ask the primary to retry the failed e-mails now, with the new configuration. A lost request does no
-    // harm: the e-mails are then retried when their backoff ends.
-    if (smtp !== null) void rpc.tryRequest(primary.id, retryMailRpc, {}, { timeoutMs: resendTimeoutMs })
-  }
-
-  #report(): ResponseOf<typeof mailReportRpc> {
-    const { nodeConfig, smtp } = this.#context
-    const states = Map.groupBy(this.#dispatcher.states() ?? [], ({ name }) => toAudience(name))
+  function report(): ResponseOf<typeof mailReportRpc> {
+    const states = Map.groupBy(dispatcher.states() ?? [], ({ name }) => toAudience(name))
     return {
       node: nodeConfig.node,
       hasSmtp: smtp() !== null,
@@ -229,12 +147,12 @@ export class MailService {
         audience,
         state: own.map(({ state }) => state).reduce(mergeStates),
       })),
-      deliveries: audiences.flatMap((audience) => this.#channel.history.list(audience)),
+      deliveries: audiences.flatMap((audience) => channel.history.list(audience)),
     }
   }
 
-  #findProblem(primary: ResponseOf<typeof mailReportRpc>): MailProblem | null {
-    if (!this.isConfigured()) return 'no-sender'
+  function findProblem(primary: ResponseOf<typeof mailReportRpc>): MailProblem | null {
+    if (!isConfigured()) return 'no-sender'
     const failing = primary.queues.filter(({ state }) => state.failingSince !== null)
     const latest = mergeDeliveries([primary]).find(
       ({ event, audience, problem }) =>
@@ -245,4 +163,83 @@ export class MailService {
     )
     return latest?.problem ?? null
   }
+
+  return {
+    status,
+    isConfigured,
+
+    /**
+     * Discards the waiting and the failed e-mails. If no node has an SMTP server, it also switches e-mail
+     * off.
+     * @throws SoukError `no-primary` or `outcome-unknown`.
+     */
+    async discard(): Promise<void> {
+      const { isOn, nodes } = await status()
+      const run = isOn && nodes.some(({ hasSmtp }) => hasSmtp) ? await newRun(context) : null
+      await settings.update(mailRunSetting, () => run)
+    },
+  }
+}
+
+/** Runs the dispatcher, and the jobs that keep e-mail going. */
+function startJobs(context: MailContext, dispatcher: Dispatcher<MailResult>): void {
+  const { clock, clusterTime, log, logger, members, rpc, settings, shop } = context
+  /** The configuration at the last tick. */
+  let configuration: { readonly smtp: SmtpClient | null; readonly revision: number } | null = null
+  let isSwitchingOn = false
+
+  every(clock, tickIntervalMs, () => {
+    switchOn()
+    retryIfReconfigured()
+    dispatcher.tick()
+  })
+  repeatingTask(context, hourMs, expire, 'failed to delete expired e-mails')
+
+  async function expire(): Promise<void> {
+    while (log.mayRunJobs() && listExpiredMails(shop.records, getTrustedMs(clusterTime), 1).length > 0)
+      if (!(await log.submit(expireMails, {}).catch(ignoreExpected))) return
+  }
+
+  /**
+   * Switches e-mail on if it is off and this node has an SMTP server. Delivery starts at the current end of
+   * the event feed, so older events get no e-mail.
+   */
+  function switchOn(): void {
+    if (isSwitchingOn || context.smtp() === null || isOn(context) || !members.selfIsMember()) return
+    isSwitchingOn = true
+    newRun(context)
+      .then((run) => settings.update(mailRunSetting, (current) => current ?? run))
+      .then(
+        (run) => logger.info({ after: run?.after }, 'switched e-mail on'),
+        // Ignore expected errors, because the next tick retries.
+        ignoreExpected,
+      )
+      .finally(() => {
+        isSwitchingOn = false
+      })
+  }
+
+  function retryIfReconfigured(): void {
+    const smtp = context.smtp()
+    const primary = log.primary()
+    const { revision } = settings.read(mailSetting)
+    if (primary === null || (configuration?.smtp === smtp && configuration.revision === revision)) return
+    configuration = { smtp, revision }
+    // Ask the primary to retry the failed e-mails now, with the new configuration. A lost request does no
+    // harm: the e-mails are then retried when their backoff ends.
+    if (smtp !== null) void rpc.tryRequest(primary.id, retryMailRpc, {}, { timeoutMs: resendTimeoutMs })
+  }
+}
+
+/**
+ * Returns true if e-mail is switched on, so that new events get their e-mails, either immediately or as soon
+ * as the SMTP server works. It reads only local data.
+ */
+function isOn({ settings }: MailContext): boolean {
+  return settings.read(mailRunSetting).value !== null
+}
+
+async function newRun({ feed, random }: MailContext): Promise<Run> {
+  const { next } = await feed.read({ after: 'latest', types: [], limit: 1 })
+  return { id: random.bytes(16).toHex(), after: next }
 }

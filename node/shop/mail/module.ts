@@ -6,7 +6,7 @@ import { ordersModule } from '#node/shop/orders/module.ts'
 import { recordsModule } from '#node/shop/records/module.ts'
 import { settingsModule } from '#node/shop/settings/module.ts'
 import { saveMailProgress, expireMails, queueMail } from './commands.ts'
-import { MailService } from './mailer.ts'
+import { createMailService } from './mailer.ts'
 import { mailReportRpc, mailSenderRpcs, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { MailPorts } from './port.ts'
 import { findQueuedMail, queuedEventTypes, queuedMailSchema } from './queued.ts'
@@ -37,7 +37,7 @@ export const mailModule = defineModule({
     mails_undeliverable_total: 'E-mails that the SMTP server refused for good.',
   },
   create: (core, { records, settings, feed }, ports: MailPorts & PatiencePort) => {
-    const mail = new MailService({ ...ports, ...core, records, settings, feed })
+    const mail = createMailService({ ...ports, ...core, records, settings, feed })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = mail.counts()
       gauge('mails_waiting', 'E-mails that are queued for delivery, on the primary.', waiting)

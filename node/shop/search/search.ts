@@ -9,7 +9,7 @@ import { cachedRowsMin, StructureCache } from './cache/cache.ts'
 import type { CacheStorage } from './cache/file.ts'
 import type { Cacheable } from './cache/parts.ts'
 import { ProductLoader } from './loader.ts'
-import type { OptionFacet, ProductQuery, ProductPage, ProductFacets, VariantFacets } from './product-query.ts'
+import type { OptionFacet, ProductQuery } from './product-query.ts'
 import type { RelatedQuery } from './related.ts'
 import { type ProductSource, TranslatedProducts, type Translations } from './source.ts'
 import type { SearchStructures } from './structures.ts'
@@ -28,6 +28,8 @@ export type SearchRows = SearchStructures & {
 function hashTexts(...texts: readonly string[]): string {
   return hash('sha256', texts.join('\n'), 'base64')
 }
+
+const hashJson = (value: unknown): string => hashTexts(JSON.stringify(value))
 
 /** The cache files of all languages. They share one list, because only one file may be written at a time. */
 type CacheFiles = { readonly storage: CacheStorage; readonly caches: StructureCache[] }
@@ -79,19 +81,16 @@ export class SearchService {
     const version = this.#version()
     return version === null ? null : `${version} ${this.#rows.availability.flipCount}`
   }
-  readonly #products = this.#trackQueries(
+  readonly products = this.#trackQueries(
     (query) => this.#rows.lists.page(query),
     ({ items, ...rest }) => hashTexts(JSON.stringify(rest), ...items),
   )
-  readonly #facets = this.#trackQueries(
-    (query) => this.#rows.facets.compute(query),
-    (facets) => hashTexts(JSON.stringify(facets)),
-  )
-  readonly #variantFacets = trackReads({
+  readonly facets = this.#trackQueries((query) => this.#rows.facets.compute(query), hashJson)
+  readonly variantFacets = trackReads({
     version: this.#stockVersion,
     read: (query: ProductQuery) =>
       this.#rows.facets.computeForVariants(query, this.#settings.read(attributeSetting).value.filters),
-    fingerprint: (facets) => hashTexts(JSON.stringify(facets)),
+    fingerprint: hashJson,
   })
   /**
    * Tracks reads of related products. They use the columns without waiting for them to load, so their version
@@ -108,10 +107,10 @@ export class SearchService {
     },
     fingerprint: (handles) => JSON.stringify(handles),
   })
-  readonly #categories = trackReads({
+  readonly categories = trackReads({
     version: this.#version,
     read: () => this.#rows.facets.categories(),
-    fingerprint: (categories) => hashTexts(JSON.stringify(categories)),
+    fingerprint: hashJson,
   })
 
   /** Creates the search of the shop's own language, unless `other` is given. See `createTranslated`. */
@@ -223,23 +222,11 @@ export class SearchService {
   }
 
   /**
-   * Starts loading the changed products, as `related` would. Unless that is done quickly, it returns a promise
-   * for a later tick of the event loop.
+   * Starts loading the changed products, as `related` would. Unless that is done quickly, it returns a
+   * promise for a later tick of the event loop.
    */
   preparingRelated(): Promise<void> | null {
     return this.#loader.startLists() && yieldToTimers(this.#core.clock)
-  }
-
-  products(query: ProductQuery): ProductPage {
-    return this.#products(query)
-  }
-
-  facets(query: ProductQuery): ProductFacets {
-    return this.#facets(query)
-  }
-
-  variantFacets(query: ProductQuery): VariantFacets {
-    return this.#variantFacets(query)
   }
 
   /**
@@ -260,10 +247,6 @@ export class SearchService {
   /** Returns whether any product has an option or an attribute with this name. Untracked, like `listUsed`. */
   isNameUsed(name: string): boolean {
     return this.#rows.facets.isNameUsed(name)
-  }
-
-  categories(): { name: string; count: number }[] {
-    return this.#categories()
   }
 
   /** Returns up to `count` handles of active products, starting at offset `first`, for the sitemap. */

@@ -29,90 +29,72 @@ export const webhookPolicy: QueuePolicy = {
 export type WebhookContext = Core<FeedRows & { readonly webhooks: ProgressTable }> &
   WebhookPorts & { readonly feed: EventFeed; readonly records: RecordService }
 
+/** The channel of webhooks, with the recent deliveries that this node has recorded. */
+export type WebhookChannel = Channel<ReceiverResponse> & { readonly history: DeliveryHistory<Delivery> }
+
 type ChannelContext = WebhookContext & { readonly disable: (name: string, why: string) => Promise<void> }
 
 /** Connects the webhooks to a dispatcher, and disables those whose receiver is gone. */
-export class WebhookChannel implements Channel<ReceiverResponse> {
-  readonly name = 'webhooks'
-  readonly policy = webhookPolicy
-  readonly rpcs = webhookSenderRpcs
-  readonly transmitTimeoutMs = postTimeoutMs
-  /** 400 attempts per tick take about 10% of a sending node's time. */
-  readonly attemptsPerTick = 400
-  readonly history = new DeliveryHistory<Delivery>()
-  readonly #context: ChannelContext
+export function createWebhookChannel(context: ChannelContext): WebhookChannel {
+  const { disable, log, logger, metrics, records, shop } = context
+  const history = new DeliveryHistory<Delivery>()
   /** Webhooks that are being disabled. Nothing is sent to them while that change commits. */
-  readonly #disabling = new Set<string>()
+  const disabling = new Set<string>()
 
-  constructor(context: ChannelContext) {
-    this.#context = context
-  }
-
-  readers(): Reader[] {
-    return this.#context.records.list(webhookRecords).map((webhook) => {
-      const { name } = webhook
-      const mode = webhook.disabled === null ? 'on' : 'off'
-      return {
-        name,
-        run: webhook.run,
-        types: webhook.events,
-        mode: this.#disabling.has(name) ? 'paused' : mode,
-      }
-    })
-  }
-
-  table(): ProgressTable {
-    return this.#context.shop.webhooks
-  }
-
-  saveCheckpoint(checkpoint: Checkpoint): Promise<boolean> {
-    return this.#context.log.submit(saveProgress, checkpoint, { waitLocal: true })
-  }
-
-  /** Returns no overall limit on connections, because each webhook has its own receiver. */
-  connectionLimit() {
-    return { connectionsMax: Infinity, countsSlow: false }
-  }
-
-  canSend(): boolean {
-    return true
-  }
-
-  async prepare(name: string, event: FeedEvent): Promise<Prepared<ReceiverResponse> | 'skipped'> {
-    const webhook = this.#context.records.find(webhookRecords, name)?.value
-    if (webhook === undefined) return 'skipped'
-    return { recipient: '', transmit: () => postEvent(this.#context, webhook, event) }
-  }
-
-  conclude({ reader, delivery }: Attempt<ReceiverResponse>): DeliveryOutcome {
-    this.history.add(reader, delivery)
-    const outcome = classifyDelivery(delivery)
-    return outcome === 'gone' ? 'rejected' : outcome
-  }
-
-  onAttempt({ reader: name, delivery }: Attempt<ReceiverResponse>, next: NextStep): void {
-    const { metrics, logger } = this.#context
-    metrics.add('webhook_attempts_total')
-    if (next !== 'done') metrics.add('webhook_attempts_failed_total')
-    if (next === 'drop') {
-      const { event, type } = delivery
-      metrics.add('webhook_events_given_up_total')
-      logger.warn({ webhook: name, event, type }, 'dropped an event that a webhook rejected for three days')
-    }
-    if (classifyDelivery(delivery) === 'gone') this.#disable(name, 'The receiver responded with 410 Gone.')
-    else if (next === 'disable') this.#disable(name, 'All deliveries failed for three days.')
-  }
-
-  #disable(name: string, why: string): void {
-    const { disable, logger } = this.#context
-    if (this.#disabling.has(name)) return
-    this.#disabling.add(name)
+  function startDisabling(name: string, why: string): void {
+    if (disabling.has(name)) return
+    disabling.add(name)
     disable(name, why)
       .then(
         () => logger.warn({ webhook: name, why }, 'disabled a webhook'),
         // Ignore an expected failure to disable the webhook, because its next failed delivery tries again.
         ignoreExpected,
       )
-      .finally(() => this.#disabling.delete(name))
+      .finally(() => disabling.delete(name))
+  }
+
+  return {
+    name: 'webhooks',
+    policy: webhookPolicy,
+    rpcs: webhookSenderRpcs,
+    transmitTimeoutMs: postTimeoutMs,
+    /** 400 attempts per tick take about 10% of a sending node's time. */
+    attemptsPerTick: 400,
+    history,
+
+    readers(): Reader[] {
+      return records.list(webhookRecords).map(({ name, run, events, disabled }) => {
+        const mode = disabled === null ? 'on' : 'off'
+        return { name, run, types: events, mode: disabling.has(name) ? 'paused' : mode }
+      })
+    },
+
+    table: (): ProgressTable => shop.webhooks,
+    saveCheckpoint: (checkpoint: Checkpoint): Promise<boolean> =>
+      log.submit(saveProgress, checkpoint, { waitLocal: true }),
+
+    async prepare(name: string, event: FeedEvent): Promise<Prepared<ReceiverResponse> | 'skipped'> {
+      const webhook = records.find(webhookRecords, name)?.value
+      if (webhook === undefined) return 'skipped'
+      return { recipient: '', transmit: () => postEvent(context, webhook, event) }
+    },
+
+    conclude({ reader, delivery }: Attempt<ReceiverResponse>): DeliveryOutcome {
+      history.add(reader, delivery)
+      const outcome = classifyDelivery(delivery)
+      return outcome === 'gone' ? 'rejected' : outcome
+    },
+
+    onAttempt({ reader: name, delivery }: Attempt<ReceiverResponse>, next: NextStep): void {
+      metrics.add('webhook_attempts_total')
+      if (next !== 'done') metrics.add('webhook_attempts_failed_total')
+      if (next === 'drop') {
+        const { event, type } = delivery
+        metrics.add('webhook_events_given_up_total')
+        logger.warn({ webhook: name, event, type }, 'dropped an event that a webhook rejected for three days')
+      }
+      if (classifyDelivery(delivery) === 'gone') startDisabling(name, 'The receiver responded with 410 Gone.')
+      else if (next === 'disable') startDisabling(name, 'All deliveries failed for three days.')
+    },
   }
 }

@@ -6,7 +6,7 @@ import { recordsModule } from '#node/shop/records/module.ts'
 import { saveProgress } from './commands.ts'
 import { webhookReportRpc, webhookSenderRpcs } from './messages.ts'
 import type { WebhookPorts } from './port.ts'
-import { WebhookService } from './webhooks.ts'
+import { createWebhookService } from './webhooks.ts'
 
 /** At-least-once delivery of the event feed to webhooks. */
 export const webhooksModule = defineModule({
@@ -22,7 +22,7 @@ export const webhooksModule = defineModule({
     webhook_events_given_up_total: 'Events that a webhook rejected for three days.',
   },
   create: (core, { records, feed }, ports: WebhookPorts & PatiencePort) => {
-    const webhooks = new WebhookService({ ...ports, ...core, records, feed })
+    const webhooks = createWebhookService({ ...ports, ...core, records, feed })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = webhooks.counts()
       gauge('webhook_events_waiting', 'Events that await delivery, on the primary.', waiting)

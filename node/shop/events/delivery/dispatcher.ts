@@ -74,9 +74,10 @@ export type Channel<Result extends ReceiverResponse> = SendingChannel<Result> & 
   readonly attemptsPerTick: number
   /**
    * Returns the limit on concurrent attempts across all readers and senders, and whether attempts that have
-   * already been running for a long time count toward it.
+   * already been running for a long time count toward it. Without this method there is no limit, which
+   * suits readers that each have their own receiver.
    */
-  connectionLimit(): { readonly connectionsMax: number; readonly countsSlow: boolean }
+  connectionLimit?(): { readonly connectionsMax: number; readonly countsSlow: boolean }
   readers(): readonly Reader[]
   table(): ProgressTable
   /**
@@ -347,7 +348,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
   #deliverDue(subscriptions: readonly Subscription[]): void {
     const nowMs = this.#context.clusterTime.nowMs()
     const others = listOtherSenders(this.#context)
-    const { connectionsMax, countsSlow } = this.#channel.connectionLimit()
+    const { connectionsMax = Infinity, countsSlow = false } = this.#channel.connectionLimit?.() ?? {}
     const attemptsMax = (this.#channel.attemptsPerTick * (others.length || 1)) / this.#subscriptions.size
     const waiting = subscriptions.map((own) => ({ own, busyCount: own.queue.countBusy(nowMs, countsSlow) }))
     let freeCount = connectionsMax - sumOf(waiting, 'busyCount')

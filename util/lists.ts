@@ -22,6 +22,20 @@ export function sumOf<Key extends string>(
   return total
 }
 
+/** Returns the property `key` of each item. */
+export function pluck<Item, Key extends keyof Item>(items: readonly Item[], key: Key): Item[Key][] {
+  return items.map((item) => item[key])
+}
+
+/** Returns the first item whose property `key` is `value`. */
+export function findBy<Item, Key extends keyof Item>(
+  items: readonly Item[],
+  key: Key,
+  value: Item[Key] | null | undefined,
+): Item | undefined {
+  return items.find((item) => item[key] === value)
+}
+
 /**
  * Returns the items by the value of their property `key`. If two items have the same value, the later item is
  * kept.

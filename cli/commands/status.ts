@@ -6,7 +6,7 @@ import { formatTable } from '#cli/terminal.ts'
 import { waitWithProgress } from '#cli/wait.ts'
 import type { ClusterView, MemberStatus } from '#node/ops/monitoring/status.ts'
 import { formatDuration } from '#util/durations.ts'
-import { compact } from '#util/lists.ts'
+import { compact, pluck } from '#util/lists.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 
 function formatRole({ primary, voter, preferred, draining }: MemberStatus): string {
@@ -17,7 +17,7 @@ function formatRole({ primary, voter, preferred, draining }: MemberStatus): stri
 function formatStatus({ node, condition, members }: ClusterView): string {
   // Show the members' HTTP URLs only if they are all different, and otherwise their p2p addresses. Hosts that
   // were set up by `souk init` or `souk join` all have the same loopback URL.
-  const hasOwnUrls = new Set(members.map(({ url }) => url)).size === members.length
+  const hasOwnUrls = new Set(pluck(members, 'url')).size === members.length
   const rows = members.map((member) => [
     member.node,
     formatRole(member),

@@ -8,6 +8,7 @@ import { UsageError } from '#server/flags/command-line.ts'
 import { isHostSpecific, isShared, listSyncedVariables, toPortable } from '#server/hosts/host-settings.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
 import { getErrorMessage } from '#util/errors.ts'
+import { pluck } from '#util/lists.ts'
 import { filterKeys, hasFields } from '#util/objects.ts'
 import { changeHost } from './change.ts'
 import type { HostCall } from './flags.ts'
@@ -154,7 +155,7 @@ export async function configure(machine: Machine, call: ConfigureCall): Promise<
   }
   const outcome = await settle(host, flags.wait, { waitsForData: false })
   const { reachable = [], skipped = [] } = plan ?? {}
-  const hosts = [outcome.view.node, ...reachable.map(({ node }) => node)]
+  const hosts = [outcome.view.node, ...pluck(reachable, 'node')]
   const text =
     readCode() === code
       ? ''

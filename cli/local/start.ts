@@ -18,6 +18,7 @@ import { environmentName } from '#server/flags/command-line.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { makeDirectory } from '#server/local.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
+import { pluck } from '#util/lists.ts'
 import { filterKeys } from '#util/objects.ts'
 import { getCaller, progress } from './caller.ts'
 import {
@@ -219,7 +220,7 @@ export async function waitReady(timeoutMs: number, ...nodes: readonly LocalNode[
 /** Waits until a node of this cluster serves the shop's shared port, and warns if none does. */
 export async function waitShop(directory: string, record: ClusterRecord): Promise<void> {
   const shop = `http://${shopAddress(record)}`
-  const names = listNodes(directory, record).map(({ name }) => name)
+  const names = pluck(listNodes(directory, record), 'name')
   const isServed = async (): Promise<boolean> => names.includes((await fetchNodeName(shop)) ?? '')
   if (!(await waitUntil(isServed, shopWaitMs)))
     progress(

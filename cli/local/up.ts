@@ -3,6 +3,7 @@ import { CliError } from '#cli/errors.ts'
 import { waitUntil } from '#cli/wait.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { targetVoterCount } from '#server/local.ts'
+import { pluck } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import { getCaller, progress } from './caller.ts'
 import { retire } from './commands.ts'
@@ -133,7 +134,7 @@ async function deleteCluster(directory: string): Promise<void> {
 /** Serializes the term, primary, voters and members, on which all nodes must converge. */
 function toMembershipKey({ term, primary, members }: ClusterView): string {
   const voters = members.filter(({ voter }) => voter).map(({ node }) => node)
-  const names = members.map(({ node }) => node)
+  const names = pluck(members, 'node')
   return JSON.stringify([term, primary?.node, voters.sort(), names.sort()])
 }
 
@@ -142,7 +143,7 @@ function toMembershipKey({ term, primary, members }: ClusterView): string {
  * is complete.
  */
 function describeMissing({ members, primary }: ClusterView, nodes: readonly LocalNode[]): string | null {
-  const missing = nodes.map(({ name }) => name).filter((name) => !members.some(({ node }) => node === name))
+  const missing = pluck(nodes, 'name').filter((name) => !members.some(({ node }) => node === name))
   if (missing.length > 0) return `does not know ${missing.join(', ')} yet`
   const voters = members.filter(({ voter }) => voter).length
   const target = targetVoterCount(members.filter(({ eligible }) => eligible).length)

@@ -10,7 +10,7 @@ import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { hasErrorCode, isSoukError, SoukError } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseCommandId, type Handle } from '#util/ids.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, pluck } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { addTo } from '#util/numbers.ts'
 import type { IgnoredColumn, ImportReport } from './schemas.ts'
@@ -351,7 +351,7 @@ function createLogSender({ shop, keyHash, by, copiesImages = false }: Sending): 
   let ownVersion = 0
   const importId = Number.parseInt(keyHash.slice(0, 12), 16)
   return async (batch, isFirst) => {
-    const changes = batch.map(({ change }) => change)
+    const changes = pluck(batch, 'change')
     const products = batch.map(({ change, stock, expectedQuantities }) =>
       omitUndefined({ change, stock, expectedQuantities }),
     )
@@ -404,7 +404,7 @@ export async function sendAll(
     }
     while (inFlight.length > 0) await finish()
   } finally {
-    await Promise.allSettled(inFlight.map(({ result }) => result))
+    await Promise.allSettled(pluck(inFlight, 'result'))
   }
   if (!dryRun) await shop.node.catalog.waitForVersion(tally.catalogVersion)
 }

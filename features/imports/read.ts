@@ -21,6 +21,7 @@ import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { stripBom } from '#util/bom.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import { compiled, omitUndefined } from '#util/id-schemas.ts'
+import { pluck } from '#util/lists.ts'
 import { atField, withValues, type Message } from '#util/message.ts'
 import { changeSizeBytesMax, type LineChange } from './batches.ts'
 import { readCsvProducts, type CsvOptions } from './csv/products.ts'
@@ -174,7 +175,7 @@ function warnOfUnused({ description = '', images = [], variants = [] }: ProductP
       'markup',
       withValues("Descriptions have markup that is kept, but that pages don't show: {name}.", { name }),
     )
-  const sources = [...images.map(({ src }) => src), ...variants.flatMap(({ image }) => image ?? [])]
+  const sources = [...pluck(images, 'src'), ...variants.flatMap(({ image }) => image ?? [])]
   if (sources.some((src) => findImageUrl(src) === null))
     warn('unsupported', "Images without a full URL (https://…) were kept, but pages don't show them.")
 }

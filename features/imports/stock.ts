@@ -27,7 +27,7 @@ import {
 import { type FieldChange, fieldChange, fieldChangesMax, limitChanges } from '#util/audit.ts'
 import { optionalBoolean } from '#util/id-schemas.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
+import { indexBy, pluck } from '#util/lists.ts'
 import { truncate } from '#util/unicode.ts'
 
 /** The stock of a variant in JSON Lines. Null means that it is not tracked. */
@@ -128,7 +128,7 @@ export async function previewBatch(
   shop: AppContext,
   products: readonly MergedProduct[],
 ): Promise<BatchResult> {
-  const { version, outcomes, history } = shop.node.catalog.preview(products.map(({ change }) => change))
+  const { version, outcomes, history } = shop.node.catalog.preview(pluck(products, 'change'))
   const textEdits = shop.node.servicesOf(languagesModule).textEdits.listLast()
   const comparisons = products.map((product) => compareStock(shop, product))
   const current = await shop.node.stock.getLevels(comparisons.flatMap(({ ids }) => ids))
@@ -142,7 +142,7 @@ export async function previewBatch(
     alreadyCounted: products.flatMap(({ change }, at) =>
       compared[at]!.isAlreadyCounted ? change.handle : [],
     ),
-    seen: compared.map(({ seen }) => seen),
+    seen: pluck(compared, 'seen'),
     outcomes: outcomes.map((one, at) =>
       one.outcome === 'rejected' ? one : { ...one, stockUpdated: compared[at]!.stockUpdated },
     ),

@@ -11,6 +11,7 @@ import { countryName } from '#http/shop/addresses/countries.ts'
 import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
 import type { MonthAmounts, MonthSummary } from '#node/shop/invoices/month.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
+import { pluck } from '#util/lists.ts'
 import { debtLabels, type CardDebt, debtNames } from './gift-cards.ts'
 import { getCurrency } from './summary.ts'
 
@@ -187,6 +188,6 @@ export function giftCardsTable({ i18n }: AppContext, debts: readonly CardDebt[])
     t(debtLabels[name]),
     ...debts.map(({ currency, amounts }) => formatSignedMoney(i18n, amounts[name], currency)),
   ])
-  const heads = [t('Movements'), ...debts.map(({ currency }) => currency)]
+  const heads = [t('Movements'), ...pluck(debts, 'currency')]
   return sumsTable(t('Gift cards'), heads, rows.slice(0, -1), rows.at(-1))
 }

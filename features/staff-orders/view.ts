@@ -45,7 +45,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel } from '#node/shop/orders/shipments/fulfillment.ts'
 import { canSell, type StockItem } from '#node/shop/stock/stock.ts'
 import type { VariantId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
+import { pluck, unique } from '#util/lists.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
 import { createDraftInputs, formatPriceField, listTextFields, type Task } from './form.ts'
 import type { Preview } from './node/draft.ts'
@@ -278,10 +278,7 @@ function customerHtml(page: DraftPage): Html {
 function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
   const { shippingOptions, quote } = preview
   const placed = task.order?.quote?.shippingMethod?.name
-  const names = unique([
-    ...(placed === undefined ? [] : [placed]),
-    ...shippingOptions.map(({ name }) => name),
-  ])
+  const names = unique([...(placed === undefined ? [] : [placed]), ...pluck(shippingOptions, 'name')])
   if (names.length === 0)
     return createDraftInputs(shop).shippingMethod.definition.render(form, 'shippingMethod')
   const typed = { shippingMethod: quote.shippingMethod?.name ?? '' }

@@ -11,7 +11,7 @@ import { responseObject } from '#http/core/routes/response-schemas.ts'
 import type { Setting, ShopEvent } from '#node/api.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { nonNegativeInt } from '#util/id-schemas.ts'
-import { sumOf } from '#util/lists.ts'
+import { pluck, sumOf } from '#util/lists.ts'
 import type { withdrawalsModule } from './node/module.ts'
 import {
   requestedItemSchema,
@@ -61,10 +61,7 @@ export const returnBody = requestObject('ReturnRequest', {
     .array(z.strictObject(requestedItemSchema.shape))
     .min(1)
     .max(orderLinesMax)
-    .refine(
-      (items) => new Set(items.map(({ line }) => line)).size === items.length,
-      'must name each line once',
-    ),
+    .refine((items) => new Set(pluck(items, 'line')).size === items.length, 'must name each line once'),
 })
 
 /** Why staff decline a return. */

@@ -7,7 +7,7 @@
 import { existsSync } from 'node:fs'
 import type { z } from 'zod'
 import { assert } from '#util/errors.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, findBy, pluck } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import type { AppContext, OldUrls } from './context.ts'
 import { type EventFormat, combineEventFormats } from './events.ts'
@@ -79,7 +79,7 @@ function buildMenu(items: readonly MenuItem[], routes: Feature['routes']): Menu 
   }
   const rank = ({ position = Number.MAX_SAFE_INTEGER }: MenuItem): number => position
   const menu = items.map((item) => {
-    const page = pages.find(({ path }) => path === item.href)
+    const page = findBy(pages, 'path', item.href)
     assert(page !== undefined, `a feature has the page ${item.href}, to which a menu item links`)
     return { ...item, permission: page.permission }
   })
@@ -106,10 +106,10 @@ function joinParts(features: readonly Feature[]) {
   const problemFields = features.flatMap((feature) => Object.entries(feature.problemFields ?? {}))
   const names = {
     route: routes.map(({ method, path }) => `${method} ${toRouterPath(path).replace(/:\w+/g, '*')}`),
-    'menu item': items.map(({ href }) => href),
-    asset: definedAssets.map(({ name }) => name),
+    'menu item': pluck(items, 'href'),
+    asset: pluck(definedAssets, 'name'),
     file: assets.flatMap(({ files }) => files.map(String)),
-    'event subject': formats.map(({ subject }) => subject),
+    'event subject': pluck(formats, 'subject'),
     'event field': formats.flatMap(({ fields }) => Object.keys(fields)),
     'e-mail': mails.map(({ on, to }) => `about ${on} for the ${to}`),
     'problem field': problemFields.map(([name]) => name),

@@ -11,6 +11,7 @@ import type { StateDefinition } from '#node/core/state/definition.ts'
 import { createLayout } from '#node/core/state/layout.ts'
 import { stateRpcs } from '#node/core/state/messages.ts'
 import { assert } from '#util/errors.ts'
+import { pluck } from '#util/lists.ts'
 import type { Core } from './core.ts'
 import type { Module, Services } from './module.ts'
 
@@ -42,16 +43,13 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
         `module ${name} needs ${needed.name} before it in the list`,
       )
   const changes = modules.flatMap((module) => module.changes ?? [])
-  const fields = [
-    ...modules.flatMap((module) => module.fields ?? []),
-    ...changes.map(({ announcement }) => announcement),
-  ]
+  const fields = [...modules.flatMap((module) => module.fields ?? []), ...pluck(changes, 'announcement')]
   const rpcs = [
     logRpcs,
     clusterRpcs,
     homeRpcs,
     stateRpcs,
-    changes.map(({ rpc }) => rpc),
+    pluck(changes, 'rpc'),
     ...modules.map((module) => module.rpcs ?? []),
   ]
     .flat()

@@ -37,7 +37,7 @@ import { findForkIndex } from '#util/generations.ts'
 import type { ClusterId, LogIndex, OrderId } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
 import { tryParseJson } from '#util/json.ts'
-import { unique } from '#util/lists.ts'
+import { pluck, unique } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import { applyDifferential } from './bucket-carts.ts'
 import { listUsedImages, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
@@ -324,7 +324,7 @@ class Restore {
     const used = listUsedImages(stores)
     const names = new Set([
       ...listed,
-      ...existing.map(({ name }) => name),
+      ...pluck(existing, 'name'),
       ...[...used].filter((name) => copies.has(name) || !absent.has(name)),
     ])
     const { size } = used.difference(names)
@@ -376,7 +376,7 @@ class Restore {
       },
     )
     for (const each of related) {
-      const complete = new Set(listCompleteBackups(each).map(({ upload }) => upload))
+      const complete = new Set(pluck(listCompleteBackups(each), 'upload'))
       for (const [position, backup] of each.full.entries()) {
         if (!isReadable(backup)) continue
         if (!complete.has(backup.upload)) refuse(`${reader.locate(backup.key)} lacks a part`)
@@ -414,7 +414,7 @@ export async function restoreFromBucket(
   choice: RestoreChoice,
   ports: BucketRestorePorts,
 ): Promise<BucketRestore> {
-  const origins = new Set(listing.timelines.map(({ origin }) => origin))
+  const origins = new Set(pluck(listing.timelines, 'origin'))
   const stored = await Promise.all([...origins].map((origin) => readFencingRecords(bucket, origin)))
   const records = stored.flat()
   const timelines = await listHistories(bucket, listing.timelines)

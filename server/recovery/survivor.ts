@@ -7,6 +7,7 @@ import type { ShopStores } from '#node/modules.ts'
 import { StorageError } from '#util/errors.ts'
 import { extendGenerations, type Generations } from '#util/generations.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
+import { findBy, pluck } from '#util/lists.ts'
 
 const readSizeBytes = 1024 * 1024
 
@@ -86,7 +87,7 @@ export function inspectSurvivor(stores: RecoveryStores) {
   const clusterId = marker?.from ?? log.identity().clusterId
   const selfId = log.identity().memberId
   const members = shop.members.all()
-  const member = marker?.member ?? members.find(({ id }) => id === selfId)
+  const member = marker?.member ?? findBy(members, 'id', selfId)
   if (clusterId === null || shop.currency.code() === null)
     return refuse('this node was never in a bootstrapped cluster: there is nothing to recover')
   if (member === undefined)
@@ -120,7 +121,7 @@ export function inspectSurvivor(stores: RecoveryStores) {
      * outside the log. It may exceed `lastIndex`.
      */
     pulledIndex: Math.max(local.sales.watermark(), local.revocations.watermark()),
-    others: others.map(({ node }) => node),
+    others: pluck(others, 'node'),
     staleReason: stores.staleReason(),
     counts: {
       orders: countRows(stores, 'shop', 'orders'),

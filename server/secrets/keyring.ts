@@ -2,6 +2,7 @@ import { createHmac, createSecretKey, hkdfSync, timingSafeEqual, type KeyObject 
 import { Emitter } from '#util/emitter.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
+import { pluck } from '#util/lists.ts'
 
 /** Minimum size of a key in the cluster secret file: 128 bits, to resist brute force. */
 const keySizeBytesMin = 16
@@ -115,7 +116,7 @@ export class Keyring {
     const derived = keyLabels.map(
       (label) => [label, keys.map(({ secret }) => derive(secret, label))] as const,
     )
-    this.#keys = { ids: keys.map(({ id }) => id), derived: new Map(derived) }
+    this.#keys = { ids: pluck(keys, 'id'), derived: new Map(derived) }
   }
 
   /** The key ids, which are safe to log. */

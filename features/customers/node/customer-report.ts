@@ -23,7 +23,7 @@ import { owner } from '#node/shop/orders/reads/order-pages.ts'
 import { OrderSearch, type Slice as OrderSlice } from '#node/shop/orders/search/order-search.ts'
 import { contactEmail, formerLocale, parseOrder } from '#node/shop/orders/stored-order.ts'
 import { toComparableEmail, toStoredEmail } from '#util/email.ts'
-import { compact, sumBy } from '#util/lists.ts'
+import { compact, pluck, sumBy } from '#util/lists.ts'
 import { clamp } from '#util/numbers.ts'
 import type { Address } from '#util/postal-address.ts'
 import {
@@ -151,7 +151,7 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
   const getSpent = ({ order, total, credited }: (typeof ledgers)[number]): number =>
     isCardPurchase(order) ? 0 : total - credited
   const ownOrders = orders.filter((one) => ownUsers.has(one.owner) || isByStaff(one))
-  const contacts = ownOrders.map((one) => one.contact)
+  const contacts = pluck(ownOrders, 'contact')
   const locale = (ownOrders[0] ?? ownAccount)?.locale
   const addresses = listAddresses(reader, contacts, ownAccount)
   const contact = contacts[0] ?? { name: ownAccount?.name, ...addresses[0], email: account?.email }
@@ -160,7 +160,7 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
     email: contact.email ?? email,
     name: contacts[0]?.billingAddress?.name ?? contacts[0]?.name ?? ownAccount?.name ?? null,
     ...(isDetailed && { contact, ...(locale && { locale }) }),
-    ...(isDetailed && email === '' && { orderIds: orders.map((order) => order.id) }),
+    ...(isDetailed && email === '' && { orderIds: pluck(orders, 'id') }),
     account: account
       ? {
           id: account.id,

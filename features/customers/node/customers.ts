@@ -6,6 +6,7 @@ import { recordPasswordReset, verifyEmail } from '#node/shop/accounts/commands.t
 import { notFound } from '#util/errors.ts'
 import { boundedText, orderIdSchema } from '#util/id-schemas.ts'
 import { createAccountId, type CommandId, type LogIndex, type OrderId, type UserId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { customerReport } from './customer-report.ts'
 import {
   customerPageSchema,
@@ -84,7 +85,7 @@ export function createCustomerService({ log, random, reports, shop }: Core<NoteR
 
     /** Returns for each customer whether `import` would create an account, without changing anything. */
     previewImport: (batch: readonly ImportedCustomer[]): Promise<boolean[]> =>
-      log.query(freeEmailsQuery, { emails: batch.map(({ email }) => email) }),
+      log.query(freeEmailsQuery, { emails: pluck(batch, 'email') }),
 
     /** Returns the notes on an order, newest first. */
     listNotes: (order: OrderId): Promise<Note[]> => log.query(notesQuery, { order }),

@@ -14,7 +14,7 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { InvariantError } from '#util/errors.ts'
 import type { VariantId } from '#util/ids.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, pluck } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { getCustomTitle } from './patch.ts'
 
@@ -200,7 +200,7 @@ function formatAttributes({ handle, attributes }: Product, columns: AttributeCol
   const isInColumnOrder = sorted.every((attribute, at) => attribute === attributes[at])
   return {
     text: text + ','.repeat(columns.size - previous),
-    order: isInColumnOrder ? '' : escapeText(attributes.map(({ name }) => name).join('\n')),
+    order: isInColumnOrder ? '' : escapeText(pluck(attributes, 'name').join('\n')),
   }
 }
 

@@ -19,7 +19,7 @@ import {
   type VariantPatch,
 } from '#node/shop/catalog/variant.ts'
 import { isIdenticalJson } from '#util/json.ts'
-import { ascending, indexBy, unique } from '#util/lists.ts'
+import { ascending, findBy, indexBy, pluck, unique } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 
 /**
@@ -115,10 +115,7 @@ function warnOfConversions(
   before: ProductFields | null,
   warn: Warn,
 ): void {
-  const converted = listConverted(
-    fields,
-    variants.map(({ patch }) => patch),
-  )
+  const converted = listConverted(fields, pluck(variants, 'patch'))
   if (converted.length === 0) return
   const known = new Set(before && listConverted(before, before.variants))
   if (converted.some((text) => !known.has(text)))
@@ -143,7 +140,7 @@ export function getCustomTitle({ title, options }: Pick<Variant, 'title' | 'opti
  */
 function findMatches({ variants }: FileProduct, known: readonly Variant[]): (Variant | undefined)[] {
   if (known.length === 0) return []
-  const patches = variants.map(({ patch }) => patch)
+  const patches = pluck(variants, 'patch')
   const hasTitles = patches.some(({ title }) => title !== undefined)
   const byId = indexBy(known, 'id')
   const comparable = known.map((variant) => ({ ...variant, title: hasTitles ? getCustomTitle(variant) : '' }))
@@ -181,7 +178,7 @@ export function keepVariantOrder(product: FileProduct, before: ProductFields | n
     return { variant, position: (match && positions.get(match.id)) ?? positions.size }
   })
   positioned.sort(ascending(({ position }) => position))
-  return { ...product, variants: positioned.map(({ variant }) => variant) }
+  return { ...product, variants: pluck(positioned, 'variant') }
 }
 
 function chooseTitle({ title, options }: VariantPatch, match: Variant | undefined): string | undefined {
@@ -214,7 +211,7 @@ function chooseOptions(
  * cell for the focal point. Only Souk's export has that column, so other files would erase the focal points.
  */
 function keepFocalPoints(images: ProductFields['images'] | undefined, stored: ProductFields['images'] = []) {
-  return images?.map((image) => ({ ...stored.find(({ src }) => src === image.src), ...image }))
+  return images?.map((image) => ({ ...findBy(stored, 'src', image.src), ...image }))
 }
 
 /**
@@ -225,7 +222,7 @@ function keepFocalPoints(images: ProductFields['images'] | undefined, stored: Pr
  * `kept` is empty, so the file's images replace the existing ones.
  */
 function chooseImages(product: FileProduct, kept: ProductFields['images'], warn: Warn) {
-  const known = new Set(kept.map(({ src }) => src))
+  const known = new Set(pluck(kept, 'src'))
   const added = product.images.filter(({ src }) => !known.has(src) && isUrlKept(src, warn))
   if (added.length === 0) return undefined
   const images = added.map((image) => ({ ...image, alt: shorten(image.alt, 500, 'Alt texts', warn) }))

@@ -25,6 +25,7 @@ import { checkRow, LineError, Row, type RowArguments } from '#http/core/csv/tabl
 import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 import { addTo } from '#util/numbers.ts'
 import { createCurrencyCheck } from './currencies.ts'
@@ -208,7 +209,7 @@ function readProduct(
     const stock = product.variants.map(({ stock: given, exportedStock }, at) =>
       exportedStock ? selectStock(given, exportedStock, !fields.variants?.[at]?.id) : given,
     )
-    const stockLines = product.variants.map((variant) => variant.line)
+    const stockLines = pluck(product.variants, 'line')
     const isTaken = (one: Handle): boolean => inFile.has(one) || current(one) !== null
     const listOldPaths = ({ mainRow = rows[0], oldPaths: guesses = [] }: FileProduct): string[] =>
       csv.readOldPaths(mainRow, handle, guesses, isTaken)

@@ -15,7 +15,7 @@ import { singleVariantTitle, type VariantPatch, deliveryNames } from '#node/shop
 import type { ImportedStock } from '#node/shop/stock/stock.ts'
 import { focalPointSchema } from '#util/image.ts'
 import { tryParseJson } from '#util/json.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, pluck } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
 import { hasFields } from '#util/objects.ts'
@@ -177,10 +177,7 @@ function readFields(reading: Reading, head: Row, before: ProductFields | null): 
  * from the product's main row, `head`. Values that merely repeat `head` are not counted.
  */
 function ignoreProductFields({ columns, values }: Reading, row: Row, head: Row | undefined): void {
-  const all = [
-    ...productColumns.map((field) => columns[field]),
-    ...columns.metafields.map(({ column }) => column),
-  ]
+  const all = [...productColumns.map((field) => columns[field]), ...pluck(columns.metafields, 'column')]
   for (const column of all) if (row.text(column) !== head?.text(column)) values.ignore(row, column)
 }
 

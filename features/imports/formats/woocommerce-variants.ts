@@ -5,7 +5,7 @@ import { parseBoolean } from '#http/core/csv/cells.ts'
 import { LineError, Row, type Column } from '#http/core/csv/table.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { variantsMax, type VariantPatch, type Variant } from '#node/shop/catalog/variant.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { filterKeys } from '#util/objects.ts'
 import type { FileProduct, FileVariant } from './format.ts'
@@ -171,7 +171,7 @@ export function readKnownVariants(reading: WooReading, rows: readonly Row[]): Fi
   const { columns, values } = reading
   const { published, description, shortDescription, categories, tags, brands, images } = columns
   const unread = [published, description, shortDescription, categories, tags, brands, images]
-  unread.push(columns.seoTitle, columns.seoDescription, ...columns.attributes.map(({ value }) => value))
+  unread.push(columns.seoTitle, columns.seoDescription, ...pluck(columns.attributes, 'value'))
   return rows.map((row) => {
     for (const column of unread) values.ignore(row, column)
     const { options: _options, cost, weightGrams, unitPriceMeasurement, ...patch } = readVariant(reading, row)

@@ -5,6 +5,7 @@ import type { Collection } from '#node/shop/collections/collection.ts'
 import type { Discount } from '#node/shop/discounts/discount.ts'
 import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { pluck } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 import { mapTexts } from './look.ts'
@@ -80,7 +81,7 @@ export function listCheckoutTexts(
   payments: Partial<PaymentSettings> = {},
 ): Original[] {
   const taxNames = taxRates.flatMap(({ parts = [], exemption }) => [
-    ...parts.map(({ name }) => name),
+    ...pluck(parts, 'name'),
     exemption?.note ?? '',
   ])
   return [

@@ -44,6 +44,7 @@ import { withAwaited } from '#node/shop/orders/shipments/returns.ts'
 import { boundedText, omitUndefined, orderIdSchema } from '#util/id-schemas.ts'
 import { createGuestId, type LogIndex, type OrderId } from '#util/ids.ts'
 import { isIdenticalJson } from '#util/json.ts'
+import { findBy } from '#util/lists.ts'
 import { draftSchema, type Draft, type Subject } from './draft.ts'
 import { planDraft, type DraftPlan } from './plan.ts'
 import { toStoredItems } from './pricing.ts'
@@ -192,7 +193,7 @@ function payByReturn(
   }
   settleAhead(tables, [withReturn(0), order], repriced, position)
   const offsets = planOffsets(withVersions(read, [order, withReturn(0)]), order)
-  const amount = offsets.find((change) => change.exchange === order.id)?.amount ?? 0
+  const amount = findBy(offsets, 'exchange', order.id)?.amount ?? 0
   const isRepriced = repriced.some(({ id }) => id === first.id)
   const after = withReturn(amount)
   storeChange(tables, first, isRepriced ? reissueInvoice(tables, after, position) : after, position)

@@ -16,7 +16,7 @@ import { sumByLine } from '#node/shop/orders/shipments/shipments.ts'
 import { valueKept } from '#node/shop/quotes/credits.ts'
 import { allocate, scale } from '#node/shop/quotes/rounding.ts'
 import type { VariantId } from '#util/ids.ts'
-import { sum, sumBy, sumOf } from '#util/lists.ts'
+import { findBy, sum, sumBy, sumOf } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
 import { isSameProduct, priceOtherVariant } from './variants.ts'
 
@@ -225,7 +225,7 @@ function listRemoved(order: OrderRecord): Line[] {
 function listReturned(tables: OrderRows, { id, exchangeFor }: OrderRecord): Line[] {
   if (exchangeFor === undefined) return []
   const first = tables.orders.read(exchangeFor.order)
-  const { entry, credit } = listExchanges(first).find(({ order }) => order === id)!
+  const { entry, credit } = findBy(listExchanges(first), 'order', id)!
   const { lines } = getOrderAtRevision(first, entry + 1)
   return [...credit.lines.map(({ line }) => lines[line]!), ...listReturned(tables, first)]
 }

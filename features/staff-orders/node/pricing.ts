@@ -26,7 +26,7 @@ import { type Quote, type QuoteResult, getBuyerExemption } from '#node/shop/quot
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { computeTotals, sumGross, totalsSchema, type Totals } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { sum, sumOf } from '#util/lists.ts'
+import { findBy, sum, sumOf } from '#util/lists.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
 import type { Subject } from './draft.ts'
 import { dropsTerms, findPromotion, listParts, type Part } from './parts.ts'
@@ -74,7 +74,7 @@ function keepsShipping({ pricing }: OrderRows, subject: Subject, code: AppliedDi
   if (isWaiverChanged && shippingPrice === undefined) return false
   const name = order.quote?.shippingMethod?.name
   const needsParcel = lines.some(({ variant }) => {
-    const old = order.lines.find((line) => line.variant === variant)
+    const old = findBy(order.lines, 'variant', variant)
     return old === undefined ? pricing.requiresShipping(variant) : old.requiresShipping !== false
   })
   const price = sum(getRemainder(order).shipping)

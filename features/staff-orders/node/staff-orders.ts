@@ -9,6 +9,7 @@ import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
 import { findCommandDay } from '#node/shop/orders/placing/today.ts'
 import { requireFound } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { createOrder, editOrder, loadSubject, requestPayment, setPaymentMethod } from './commands.ts'
 import { draftSchema, previewSchema, type Draft, type Preview } from './draft.ts'
 import { planDraft } from './plan.ts'
@@ -44,7 +45,7 @@ export function createStaffOrderService(context: Core<OrderRows>) {
     return {
       conversion: subject.conversion,
       lines,
-      origins: parts.map(({ origin }) => origin),
+      origins: pluck(parts, 'origin'),
       quote: items.quote,
       current,
       shippingOptions: [...shippingOptions],

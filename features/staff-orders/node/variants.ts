@@ -11,7 +11,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { scale } from '#node/shop/quotes/rounding.ts'
 import type { VariantId } from '#util/ids.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, findBy } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 
 type Line = OrderRecord['lines'][number]
@@ -45,10 +45,10 @@ export function priceOtherVariant(
   const agreed = line.unitPrice
   const { variants } = tables.products.get(tables.variants.get(variant)!.handle)!
   const convert = ({ amount }: Money): number => convertPrice(amount, conversion)
-  const wanted = variants.find(({ id }) => id === variant)!
+  const wanted = findBy(variants, 'id', variant)!
   // If the line's variant was deleted, the remaining variant with the nearest price takes its place.
   const old =
-    variants.find(({ id }) => id === line.variant) ??
+    findBy(variants, 'id', line.variant) ??
     variants.toSorted(ascending(({ price }) => Math.abs(convert(price) - agreed)))[0]!
   // Compare the two variants' current prices if the line was bought on the terms that still apply: at the
   // current price, or for less during the current sale. Otherwise compare their regular prices, so that a

@@ -7,7 +7,7 @@ import type { NodeApi, ApiKey, ApiKeys, People, Person } from '#node/api.ts'
 import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
 import { SoukError } from '#util/errors.ts'
 import type { UserId } from '#util/ids.ts'
-import { descending } from '#util/lists.ts'
+import { descending, findBy } from '#util/lists.ts'
 import { toTokenStaff, type Role, type Staff } from './roles.ts'
 import type { StaffTokens } from './staff-tokens.ts'
 import type { TokenSigner } from './tokens.ts'
@@ -171,7 +171,7 @@ export class StaffSessions {
     if (session === null) return null
     const isPoll = context.req.method === 'GET' && context.req.header('hx-request') !== undefined
     if (isPoll) return session
-    const key = apiKeys.list().find(({ id }) => id === session.staff.id)
+    const key = findBy(apiKeys.list(), 'id', session.staff.id)
     if (key !== undefined) apiKeys.recordUse(key)
     node.sessionUses.record({
       id: session.id,
@@ -263,7 +263,7 @@ export class StaffSessions {
         ? { staff: toTokenStaff(subject.name), person: null }
         : null
     if (subject.kind === 'key') {
-      const key = apiKeys.list().find(({ id }) => id === subject.id)
+      const key = findBy(apiKeys.list(), 'id', subject.id)
       if (key === undefined || apiKeys.isExpired(key) || people.requiresPasskeys()) return null
       return { staff: toKeyStaff(key), person: null }
     }

@@ -3,6 +3,7 @@
 import { finished } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
+import { pluck } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import type { TableChoice } from './choices.ts'
 import { decodeFile, readHead, type ByteSource, type DecodedFile } from './encoding.ts'
@@ -98,10 +99,7 @@ function locateHeader(head: Buffer, titles: readonly string[]) {
       return { index, delimiter, cells: cells.split(delimiter) }
     })
     .toArray()
-  const linesAbove = findHeader(
-    records.map(({ cells }) => cells),
-    titles,
-  )
+  const linesAbove = findHeader(pluck(records, 'cells'), titles)
   const { index = text.length, delimiter = ',' } = records[linesAbove] ?? {}
   return { linesAbove, delimiter, offset: bomLength + index, headerLine: countLines([text.slice(0, index)]) }
 }

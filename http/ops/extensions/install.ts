@@ -14,7 +14,7 @@ import type { EventHandler, Extension, GatewayDefinition, MenuItem, Souk } from 
 import { extensionNamePattern, extensionsMax, type LoadedExtension } from '#node/ops/extensions/port.ts'
 import { matchesTypeFilter } from '#node/shop/events/event.ts'
 import { optionalBoolean } from '#util/id-schemas.ts'
-import { unique } from '#util/lists.ts'
+import { pluck, unique } from '#util/lists.ts'
 import { roleSchema } from './api.ts'
 import { cssSchema, parse, template, textSchema, toAdminText } from './content.ts'
 import { fieldsSchema } from './fields.ts'
@@ -246,8 +246,8 @@ export async function installExtension(
     scope,
     feature: { routes, menu, fills, assets },
     gateways: (extension.gateways ?? []).map((definition) => scopeGateway(scope, definition)),
-    eventTypes: unique(handlers.map(({ type }) => type)),
-    kinds: lists.map(({ typed }) => typed),
+    eventTypes: unique(pluck(handlers, 'type')),
+    kinds: pluck(lists, 'typed'),
     async handleEvent(shop, event, signal) {
       const json = JSON.stringify(shop.events.serialize(event, shop.node.catalog.currency(), null))
       // Give the handlers a separate abort signal that follows `signal`, and abort it inside the extension's

@@ -13,6 +13,7 @@ import type { CartChange, CartView } from '#node/shop/carts/cart.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Sku, VariantId } from '#util/ids.ts'
+import { findBy } from '#util/lists.ts'
 import type { Metadata, MetadataPatch } from '#util/metadata.ts'
 
 /** The most variants that are looked up for one SKU. The node that stores the cart uses the same limit. */
@@ -126,7 +127,7 @@ export function listCheckoutFields(shop: AppContext, cart: CartView): DeclaredFi
  * for `key`, returns the key and the value unchanged.
  */
 export function describeField(shop: FieldContext, place: Place, key: string, value: string) {
-  const field = listFields(shop, place).find((one) => one.key === key)
+  const field = findBy(listFields(shop, place), 'key', key)
   return { label: field?.label(shop.i18n) ?? key, value: field?.format(shop.i18n, value) ?? value }
 }
 

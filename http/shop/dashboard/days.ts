@@ -1,6 +1,7 @@
 /** Aggregates hourly sales into calendar days in the shop's time zone. */
 
 import type { OrderSummary, SummaryQuery } from '#node/shop/orders/reads/summary-schemas.ts'
+import { pluck } from '#util/lists.ts'
 import { Temporal } from '#util/temporal.ts'
 
 /** One day's order counts and revenue (`total`, in minor units). `day` is `YYYY-MM-DD`. */
@@ -40,7 +41,7 @@ export function groupByDay(
   timeZone: string,
 ): DailySales[] {
   const starts = listDayStarts(nowMs, count, timeZone)
-  const startsMs = starts.map(({ epochMilliseconds }) => epochMilliseconds)
+  const startsMs = pluck(starts, 'epochMilliseconds')
   const byDay = Map.groupBy(hours, ({ hour }) => {
     const fromMs = Date.parse(hour.includes(':') ? `${hour}Z` : `${hour}:00Z`)
     return startsMs.findLastIndex((startMs) => startMs <= fromMs)

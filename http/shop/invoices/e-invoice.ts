@@ -14,7 +14,7 @@ import { getTaxIds, hasVatIdForm } from '#http/shop/addresses/seller.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
-import { sum, sumOf } from '#util/lists.ts'
+import { pluck, sum, sumOf } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import type { Address } from '#util/postal-address.ts'
 import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
@@ -87,7 +87,7 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
     .filter(({ amount }) => amount !== 0)
     .map((share) => ({ ...single, ...share, name: i18n.t('sheet.shippingCost', { name: shipping!.name }) }))
   const named = [...goods, ...shares].filter((item) => item.rate === rate)
-  const amounts = named.map(({ amount }) => amount)
+  const amounts = pluck(named, 'amount')
   const isItemized = net >= 0 && sum(amounts) === (pricesIncludeTax ? net + tax : net) && sum(amounts) > 0
   const nets = allocate(isItemized ? net : toNet(sum(amounts)), amounts)
   const items: Item[] = named.map((item, index) => ({ ...item, net: nets[index]! }))

@@ -11,7 +11,7 @@ import { getTaxIds, listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { createEpcMatrix } from '#http/shop/orders/payment/epc-qr.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
 import { listNamedTaxes, sumTax } from '#node/shop/quotes/totals.ts'
-import { compact } from '#util/lists.ts'
+import { compact, pluck } from '#util/lists.ts'
 import { listFrenchTerms } from './france.ts'
 import { findDueAt, getListAmount, sumLines } from './schemas.ts'
 
@@ -307,9 +307,7 @@ export function toSheet(i18n: I18n, invoice: Invoice): Sheet {
       formatExemption(i18n, invoice),
       formatTerms(source),
       formatInstructions(source),
-      listFrenchTerms(i18n, invoice)
-        .map(({ text }) => text)
-        .join(' '),
+      pluck(listFrenchTerms(i18n, invoice), 'text').join(' '),
     ]),
     ...toAccount(source),
     finePrint: invoice.seller.note,

@@ -25,7 +25,7 @@ import { restate } from '#node/shop/quotes/credits.ts'
 import { allocateTaxes, getAdjustment, sumGross, sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
-import { sumOf, unique } from '#util/lists.ts'
+import { pluck, sumOf, unique } from '#util/lists.ts'
 import type { Address } from '#util/postal-address.ts'
 import { toOrderQuery } from './filters.ts'
 import { type orderExportQuery } from './schemas.ts'
@@ -84,9 +84,7 @@ function findSteps(order: OrderRecord, step: 'paid' | 'refunded') {
 
 /** Returns the comma-separated references, such as payment ids, of an order's payments or refunds. */
 function joinReferences(order: OrderRecord, step: 'paid' | 'refunded'): string {
-  return findSteps(order, step)
-    .map(({ reference }) => reference)
-    .join(', ')
+  return pluck(findSteps(order, step), 'reference').join(', ')
 }
 
 /**

@@ -13,6 +13,7 @@ import { getHome, type CheckoutSettings } from '#node/shop/quotes/checkout-setti
 import { otherCountries, type Destination } from '#node/shop/quotes/places.ts'
 import { findOtherMemberState, findTax, listCountryRates } from '#node/shop/quotes/tax.ts'
 import { countryCodes } from '#util/countries.ts'
+import { pluck } from '#util/lists.ts'
 import { describeCountries } from './admin/places.ts'
 
 /** The places for which the merchant has yet to set the tax. */
@@ -48,7 +49,7 @@ function listServedRegions(
   isWorldwide: boolean,
 ): (string | undefined)[] {
   const hasRegionalTax = listCountryRates(settings, country).some(({ region }) => region !== null)
-  const regions = hasRegionalTax ? listRegions(country).map(({ code }) => code) : [undefined]
+  const regions = hasRegionalTax ? pluck(listRegions(country), 'code') : [undefined]
   if (isWorldwide || settings.shippingRates.length === 0) return regions
   const deliveries = settings.shippingRates.filter(({ pickup }) => pickup === undefined)
   const named = deliveries.filter(({ countries }) => countries.includes(country))

@@ -18,6 +18,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Passkey, Person } from '#node/shop/staff/person.ts'
 import { minuteMs } from '#util/durations.ts'
 import { SoukError, notFound, conflict } from '#util/errors.ts'
+import { pluck } from '#util/lists.ts'
 
 /** The script of `passkeyForm`. */
 export const passkeyScript = defineAsset('passkeys.js', import.meta.resolve('./passkeys.js'))
@@ -82,7 +83,7 @@ function listOrigins({ shop, context }: AppRequest): URL[] {
 function getExpectations(request: AppRequest) {
   const origins = listOrigins(request)
   return {
-    expectedOrigin: origins.map(({ origin }) => origin),
+    expectedOrigin: pluck(origins, 'origin'),
     // Also accept the shop's host name as the RP ID, because passkeys created before `--admin-url` was set
     // are bound to it. That is safe: the origin check still rejects a request made by a third-party script in
     // the storefront.
@@ -136,7 +137,7 @@ export async function addPasskey(
       return null
     const checks = {
       ...getExpectations(request),
-      expectedRPID: listOrigins(request).map(({ hostname }) => hostname),
+      expectedRPID: pluck(listOrigins(request), 'hostname'),
       requireUserVerification: false,
       supportedAlgorithmIDs: algorithms,
     }
@@ -246,7 +247,7 @@ export const relatedOriginsFile = publicFile('/.well-known/webauthn', { cost: co
  * work, the page shows an explanation instead.
  */
 export function passkeyForm(request: AppRequest, action: string, options: object, content: Content): Html {
-  const origins = listOrigins(request).map(({ origin }) => origin)
+  const origins = pluck(listOrigins(request), 'origin')
   const [origin] = origins
   const elsewhere =
     origin === undefined

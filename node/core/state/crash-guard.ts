@@ -10,6 +10,7 @@ import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
 import { hourMs } from '#util/durations.ts'
 import type { Environment } from '#util/environment.ts'
 import { InvariantError } from '#util/errors.ts'
+import { pluck } from '#util/lists.ts'
 import type { LocalDatabase } from './local.ts'
 
 /**
@@ -51,7 +52,7 @@ export class CrashGuard {
   listOwn(): number[] {
     const { clock, local } = this.#options
     const recent = local.crashes().filter(({ atMs }) => Math.abs(clock.wallMs() - atMs) < rememberedMs)
-    return recent.map(({ fingerprint }) => fingerprint)
+    return pluck(recent, 'fingerprint')
   }
 
   /**

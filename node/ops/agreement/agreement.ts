@@ -2,6 +2,7 @@ import type { Core } from '#node/core/core.ts'
 import type { Emitter } from '#util/emitter.ts'
 import { formatList } from '#util/format-list.ts'
 import type { MemberId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { repeatingTask } from '#util/timing.ts'
 import type { Trouble } from '#util/troubles.ts'
 import { fingerprintsRpc, settingsHeartbeat, type Fingerprints } from './messages.ts'
@@ -53,7 +54,7 @@ function groupBySetting(members: readonly Member[], flag: string): string[][] {
     else group.push(member)
   }
   return groups
-    .map((group) => group.map(({ node }) => node).sort())
+    .map((group) => pluck(group, 'node').sort())
     .sort((one, other) => other.length - one.length || (one[0]! < other[0]! ? -1 : 1))
 }
 
@@ -62,7 +63,7 @@ function groupBySetting(members: readonly Member[], flag: string): string[][] {
  * The issue lists all flags that differ.
  */
 function findDifferences(members: readonly Member[]): Trouble[] {
-  const flags = new Set(members.flatMap(({ fingerprints }) => fingerprints.flags.map(({ name }) => name)))
+  const flags = new Set(members.flatMap(({ fingerprints }) => pluck(fingerprints.flags, 'name')))
   const differences = [...flags].sort().flatMap((flag) => {
     const [usual = [], ...others] = groupBySetting(members, flag)
     return others.map((nodes) => ({ flag: /^[A-Z]/.test(flag) ? flag : `--${flag}`, nodes, usual }))
@@ -70,7 +71,7 @@ function findDifferences(members: readonly Member[]): Trouble[] {
   return [...Map.groupBy(differences, ({ nodes, usual }) => [...nodes, '', ...usual].join()).values()].map(
     (same) => {
       const { nodes, usual } = same[0]!
-      const names = same.map(({ flag }) => flag)
+      const names = pluck(same, 'flag')
       return {
         kind: 'settings-differ',
         nodes,

@@ -6,7 +6,7 @@ import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { normalizeEmail } from '#util/email.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { compact } from '#util/lists.ts'
+import { compact, pluck } from '#util/lists.ts'
 import { every } from '#util/timing.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 import { readReport, type Duty } from './duty.ts'
@@ -79,8 +79,8 @@ export function createAlertService(context: AlertContext) {
       return {
         afterMs: alertAfterMs,
         recipients: listRecipients(context),
-        mailNodes: duty.listReports().map(({ node }) => node),
-        heartbeatNodes: sender.duty.listReports().map(({ node }) => node),
+        mailNodes: pluck(duty.listReports(), 'node'),
+        heartbeatNodes: pluck(sender.duty.listReports(), 'node'),
         testedAt: test?.cluster === stores.local.clusterId() ? test.at : null,
         open: (notice?.open ?? []).map(({ key, sentence, remedy, sinceMs }) => ({
           key,

@@ -5,7 +5,7 @@ import type { Health } from '#node/ops/monitoring/health.ts'
 import { collectReports } from '#node/shop/events/delivery/history.ts'
 import { outcomes } from '#node/shop/mail/classify.ts'
 import type { MailService } from '#node/shop/mail/mailer.ts'
-import { indexBy } from '#util/lists.ts'
+import { indexBy, pluck } from '#util/lists.ts'
 import { createDuty, type Duty, readReport } from './duty.ts'
 import {
   alertDetailsRpc,
@@ -127,7 +127,7 @@ export class Notifier {
     const { clock, cluster, nodeConfig, tickMs } = this.#context
     const { state, troubles: issues } = cluster.health()
     const troubles = toTroubles(issues, state === 'waiting', nodeConfig.node)
-    this.#ownKeys = troubles.map(({ key }) => key)
+    this.#ownKeys = pluck(troubles, 'key')
     const nowMs = clock.monotonicMs()
     // Count at most two ticks of elapsed time. If this process was paused, it doesn't know whether the
     // troubles lasted throughout the pause.
@@ -162,7 +162,7 @@ export class Notifier {
     const notice = createNotice(this.#situation(), troubles, { id, owed: listRecipients() })
     if (notice === null) return
     this.#adopt(notice)
-    const [open, ended] = [notice.open, notice.ended].map((alerts) => alerts.map(({ key }) => key))
+    const [open, ended] = [notice.open, notice.ended].map((alerts) => pluck(alerts, 'key'))
     if (notice.open.length === 0 || (notice.owed.length > 0 && this.duty.listReports().length > 0))
       logger.info({ open, ended }, 'notifying the owners')
     else

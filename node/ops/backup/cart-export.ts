@@ -4,7 +4,7 @@ import type { CartTable } from '#node/shop/carts/carts-table.ts'
 import { batches } from '#util/batches.ts'
 import type { Clock } from '#util/clock.ts'
 import type { MemberId, NodeName, UserId } from '#util/ids.ts'
-import { sumOf } from '#util/lists.ts'
+import { pluck, sumOf } from '#util/lists.ts'
 import { TimeSlice, pause } from '#util/timing.ts'
 import { backupCartsRpc, type CartCopy } from './messages.ts'
 
@@ -113,7 +113,7 @@ export class CartExport {
     }
     await fetchFrom([selfId], null)
     const until = ends[0] ?? null
-    const allMembers = members.list().map(({ id }) => id)
+    const allMembers = pluck(members.list(), 'id')
     const others = allMembers.filter((member) => member !== selfId)
     await fetchFrom(others, until)
     // While carts are being moved between members, read all members twice. A single pass could miss a cart,

@@ -1,5 +1,6 @@
 import type { Core } from '#node/core/core.ts'
 import { Emitter } from '#util/emitter.ts'
+import { pluck } from '#util/lists.ts'
 import { repeatingTask } from '#util/timing.ts'
 import type { CertificateService } from './certificates.ts'
 import type { HttpsPorts } from './port.ts'
@@ -92,14 +93,7 @@ async function hasBetterPeer(
   const { draining, members, selfId } = options
   const peers = members.list().filter(({ id }) => id !== selfId)
   if (peers.length === 0) return false
-  if (
-    kind === 'not-ready' &&
-    draining.shouldYield(
-      selfId,
-      peers.map(({ id }) => id),
-    )
-  )
-    return true
+  if (kind === 'not-ready' && draining.shouldYield(selfId, pluck(peers, 'id'))) return true
   const addresses = await https.resolve(https.name)
   // If the domain doesn't resolve, use the hosts of the members' peer addresses. The fault that cut this
   // node off may also have broken its DNS.

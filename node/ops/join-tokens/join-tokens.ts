@@ -4,7 +4,7 @@ import { defineRecords } from '#node/shop/records/kind.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
 import { forbidden } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
-import { unique } from '#util/lists.ts'
+import { findBy, unique } from '#util/lists.ts'
 
 const tokensMax = 100
 const addressesMax = 50
@@ -58,7 +58,7 @@ export function createJoinTokenService({ clusterTime, random, stores }: Core, re
    * @throws `forbidden` if it is not valid.
    */
   function check(id: string): JoinTokenRecord {
-    const found = list().find((token) => token.id === id)
+    const found = findBy(list(), 'id', id)
     if (found === undefined) throw forbidden('the join token has expired or was revoked')
     return found
   }

@@ -13,6 +13,7 @@ import { cartsHeartbeat } from '#node/shop/carts/messages.ts'
 import type { OrderTable } from '#node/shop/orders/orders-table.ts'
 import { requireFound } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import type { Trouble } from '#util/troubles.ts'
 import { computeFaultTolerance } from './fault-tolerance.ts'
 import {
@@ -108,7 +109,7 @@ function readView(options: StatusOptions) {
     catalog: shop.versions.current(),
     orders: primaryTracker.voters().includes(selfId) ? { count, digest } : null,
     settled: options.replication.isSettled(),
-    fetching: findPulling(reports).map(({ node }) => node),
+    fetching: pluck(findPulling(reports), 'node'),
     backup: options.bucketPeers.status(),
     upgrade: readUpgrade(options),
     homes: {

@@ -1,5 +1,5 @@
 import { Table } from '#node/core/state/table.ts'
-import { unique } from '#util/lists.ts'
+import { pluck, unique } from '#util/lists.ts'
 import { getNoun, measureTail, readEntry, toSearchText } from './audit-rows.ts'
 import type { AuditEntry } from './entry.ts'
 
@@ -41,7 +41,7 @@ export class AuditTable extends Table {
       entries.push(entry)
       text += `${toSearchText(entry)}\n`
     }
-    const times = entries.map(({ at }) => at).sort()
+    const times = pluck(entries, 'at').sort()
     const words = unique(text.split(/\s+/)).join(' ')
     this.connection.run(
       `INSERT INTO audit_ranges (last_id, first_id, earliest_at, latest_at, nouns, words)

@@ -5,6 +5,7 @@ import { notHome } from '#node/core/homes/retry-policy.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { LogIndex, MemberId, OrderId, UserId } from '#util/ids.ts'
 import type { Lock } from '#util/keyed-mutex.ts'
+import { pluck } from '#util/lists.ts'
 import { repeatingTask } from '#util/timing.ts'
 import { CartActivation } from './activation.ts'
 import type { CartChange, CartChangeResult, CartView } from './cart.ts'
@@ -316,7 +317,7 @@ export class CartService {
    */
   async refresh(user: UserId): Promise<void> {
     const { failureDetector, homes, transport } = this.#context
-    const connected = new Set(transport.connected().map(({ id }) => id))
+    const connected = new Set(pluck(transport.connected(), 'id'))
     const pulls = homes
       .serverSet(user)
       .filter((member) => connected.has(member) && failureDetector.alive(member))

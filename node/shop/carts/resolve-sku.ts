@@ -9,7 +9,7 @@ import type { CartEdit, RequestKey } from '#crdt/types.ts'
 import type { VariantTable } from '#node/shop/catalog/variants-table.ts'
 import { conflict, requireFound } from '#util/errors.ts'
 import type { Sku, VariantId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
+import { pluck, unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { CartChange } from './cart.ts'
 
@@ -87,7 +87,7 @@ function findLine(scope: Scope, item: string, isRemoval: boolean): LineKey {
 
 /** Returns every variant that the SKU may have referred to when a retried request was first sent. */
 function listEarlierMeanings(scope: Scope, sku: Sku): VariantId[] {
-  const current = scope.variants.findBySku(sku, candidatesMax).map(({ id }) => id)
+  const current = pluck(scope.variants.findBySku(sku, candidatesMax), 'id')
   return [...findLines(scope, sku), ...current, ...scope.variants.findByFormerSku(sku, candidatesMax)]
 }
 

@@ -6,7 +6,7 @@ import { fieldChangesMax } from '#util/audit.ts'
 import { RunningDigest } from '#util/digest.ts'
 import type { CatalogVersion, Handle, LogIndex, NodeName, VariantId } from '#util/ids.ts'
 import { findMissingField } from '#util/json.ts'
-import { indexBy } from '#util/lists.ts'
+import { indexBy, pluck } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { describeUnknownField } from '#util/stored.ts'
 import {
@@ -223,7 +223,7 @@ function describeSurprises(before: Product | null, { variants }: Product): Parti
 
 function reportAddedVariants({ tables, index }: Batch, before: Product | undefined, after: Product): void {
   const earlier = new Set(before?.variants.map(({ id }) => id))
-  const added = after.variants.map(({ id }) => id).filter((id) => !earlier.has(id))
+  const added = pluck(after.variants, 'id').filter((id) => !earlier.has(id))
   if (added.length > 0) tables.variants.addedByCommand.emit(added, [...earlier], index)
 }
 
@@ -329,7 +329,7 @@ function notify(
   return outcomes.map((outcome, position) => {
     const named = body.onAccepted && accepted.get(body.changes[position]!)
     if (named === undefined) return outcome
-    const ids = named.map(({ id }) => id)
+    const ids = pluck(named, 'id')
     return { ...outcome, ...body.onAccepted?.(position, ids) }
   })
 }

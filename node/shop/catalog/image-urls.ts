@@ -2,6 +2,7 @@
 
 import { hash } from 'node:crypto'
 import { findTags, type Attribute } from '#util/html.ts'
+import { findBy, pluck } from '#util/lists.ts'
 import { descriptionLengthMax, imageCopiesMax, type ImageCopy, type ProductFields } from './product.ts'
 
 /** The attributes that can hold an image's URL, in the order in which pages prefer them. */
@@ -18,7 +19,7 @@ function findImageTags(html: string): Attribute[][] {
  */
 function getShownUrl(attributes: readonly Attribute[]): string {
   const urls = sourceNames.map((wanted) => {
-    const value = attributes.find(({ name }) => name === wanted)?.value.trim() ?? ''
+    const value = findBy(attributes, 'name', wanted)?.value.trim() ?? ''
     return wanted === 'srcset' ? (value.split(/,?\s/, 1)[0] ?? '') : value
   })
   return urls.find((url) => /^(https?:\/\/|\/\/|\/pictures\/)/i.test(url)) ?? ''
@@ -99,7 +100,7 @@ export function applyImageCopies(
   // Drop an image's remote URL if the product already lists the local copy of that image. Example: an API
   // client adds a URL, and we replace it with the copy's URL. The client then finds its URL missing and adds
   // it again, so the image would appear twice.
-  const present = new Set<string | undefined>(before.images.map(({ src }) => src))
+  const present = new Set<string | undefined>(pluck(before.images, 'src'))
   const images = before.images.filter(({ src }) => !present.has(findRemembered(src)))
   const fields = {
     ...before,

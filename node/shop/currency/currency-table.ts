@@ -3,6 +3,7 @@ import type { Meta } from '#node/core/sqlite/meta.ts'
 import type { SettingRows, SettingsTable } from '#node/shop/settings/settings-table.ts'
 import { initialCurrency, type Currency } from '#util/currencies.ts'
 import type { LogIndex } from '#util/ids.ts'
+import { findBy } from '#util/lists.ts'
 import type { Message } from '#util/message.ts'
 import { toIdentity, type SellingCurrency } from './conversion.ts'
 import type { FurtherCurrency } from './further.ts'
@@ -69,7 +70,7 @@ export class CurrencyTable {
   }
 
   findFurther(code: string): FurtherCurrency | null {
-    return this.listFurther().find((one) => one.code === code) ?? null
+    return findBy(this.listFurther(), 'code', code) ?? null
   }
 
   setFurther(list: readonly FurtherCurrency[], index: LogIndex): void {

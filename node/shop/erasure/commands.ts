@@ -13,6 +13,7 @@ import type { RecordRows } from '#node/shop/records/records-table.ts'
 import { named } from '#util/audit.ts'
 import { boundedText, nonNegativeInt, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type OrderId, type UserId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { buyersPerCommandMax, emailChangesSchema, ordersPerCommandMax } from './erasure.ts'
 
 function eraseOrder(tables: OrderRows, order: OrderHead): void {
@@ -97,9 +98,9 @@ export const eraseOrders = command('orders.erase', {
   apply(tables: OrderRows, { orders: ids }, { index }) {
     const orders = ids.flatMap((id) => tables.orders.getHead(id) ?? [])
     for (const order of orders) eraseOrder(tables, order)
-    const users = new Set(orders.map(({ user }) => user))
+    const users = new Set(pluck(orders, 'user'))
     const guests = [...users].filter((user) => isGuest(tables.addresses.findOwner(user)))
-    tables.erasures.append({ index, guests, orders: orders.map(({ id }) => id) })
+    tables.erasures.append({ index, guests, orders: pluck(orders, 'id') })
     return succeeded(null)
   },
   audit: (_, { orders }) => (orders.length === 0 ? () => [] : named('customer.erased', 'orders')),

@@ -14,6 +14,7 @@ import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
 import { ignoreNotFound, rethrowAfterSideEffect, rethrowUnexpected } from '#util/errors.ts'
 import { boundedText, nonNegativeInt, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { repeatingTask } from '#util/timing.ts'
 import {
   eraseOrders,
@@ -221,7 +222,7 @@ export class ErasureService {
       const { items, needsPurge } = await this.#records.listPersonal(email, afterId)
       // Also call `visit` with an empty page if deleted records have not been purged from the files yet. One
       // of those records may have belonged to this person.
-      if (items.length > 0 || needsPurge) await visit?.(items.map(({ id }) => id))
+      if (items.length > 0 || needsPurge) await visit?.(pluck(items, 'id'))
       if (items.length === 0) return count
       count += items.length
       afterId = items.at(-1)!.id

@@ -3,7 +3,7 @@
 import { toBookAmount, type BookRate } from '#node/shop/currency/conversion.ts'
 import type { TaxLine } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { sumBy, sumOf } from '#util/lists.ts'
+import { pluck, sumBy, sumOf } from '#util/lists.ts'
 import type { Invoice } from './invoice.ts'
 
 /** Converts the net amount and the tax at each rate. Each named tax, such as GST, is rounded by itself. */
@@ -40,7 +40,7 @@ export function addTaxes(taxes: readonly TaxLine[], sign: 1 | -1, others: readon
  * @param earlier For a credit note, its invoice and then that invoice's earlier credit notes. Otherwise none.
  */
 export function bookTaxes(taxes: readonly TaxLine[], earlier: readonly Invoice[], at: BookRate): TaxLine[] {
-  const [invoiced = [], ...credited] = earlier.map((document) => document.taxes)
+  const [invoiced = [], ...credited] = pluck(earlier, 'taxes')
   // Both remainders are negated here, which the rounding allows because it is symmetric.
   const after = addTaxes(addTaxes(taxes, 1, credited.flat()), -1, invoiced)
   const before = addTaxes(after, -1, taxes)

@@ -7,6 +7,7 @@ import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { bookTaxes } from './books.ts'
 import { addToTotals } from './invoice-totals.ts'
 import {
@@ -168,7 +169,7 @@ export class InvoiceTable extends Table {
 
   /** Returns the numbers of an order's invoice and credit notes, in the order of issue. */
   listNumbers(order: OrderId): string[] {
-    return this.listHeads(order).map(({ number }) => number)
+    return pluck(this.listHeads(order), 'number')
   }
 
   /** Returns an order's invoice and credit notes, in the order of issue. */

@@ -9,7 +9,7 @@ import { chunks } from '#util/batches.ts'
 import { Emitter } from '#util/emitter.ts'
 import { conflict, ignoreExpected, rethrowAfterSideEffect, notFound, requireFound } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId, VariantId } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
+import { indexBy, pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import type { CounterName } from '#util/metrics.ts'
 import type { ByName } from '#util/objects.ts'
@@ -343,7 +343,7 @@ export class OrderService {
     const unmarked = orders.filter(({ packedAt }) => packedAt === undefined)
     const changed = new Set<OrderRecord>()
     for (const batch of chunks(unmarked, packedOrdersMax)) {
-      const revisions = await this.#log.submit(packOrders, { orders: batch.map(({ id }) => id) })
+      const revisions = await this.#log.submit(packOrders, { orders: pluck(batch, 'id') })
       for (const [index, order] of batch.entries())
         if (revisions[index] !== getRevision(order)) changed.add(order)
     }

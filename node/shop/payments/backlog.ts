@@ -5,7 +5,7 @@ import { getCashLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumOf } from '#util/lists.ts'
+import { pluck, sumOf } from '#util/lists.ts'
 import { awaitsDispute, listOpenFailures, sumFailedRefunds } from './failed-refunds.ts'
 import { isPending, listedMax, type Backlog, type PaymentRecord, type Session } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
@@ -70,7 +70,7 @@ export function readBacklog({ payments, orders, unmatched }: PaymentRows): Backl
       }
     })
   const pendingRefunds = list(payments.listByRefund('pending', listedMax), findPendingRefund)
-  const disputed = payments.listDisputed(listedMax).map(({ order }) => order)
+  const disputed = pluck(payments.listDisputed(listedMax), 'order')
   return {
     openOrders: payments.countOpen(),
     pendingRefunds,

@@ -7,7 +7,7 @@ import { updateHold } from '#node/shop/orders/changes/marks.ts'
 import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
-import { indexBy, unique } from '#util/lists.ts'
+import { findBy, indexBy, unique } from '#util/lists.ts'
 import { applyRefunds } from './apply-refunds.ts'
 import {
   disputeSchema,
@@ -82,7 +82,7 @@ export function addUnshown(listed: Dispute[] | null, recorded: Dispute[], named?
   const others = new Map(unresolved.map((dispute) => [dispute.id, toUnclear(dispute)]))
   if (named !== undefined) {
     const { id, status, reason = '' } = named
-    const known = recorded.find((one) => one.id === id)
+    const known = findBy(recorded, 'id', id)
     const before = noticeStatuses.indexOf(known?.status ?? 'open')
     if (status !== undefined && noticeStatuses.indexOf(status) >= before)
       others.set(id, { ...named, status, reason })
@@ -161,7 +161,7 @@ function describeHold({ disputes }: PaymentRecord): string {
 function stopRefunds(known: PaymentRecord, { disputes, refunds }: PaymentRecord, payment: string) {
   const isAtRisk = disputes.some((dispute) => {
     if (dispute.payment !== payment) return false
-    const before = known.disputes.find(({ id }) => id === dispute.id)
+    const before = findBy(known.disputes, 'id', dispute.id)
     if (getChargedBack(dispute) > (before === undefined ? 0 : getChargedBack(before))) return true
     if (dispute.status === 'open') return !dispute.isRefundable
     return dispute.status !== 'won' && dispute.status !== before?.status

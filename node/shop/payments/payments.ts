@@ -10,7 +10,7 @@ import {
   rethrowUnexpected,
 } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending, sumBy, sumOf, unique } from '#util/lists.ts'
+import { ascending, pluck, sumBy, sumOf, unique } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackValue } from '#util/read-set.ts'
 import { overloaded, repeatingTask } from '#util/timing.ts'
@@ -114,7 +114,7 @@ export class GatewayService {
   }
 
   get #clients(): GatewayClient[] {
-    return this.#active.map(({ client }) => client)
+    return pluck(this.#active, 'client')
   }
 
   #find(gateway: string): Reconciler | undefined {
@@ -138,7 +138,7 @@ export class GatewayService {
 
   /** Returns this node's gateways. A copy of the shop, such as a test restore, has none. */
   list(): GatewayDefinition[] {
-    return this.#clients.map(({ definition }) => definition)
+    return pluck(this.#clients, 'definition')
   }
 
   get(gateway: string): GatewayDefinition | undefined {

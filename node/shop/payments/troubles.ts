@@ -3,6 +3,7 @@
  * admin.
  */
 
+import { pluck } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { TroubleKind } from '#util/trouble-kinds.ts'
 import type { Trouble } from '#util/troubles.ts'
@@ -53,7 +54,7 @@ function checkGateway(client: GatewayClient): Trouble[] {
       }),
     )
   if (lasting.length === 0) return []
-  const calls = lasting.map(({ operation }) => operation).toSorted()
+  const calls = pluck(lasting, 'operation').toSorted()
   return report(
     'payments-failing',
     withValues('Requests to {provider} keep failing: {calls}.', { provider, calls }),

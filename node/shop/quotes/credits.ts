@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { sum, sumBy, sumOf } from '#util/lists.ts'
+import { findBy, pluck, sum, sumBy, sumOf } from '#util/lists.ts'
 import { clamp } from '#util/numbers.ts'
 import { allocate, scale } from './rounding.ts'
 import { computeTaxes, sumGross, taxLineSchema, withSums, type TaxLine, type Totals } from './totals.ts'
@@ -143,9 +143,9 @@ function takeLike(available: Amounts, wanted: Amounts, further = 0): Amounts {
 
 /** Returns what remains of an order after the credits. */
 export function computeRemainder(totals: Totals, credits: readonly Credit[]): Remainder {
-  const quantities = totals.lines.map(({ quantity }) => quantity)
+  const quantities = pluck(totals.lines, 'quantity')
   const values = totals.lines.map(({ amount, discount }) => amount - discount)
-  const shipping = totals.shipping.map(({ amount }) => amount)
+  const shipping = pluck(totals.shipping, 'amount')
   const sumCredited = (field: 'taxes' | 'unassigned'): Amounts =>
     toAmounts(
       totals,
@@ -309,7 +309,7 @@ export function addCharge(totals: Totals, credits: readonly Credit[], charge: Ch
   const shipping = [...totals.shipping, ...charge.shipping]
   const rates = new Set([...totals.taxes, ...lines, ...shipping].map(({ rate }) => rate))
   const named = [...totals.taxes, ...charge.taxes]
-  const taxes = [...rates].map((rate) => named.find((one) => one.rate === rate) ?? { rate, net: 0, tax: 0 })
+  const taxes = [...rates].map((rate) => findBy(named, 'rate', rate) ?? { rate, net: 0, tax: 0 })
   const grown = { ...totals, lines, shipping, taxes }
   const [before, after] = [totals, grown].map((one) => {
     const kept = computeRemainder(one, credits)
@@ -324,10 +324,6 @@ export function restate(totals: Totals, { lines, shipping }: Pick<Totals, 'lines
   const taxes = totals.taxes.filter(({ rate }) => [...lines, ...shipping].some((one) => one.rate === rate))
   const kept = { ...totals, lines, shipping, taxes }
   const values = lines.map(({ amount, discount }) => amount - discount)
-  const amounts = computeAmounts(
-    kept,
-    values,
-    shipping.map(({ amount }) => amount),
-  )
+  const amounts = computeAmounts(kept, values, pluck(shipping, 'amount'))
   return withSums(totals, { lines, shipping, taxes: toTaxLines(kept, amounts) })
 }

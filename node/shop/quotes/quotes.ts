@@ -18,7 +18,7 @@ import { hourMs } from '#util/durations.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
+import { pluck, unique } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
 import { listQuotes, type BestQuoteRows } from './best-quote.ts'
@@ -272,7 +272,7 @@ export class QuoteService {
     return trackReads({
       version: () => {
         const { availability, products, records } = this.#context.shop
-        const active = listWanted().map(({ revision }) => revision)
+        const active = pluck(listWanted(), 'revision')
         if (active.length === 0) return ''
         return `${active.join()} ${availability.version} ${products.changeCount} ${records.newestIndex()}`
       },

@@ -1,6 +1,6 @@
 /** Exact arithmetic on amounts in minor units. No step uses binary fractions. */
 
-import { sum, sumBy, sumOf } from '#util/lists.ts'
+import { pluck, sum, sumBy, sumOf } from '#util/lists.ts'
 
 /** 100% in the unit of `parsePercent`. */
 export const wholePercent = 1_000_000
@@ -56,5 +56,5 @@ export function allocate(amount: number, weights: readonly number[], step = 1): 
   const left = amount - sumOf(parts, 'share')
   const byRemainder = parts.toSorted((one, other) => Number(other.remainder - one.remainder))
   for (const part of byRemainder.slice(0, left)) part.share += 1
-  return parts.map(({ share }) => share)
+  return pluck(parts, 'share')
 }

@@ -8,7 +8,7 @@ import {
   type SellingCurrency,
 } from '#node/shop/currency/conversion.ts'
 import { boundedText, nonEmptyText, nonNegativeInt, optionalBoolean } from '#util/id-schemas.ts'
-import { unique } from '#util/lists.ts'
+import { pluck, unique } from '#util/lists.ts'
 import { priceAmountSchema } from '#util/money.ts'
 import { countryOrOthersSchema, otherCountries, placeSchema, rankPlaces, type Destination } from './places.ts'
 
@@ -104,14 +104,14 @@ export function findShippingRates(rates: readonly ShippingRate[], destination: D
   const methods = Map.groupBy(covering, ({ rate }) => rate.name)
   return listMethodNames(rates).flatMap((name) => {
     const tiers = methods.get(name) ?? []
-    const best = Math.max(...tiers.map(({ rank }) => rank))
+    const best = Math.max(...pluck(tiers, 'rank'))
     return tiers.filter(({ rank }) => rank === best).map(({ rate }) => rate)
   })
 }
 
 /** Returns the names of the shipping methods, in the order in which the checkout lists them. */
 export function listMethodNames(rates: readonly ShippingRate[]): string[] {
-  return unique(rates.map(({ name }) => name))
+  return unique(pluck(rates, 'name'))
 }
 
 function covers(rate: ShippingRate, weightGrams: number, subtotal: number): boolean {

@@ -4,6 +4,7 @@ import { assert, SoukError, staleRevisionMessage, conflict } from '#util/errors.
 import { invalidField, requireValid, toFieldErrors } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isIdenticalJson } from '#util/json.ts'
+import { pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { isStoredSince } from '#util/revisions.ts'
 import { requireFits } from '#util/stored-size.ts'
@@ -156,7 +157,7 @@ export class Batch {
   ): void {
     const current = this.#context.getReplica(kind).revision()
     const wanted = values.map((value) => previousIds.get(getId(kind, value)) ?? getId(kind, value))
-    const stored = new Set(this.#context.table.list(kind.kind).map(({ id }) => id))
+    const stored = new Set(pluck(this.#context.table.list(kind.kind), 'id'))
     for (const id of stored.difference(new Set(wanted))) this.delete(kind, id)
     // `unplaced` has the stored records that are not deleted and that the loop below has not reached yet, in
     // their old order. If the loop's next record is the first of these, it is already in the right place. It

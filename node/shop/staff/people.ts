@@ -6,6 +6,7 @@ import { dayMs } from '#util/durations.ts'
 import { normalizeEmail } from '#util/email.ts'
 import { SoukError, conflict, forbidden, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { findBy } from '#util/lists.ts'
 import type { Staff } from '#util/staff.ts'
 import { apiKeyRecords, type ApiKey } from './api-key.ts'
 import { endAccess, findDependents, requireGrantor } from './grants.ts'
@@ -22,10 +23,7 @@ function isJoinedOwner({ role, joinedAt }: Person): boolean {
 }
 
 function requirePerson({ people }: Directory, id: string): Person {
-  return requireFound(
-    people.find((one) => one.id === id),
-    'there is no such staff member',
-  )
+  return requireFound(findBy(people, 'id', id), 'there is no such staff member')
 }
 
 /**
@@ -86,7 +84,7 @@ export class People {
   }
 
   find(id: string): Person | null {
-    return this.list().find((person) => person.id === id) ?? null
+    return findBy(this.list(), 'id', id) ?? null
   }
 
   /**

@@ -8,6 +8,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { html } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
 import de from '#http/i18n/admin/de.json' with { type: 'json' }
+import { pluck } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 
 type Html = ReturnType<typeof html>
@@ -84,7 +85,7 @@ export function tHtml(text: string, values: ByName<string | number | Html | Tag>
     typeof value === 'function' ? (parts: unknown[]) => value(html`${parts}`) : value,
   ])
   const parts = getFormat(text, false).formatToParts<Html>(Object.fromEntries(entries))
-  return html`${parts.map(({ value }) => value)}`
+  return html`${pluck(parts, 'value')}`
 }
 
 /** Returns a function that wraps content in a link to `href`. Pass it as a value to `tHtml`. */

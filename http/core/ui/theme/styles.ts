@@ -3,7 +3,7 @@
 import { escapeHtml } from '#http/core/ui/format.ts'
 import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
 import type { Theme } from '#node/shop/theme/schema/theme.ts'
-import { unique } from '#util/lists.ts'
+import { findBy, unique } from '#util/lists.ts'
 import { computePalette, computePalettes, darkPaper, formatPalette, isDark } from './colors.ts'
 import { builtInFonts, unicodeRanges, uploadedFont } from './fonts.ts'
 
@@ -111,7 +111,7 @@ const cssUrl = /\burl\(\s{0,20}["']?([^\s"'()]{1,2000})["']?\s{0,20}\)/gi
 /** Returns the uploaded font that a URL in `theme.css` names: `NAME` or `fonts/NAME`. */
 function findFont({ fonts }: Theme, url: string): string | undefined {
   const file = url.replace(/^(\.?\/)?(fonts\/)?|[?#].*/g, '')
-  return fonts.find(({ name }) => name === file)?.name
+  return findBy(fonts, 'name', file)?.name
 }
 
 /** Returns `theme.css`, with the URLs of its fonts pointing to the assets. */

@@ -24,7 +24,7 @@ import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import type { CartItemView, CartLineView, CartView } from '#node/shop/carts/cart.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
-import { sumOf } from '#util/lists.ts'
+import { findBy, sumOf } from '#util/lists.ts'
 
 type LineSelector = VariantSelector & Pick<CartItemView, 'metadata'>
 
@@ -35,7 +35,7 @@ type LineSelector = VariantSelector & Pick<CartItemView, 'metadata'>
 export function findItem(cart: CartView, selector: LineSelector): CartItemView | undefined {
   const wanted = JSON.stringify(selector.metadata)
   const items = cart.items.filter(({ metadata }) => JSON.stringify(metadata) === wanted)
-  if ('variant' in selector) return items.find(({ variant }) => variant === selector.variant)
+  if ('variant' in selector) return findBy(items, 'variant', selector.variant)
   const named = items.filter(({ sku }) => sku === selector.sku)
   return named.find(({ forSale }) => forSale) ?? named[0]
 }

@@ -20,6 +20,7 @@ import { checkBrand } from '#http/core/ui/theme/checks.ts'
 import { isCatalogText, isLimited, writeBrand } from '#http/shop/content/permissions.ts'
 import { brandFormSizeBytesMax } from '#node/shop/theme/schema/brand.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
+import { pluck } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 
 const path = '/admin/texts'
@@ -132,7 +133,7 @@ export const textPages = editPages({
   save: (values, submit) => {
     const { shop, revision } = submit
     const { texts: stored = {}, ...brand } = shop.node.themes.readBrand().value
-    const shown = new Set(findTexts(submit).map(({ key }) => key))
+    const shown = new Set(pluck(findTexts(submit), 'key'))
     const texts = [
       ...Object.entries(stored).filter(([key]) => !shown.has(key)),
       ...Object.entries(values.texts).filter(([, text]) => text !== undefined),

@@ -14,6 +14,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { inlineAttachments, pathMail, requireMail } from '#http/shop/mail/actions.ts'
 import type { Audience } from '#node/shop/mail/mail.ts'
+import { pluck } from '#util/lists.ts'
 
 /** The URL of an e-mail's page. */
 export function mailHref(event: number, audience: Audience): string {
@@ -42,7 +43,7 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
   const { order } = event
   const facts = descriptionList({
     [t('email|To')]: formatEmail(mail.to),
-    ...(mail.documents && { [t('Attached')]: mail.documents.map(({ filename }) => filename).join(', ') }),
+    ...(mail.documents && { [t('Attached')]: pluck(mail.documents, 'filename').join(', ') }),
     [t('Event')]: html`${event.type}, ${relativeTime(shop, event.at)}`,
     ...(order && {
       [t('Order')]: textLink(`/admin/orders/${order.id}`, order.number ?? t('View order')),

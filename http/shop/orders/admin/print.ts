@@ -33,6 +33,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listContents, listShipments, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
+import { pluck, findBy } from '#util/lists.ts'
 import { addressHtml, explainNotPacked, formatOrderNumber, releaseWarning } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
 
@@ -213,8 +214,8 @@ export const printPages = [
     const { shop, context, staff } = visit
     const form = await readForm(context)
     const sheets = orderSheets.list(shop)
-    const wanted = check(z.enum(['slip', ...sheets.map(({ name }) => name)]), form['sheet'], 'form: sheet')
-    const sheet = sheets.find(({ name }) => name === wanted)
+    const wanted = check(z.enum(['slip', ...pluck(sheets, 'name')]), form['sheet'], 'form: sheet')
+    const sheet = findBy(sheets, 'name', wanted)
     if (sheet !== undefined) requirePermission(staff, sheet.permission)
     const orders = await loadOrders(shop, selectedIds(form))
     return await (sheet?.print(shop, orders) ?? slipsView(visit, orders))

@@ -33,6 +33,7 @@ import {
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { conflict } from '#util/errors.ts'
 import { nonNegativeInt, omitUndefined, positiveInt, optionalBoolean } from '#util/id-schemas.ts'
+import { pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { commit, commitBody, readAuthorship } from './changes.ts'
 
@@ -187,7 +188,7 @@ export const shipmentRoutes = [
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, query }) => {
       const list = await createPickList(shop, await loadSelection(shop, query.orders))
-      return { ...list, leftOut: list.leftOut.map(({ id }) => id) }
+      return { ...list, leftOut: pluck(list.leftOut, 'id') }
     },
   }),
   packer.get('/api/admin/shipments/addresses', {

@@ -48,6 +48,7 @@ import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { sumFailedRefunds } from '#node/shop/payments/failed-refunds.ts'
+import { findBy } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { filterKeys } from '#util/objects.ts'
 import { noPrimary } from '#util/timing.ts'
@@ -69,7 +70,7 @@ import { earlierBalances, refundDue, explainChange } from './order-state.ts'
  */
 function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly OrderRecord[]): Block[] {
   if (first === undefined) return []
-  const { entry, credit } = listExchanges(first).find((one) => one.order === order.id)!
+  const { entry, credit } = findBy(listExchanges(first), 'order', order.id)!
   const then = getOrderAtRevision(first, entry + 1)
   const money = createMoneyFormat(i18n, order)
   const value = credit.total
@@ -209,8 +210,7 @@ function keepDeclared(shop: AppContext, metadata: Metadata): Metadata {
   return filterKeys(
     metadata,
     (key) =>
-      fields.find((field) => field.key === key)?.check(shop.i18n, metadata[key]!) === null &&
-      !hasLink(metadata[key]!),
+      findBy(fields, 'key', key)?.check(shop.i18n, metadata[key]!) === null && !hasLink(metadata[key]!),
   )
 }
 

@@ -17,7 +17,7 @@ import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
-import { ascending, unique } from '#util/lists.ts'
+import { ascending, findBy, pluck, unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 
 /**
@@ -57,7 +57,7 @@ export function getCurrentSku(
 export function findVariant({ node: { catalog } }: AppContext, id: VariantId) {
   const info = catalog.variant(id)
   const variants = (info && catalog.product(info.handle))?.variants ?? []
-  return { variant: variants.find((one) => one.id === id), others: variants.filter((one) => one.id !== id) }
+  return { variant: findBy(variants, 'id', id), others: variants.filter((one) => one.id !== id) }
 }
 
 /**
@@ -69,7 +69,7 @@ export async function loadOrders(shop: AppContext, ids: readonly string[]): Prom
     throw invalidRequest(withValues('select at most {count} orders at a time', { count: listLimitMax }))
   const wanted = unique(ids).map((id) => check(orderIdSchema, id, 'form: pick'))
   const found = await mapConcurrently(wanted, concurrentReadsMax, (id) => shop.node.orders.get(id))
-  return found.map(({ order }) => order).toSorted(ascending(({ createdAt }) => Date.parse(createdAt)))
+  return pluck(found, 'order').toSorted(ascending(({ createdAt }) => Date.parse(createdAt)))
 }
 
 /**

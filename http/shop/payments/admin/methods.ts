@@ -15,7 +15,7 @@ import { methodLabels } from '#http/shop/orders/admin/payment.ts'
 import { lacksBic } from '#http/shop/orders/payment/epc-qr.ts'
 import { preparePaymentSettings } from '#http/shop/payments/settings.ts'
 import { instructionsLengthMax } from '#node/shop/orders/payment-methods.ts'
-import { unique } from '#util/lists.ts'
+import { pluck, unique } from '#util/lists.ts'
 import { gatewaySections } from './gateways.ts'
 
 /**
@@ -23,10 +23,7 @@ import { gatewaySections } from './gateways.ts'
  * them with command-line flags.
  */
 async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
-  const provider = shop.node.gateways
-    .listOffered()
-    .map(({ name }) => name)
-    .join(', ')
+  const provider = pluck(shop.node.gateways.listOffered(), 'name').join(', ')
   const status =
     provider === ''
       ? t('Not connected.')

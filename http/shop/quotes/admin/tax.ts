@@ -35,7 +35,7 @@ import { listCountryRates } from '#node/shop/quotes/tax.ts'
 import { isCountry } from '#util/countries.ts'
 import { notFound } from '#util/errors.ts'
 import { isInEuropeanUnion } from '#util/european-union.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, pluck } from '#util/lists.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { euVatPages, euVatPath } from './eu-vat.ts'
 import { describeCountries, listCountryChoices } from './places.ts'
@@ -148,10 +148,7 @@ function postalRatesHtml({ postalRates }: CheckoutSettings): Html | '' {
 
 function overview(shop: AppContext, message: Content): View {
   const settings = shop.node.quotes.checkoutSettings
-  const countries = [
-    ...settings.taxRates.map(({ country }) => country),
-    ...(settings.postalRates?.countries ?? []),
-  ]
+  const countries = [...pluck(settings.taxRates, 'country'), ...(settings.postalRates?.countries ?? [])]
   const rows = sortCountries(countries).map((country) => countryRow(shop, settings, country))
   const choices: Choice[] = [...listCountryChoices(), [otherCountries, nameCountry(otherCountries)]]
   const a = linkTo('/admin/checkout')

@@ -10,7 +10,7 @@ import { findShippingRates, type ShippingRate } from '#node/shop/quotes/shipping
 import { foldCase, isCurrent, isLocal, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { findOtherMemberState } from '#node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '#node/shop/quotes/validation.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, pluck } from '#util/lists.ts'
 import { countryName, describeCountries } from './places.ts'
 
 /**
@@ -72,11 +72,7 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
   const members = whole.filter(
     ({ country, taxClass }) => taxClass === null && findOtherMemberState(settings, country),
   )
-  const name = (rates: readonly TaxRate[]): string =>
-    describeCountries(
-      rates.map(({ country }) => country),
-      home,
-    )
+  const name = (rates: readonly TaxRate[]): string => describeCountries(pluck(rates, 'country'), home)
   const warnings = [describeLocationGap(settings)].filter(Boolean)
   if (euVat === 'home' && members.length > 0)
     warnings.push(

@@ -31,6 +31,7 @@ import {
 } from '#node/shop/theme/schema/sections.ts'
 import { notFound, requireFound } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
+import { findBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { requireRevision } from '#util/revisions.ts'
 import {
@@ -120,7 +121,7 @@ function moveSection(visit: AdminVisit): Promise<View | Response> {
   const move = async (): Promise<string> => {
     const { id, position = '' } = await readForm(visit.context)
     await editSections(visit, (sections) => {
-      const moved = sections.find((section) => section.id === id)
+      const moved = findBy(sections, 'id', id)
       if (moved === undefined || !/^[1-9]\d?$/.test(position)) throw notFound('there is no such section')
       return sections.filter((section) => section !== moved).toSpliced(Number(position) - 1, 0, moved)
     })
@@ -152,7 +153,7 @@ async function saveSection(
   let { id } = next
   await editSections(submit, (sections) => {
     if (submit.stored !== null) {
-      requireRevision(sections.find((one) => one.id === id) ?? null, next, submit.revision)
+      requireRevision(findBy(sections, 'id', id) ?? null, next, submit.revision)
       return sections.map((one) => (one.id === id ? next : one))
     }
     // Don't add the section if the last section is identical, since that is a retry of a submission whose

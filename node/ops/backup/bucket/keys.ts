@@ -21,6 +21,7 @@ import { conflict } from '#util/errors.ts'
 import { findGeneration, type Generations } from '#util/generations.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
+import { pluck } from '#util/lists.ts'
 import { fromKeys, type ByName } from '#util/objects.ts'
 import { ignoreRefused, type Bucket, type ListedObject } from './port.ts'
 
@@ -176,7 +177,7 @@ export function describeEncryption(key: string): string | null {
  * @throws `conflict` if an object is encrypted with another key.
  */
 export function checkEncryption(timelines: readonly StoredTimeline[], images: readonly StoredImage[]): void {
-  const lists = [...timelines.map(({ full }) => full), images]
+  const lists = [...pluck(timelines, 'full'), images]
   if (!lists.some((objects) => objects.some(({ key }) => key.endsWith('.age')))) return
   throw conflict(
     '--backup-to is encrypted with a key that this host lacks; give it that ' +

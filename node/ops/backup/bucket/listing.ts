@@ -10,7 +10,7 @@
 import { belongsTo, splitHistories, type History } from '#node/ops/backup/history/histories.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
-import { ascending, indexBy, unique } from '#util/lists.ts'
+import { ascending, indexBy, pluck, unique } from '#util/lists.ts'
 import {
   createEmptyTimeline,
   filterObjects,
@@ -254,7 +254,7 @@ async function listTimeline(bucket: Bucket, id: TimelineId, scope: ListingScope)
   // skipped, because retention would have kept an older backup for a fork there.
   const oldestIndex = (full.find(({ isDeleted }) => !isDeleted) ?? full[0])?.index ?? 0
   const starts = (await splitHistories(bucket, timeline))
-    .flatMap(({ generations }) => generations.map(({ index }) => index))
+    .flatMap(({ generations }) => pluck(generations, 'index'))
     .filter((index) => index > oldestIndex && index <= listedAfter)
   const branches = await listContaining(bucket, id, unique(starts).sort(ascending((index) => index)))
   return { ...timeline, log: sortByKey(timeline.log.concat(branches.filter(isWanted))) }

@@ -1,5 +1,6 @@
 import { hourMs } from '#util/durations.ts'
 import type { LogIndex } from '#util/ids.ts'
+import { findBy } from '#util/lists.ts'
 import { TimeSlice } from '#util/timing.ts'
 import { findCartList } from './backup-plan.ts'
 import type { BucketContext } from './context.ts'
@@ -155,7 +156,7 @@ export class BucketVerifier {
    * no intact copy.
    */
   #lacksImage({ images }: Listing, key: string | null): boolean {
-    const name = images.find((image) => image.key === key)?.name
+    const name = findBy(images, 'key', key)?.name
     if (name === undefined || !this.#context.imageInventory.has(name)) return false
     return !images.some((image) => image.name === name && image.isWhole)
   }

@@ -17,7 +17,7 @@ import { batches, chunks } from '#util/batches.ts'
 import { minuteMs } from '#util/durations.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, pluck } from '#util/lists.ts'
 import { TimeSlice, repeatingTask } from '#util/timing.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, Cursor, PlacedCart, ServerSets } from './cursors.ts'
@@ -184,8 +184,8 @@ export class BulkTransfer {
 
   async #readRange(cursors: readonly [MemberId, Cursor][]): Promise<Page> {
     const ranges = cursors.flatMap(([, { range }]) => range ?? [])
-    const start = Math.min(...ranges.map(({ after }) => after))
-    const end = Math.max(...ranges.map(({ through }) => through))
+    const start = Math.min(...pluck(ranges, 'after'))
+    const end = Math.max(...pluck(ranges, 'through'))
     const { clock, stores } = this.#context
     const slice = new TimeSlice(clock)
     const users = new Map<UserId, ServerSets>()

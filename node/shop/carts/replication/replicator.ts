@@ -11,6 +11,7 @@ import { Semaphore } from '#util/concurrency.ts'
 import { Emitter } from '#util/emitter.ts'
 import { conflict, forbidden, rethrowUnexpected } from '#util/errors.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { yieldToEventLoop } from '#util/timing.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors } from './cursors.ts'
@@ -156,7 +157,7 @@ export class CartReplicator {
     if (request.items[0]?.bytes === null) {
       // The request consists of probes (hashes without content). Many senders' probes may arrive at once, so
       // handle only one such request per event loop tick.
-      const users = request.items.map(({ user }) => user)
+      const users = pluck(request.items, 'user')
       await this.#turns.run(async () => {
         await prefetch(this.#context, users)
         await yieldToEventLoop(clock)

@@ -8,6 +8,7 @@ import { pickItems, withItems, withEntry } from '#node/shop/orders/ledger/state-
 import type { CardShare, HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { OrderId } from '#util/ids.ts'
+import { findBy } from '#util/lists.ts'
 import { bySystem } from './entries.ts'
 import { toOutcome, type Changed } from './outcome.ts'
 import { reissueInvoice } from './reissue.ts'
@@ -60,7 +61,7 @@ export function withRepricing(
   repriced: readonly OrderRecord[],
   atMs: number,
 ): OrderRecord {
-  const priced = repriced.find(({ id }) => id === order.id)
+  const priced = findBy(repriced, 'id', order.id)
   if (priced === undefined) return order
   const entry = { ...bySystem('edited', atMs), keepsLines: true, previous: pickItems(order) } as const
   return withEntry(withItems(order, pickItems(priced)), entry)

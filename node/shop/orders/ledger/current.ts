@@ -11,7 +11,7 @@ import { computeRemainder, type Credit } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { scale } from '#node/shop/quotes/rounding.ts'
 import { sumByRate, withSums, type Totals } from '#node/shop/quotes/totals.ts'
-import { sum } from '#util/lists.ts'
+import { pluck, sum } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { clamp } from '#util/numbers.ts'
 import { getQuote, listStoredCredits } from './credits.ts'
@@ -41,7 +41,7 @@ function sumReductions({ lines, amountStep }: Totals, credits: readonly Credit[]
         reduction: scale(reduction, units - quantity, units, amountStep) + added,
       }
     }
-  return left.map(({ reduction }) => reduction)
+  return pluck(left, 'reduction')
 }
 
 /** Returns what is left of an order's items after some credits. */

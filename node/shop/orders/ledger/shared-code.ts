@@ -7,7 +7,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { scale, allocate } from '#node/shop/quotes/rounding.ts'
 import { computeDiscount, type Reduction, sumByRate } from '#node/shop/quotes/totals.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending, sumOf, unique } from '#util/lists.ts'
+import { ascending, findBy, pluck, sumOf, unique } from '#util/lists.ts'
 import { clamp } from '#util/numbers.ts'
 import { getCurrent } from './current.ts'
 import { listEventsOf, listEvents, getCredit } from './events.ts'
@@ -72,9 +72,9 @@ export function listHeld(order: OrderRecord): HeldLine[] {
   // credit that names no items, such as goodwill, the customer owes less at a tax rate than the lines with
   // that rate are worth. The limit then shrinks in the same proportion.
   const limit = (value: number, rate: string): number => {
-    const { net = 0, tax = 0 } = quote.taxes.find((one) => one.rate === rate) ?? {}
+    const { net = 0, tax = 0 } = findBy(quote.taxes, 'rate', rate) ?? {}
     const owed = net + (quote.pricesIncludeTax ? tax : 0)
-    const worth = values.find((one) => one.rate === rate)!.amount
+    const worth = findBy(values, 'rate', rate)!.amount
     return owed >= worth ? value : Math.max(0, scale(value, Math.max(0, owed), worth, step) - step)
   }
   return lines.flatMap(({ line, variant, quantity }, index) => {
@@ -217,7 +217,7 @@ export function divideByRate(
   step?: number,
 ) {
   const pick = (lines: readonly Covered[], rate: string) => lines.filter((line) => line.rate === rate)
-  const rates = unique(all.map(({ rate }) => rate)).sort()
+  const rates = unique(pluck(all, 'rate')).sort()
   const precedent = precedents.find(
     (lines) =>
       sumGiven(lines) === whole &&
@@ -266,7 +266,7 @@ export function divideCode(
     const changing = fits ? first : lines
     const parts = allocate(
       Math.min(fits ? rest : share, sumAmounts(changing)),
-      changing.map(({ amount }) => amount),
+      pluck(changing, 'amount'),
       step,
     )
     for (const [index, line] of changing.entries()) shares.set(line, Math.min(line.max, parts[index]!))

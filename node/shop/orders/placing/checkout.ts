@@ -27,6 +27,7 @@ import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import { SoukError, assert } from '#util/errors.ts'
 import { compiled, omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId, Tag, UserId, VariantId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { sumMetadataSizeBytes } from '#util/metadata.ts'
 import { orderTotalMax } from '#util/money.ts'
@@ -290,7 +291,7 @@ export function withContact(order: OrderRecord, known: PersonalData): OrderRecor
 export function withIntentData(order: OrderRecord, tags: readonly Tag[], intent: OrderIntent): OrderRecord {
   if (intent.lineMetadata === undefined) return withContact(order, intent)
   const identify = (lines: readonly IntentLine[], sold: readonly Tag[]): string =>
-    JSON.stringify([lines.map(({ variant }) => variant), sold.toSorted()])
+    JSON.stringify([pluck(lines, 'variant'), sold.toSorted()])
   const { lineMetadata: _lineMetadata, ...details } = intent
   return withContact(
     order,

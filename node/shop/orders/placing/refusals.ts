@@ -9,7 +9,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { indexBy } from '#util/lists.ts'
+import { indexBy, pluck } from '#util/lists.ts'
 
 /**
  * The most repriced or unavailable lines sent to the log to justify refusing an order. The rest go
@@ -57,6 +57,6 @@ export function findEvidence(
  * Reduces a refused intent to its repriced or unavailable lines, so that the cart can show their old prices.
  */
 export function trimRefusedIntent(intent: OrderIntent, { changes = [] }: OrderRecord): OrderIntent {
-  const changed = new Set(changes.map(({ variant }) => variant))
+  const changed = new Set(pluck(changes, 'variant'))
   return { ...stripIntent(intent), lines: intent.lines.filter(({ variant }) => changed.has(variant)) }
 }

@@ -30,7 +30,7 @@ import {
 } from '#node/shop/orders/stored-order.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { sum, unique } from '#util/lists.ts'
+import { pluck, sum, unique } from '#util/lists.ts'
 import { listLastUnitOrders } from './last-units.ts'
 
 /**
@@ -357,7 +357,7 @@ function selectMatches(
   candidates: readonly LogIndex[],
   limit: number,
 ): LogIndex[] {
-  const checks = [isListed, ...filters.map(({ check }) => check)].join(' AND ')
+  const checks = [isListed, ...pluck(filters, 'check')].join(' AND ')
   const sql = `SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))
     CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`
   return reader.numbers(sql, JSON.stringify(candidates), ...filters.flatMap(({ values }) => values), limit)

@@ -5,7 +5,7 @@ import type { Reader } from '#node/core/state/reports/report.ts'
 import { contactEmail, valueOf } from '#node/shop/orders/stored-order.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { descending } from '#util/lists.ts'
+import { descending, pluck } from '#util/lists.ts'
 import {
   computeEntry,
   fold,
@@ -73,7 +73,7 @@ function parseWord(reader: Reader, typed: string): Word {
  * returns the orders that have that key or mention it. Otherwise returns null.
  */
 function findNamed(reader: Reader, words: readonly Word[], tail: readonly LogIndex[]): LogIndex[] | null {
-  const joined = words.map(({ text }) => text).join('')
+  const joined = pluck(words, 'text').join('')
   const number = toOrderNumber(joined)
   const key = number === null ? joined : fold(number)
   if (!isKey(key) || (key.includes('@') && words.length > 1)) return null

@@ -17,6 +17,7 @@ import { hasHold, isInReview, describeHolds } from '#node/shop/orders/ledger/hol
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { findBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { hasFields } from '#util/objects.ts'
 import { countUnshipped, hasParcel } from './fulfillment.ts'
@@ -45,7 +46,7 @@ function findCorrected(change: OrderChange, order: OrderRecord): number | undefi
 
 function findLive(order: OrderRecord, number: number | null | undefined): Shipment | Rejection {
   const problem = 'the order has no such shipment, or it was canceled'
-  return listShipments(order).find((shipment) => shipment.number === number) ?? { problem }
+  return findBy(listShipments(order), 'number', number) ?? { problem }
 }
 
 /**
@@ -143,8 +144,7 @@ function describeTracking(tracking: Tracking): string {
  * requested state.
  */
 export function isShipmentUnchanged(change: OrderChange, order: OrderRecord): boolean {
-  const find = (number?: number | null) =>
-    listAllShipments(order).find((shipment) => shipment.number === number)
+  const find = (number?: number | null) => findBy(listAllShipments(order), 'number', number)
   if (change.to === 'shipment-cancelled') {
     const named = find(change.shipmentNumber)
     return (

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { defineImageSchema, lengthsMax, trimmed } from '#util/content-fields.ts'
 import { nonEmptyText, positiveInt } from '#util/id-schemas.ts'
+import { pluck } from '#util/lists.ts'
 
 /** The most sections on a page. */
 export const sectionsMax = 20
@@ -97,7 +98,7 @@ export function listSectionCollections(section: Section): readonly string[] {
 
 /** Gives each section without an id the first unused id for its type, such as `text-2`. */
 export function withIds(sections: readonly Section[]): Section[] {
-  const taken = new Set(sections.map(({ id }) => id))
+  const taken = new Set(pluck(sections, 'id'))
   return sections.map((section) => {
     if (section.id !== '') return section
     let number = 1

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { lengthsMax, trimmed } from '#util/content-fields.ts'
 import { type FieldError, requireValid } from '#util/field-errors.ts'
 import { nonEmptyText, omitUndefined, text } from '#util/id-schemas.ts'
-import { sumBy } from '#util/lists.ts'
+import { pluck, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand, listLogoErrors } from './brand.ts'
 import { presets } from './presets.ts'
@@ -181,10 +181,7 @@ function* findRepeats(path: string, names: readonly string[]): Generator<FieldEr
 }
 
 function* checkSections(path: string, sections: readonly Section[]): Generator<FieldError> {
-  yield* findRepeats(
-    path,
-    sections.map(({ id }) => id),
-  )
+  yield* findRepeats(path, pluck(sections, 'id'))
   if (new Set(sections.flatMap(listSectionCollections)).size > pageCollectionsMax)
     yield {
       path,
@@ -193,7 +190,7 @@ function* checkSections(path: string, sections: readonly Section[]): Generator<F
 }
 
 function* checkFonts({ fonts, headingFont, bodyFont }: Theme): Generator<FieldError> {
-  const names = fonts.map(({ name }) => name)
+  const names = pluck(fonts, 'name')
   yield* findRepeats('fonts', names)
   for (const [index, { name, base64 }] of fonts.entries())
     if (!atob(base64.slice(0, 8)).startsWith('wOF2'))
@@ -217,10 +214,7 @@ function* checkFonts({ fonts, headingFont, bodyFont }: Theme): Generator<FieldEr
 function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> {
   const { home = [], pages = [], menu, fonts, headingFont, bodyFont } = changes
   yield* checkSections('home', home)
-  yield* findRepeats(
-    'pages',
-    pages.map(({ name }) => name),
-  )
+  yield* findRepeats('pages', pluck(pages, 'name'))
   for (const [index, { sections }] of pages.entries())
     yield* checkSections(`pages.${index}.sections`, sections)
   for (const [index, { label, href, links }] of (menu ?? []).entries())

@@ -13,7 +13,7 @@ import { readImages, type Image } from '#http/shop/images/admin/section.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { boundedText, omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
-import { indexBy } from '#util/lists.ts'
+import { indexBy, pluck } from '#util/lists.ts'
 import { mapValues } from '#util/objects.ts'
 import {
   blankVariant,
@@ -63,7 +63,7 @@ export function encodeState(draft: Draft, stored: Draft): string {
   })
   const options = draft.options.map(({ name, values }) => ({
     name,
-    values: values.map(({ value }) => value),
+    values: pluck(values, 'value'),
   }))
   return JSON.stringify({ options, variants, filter: draft.filter, page: draft.page })
 }

@@ -8,7 +8,6 @@ import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { findTypeMismatch } from '#util/image-types.ts'
 import { formatImageUrl } from '#util/image.ts'
-import { overloaded } from '#util/timing.ts'
 import { resizeImage } from './resize.ts'
 
 /** The media types accepted for upload. SVG is excluded because it can contain scripts. */
@@ -50,7 +49,8 @@ async function upload(
   read: () => Promise<Uint8Array>,
 ): Promise<UploadedImage> {
   const uploads = getUploads(shop)
-  if (uploads.count >= uploadsMax) throw overloaded('too many concurrent uploads', 2)
+  if (uploads.count >= uploadsMax)
+    throw new SoukError('overloaded', 'too many concurrent uploads', {}, { retryAfterSeconds: 2 })
   uploads.count += 1
   try {
     const bytes = await read()

@@ -7,7 +7,7 @@ import { Hold } from '#node/core/cluster/timelines/hold.ts'
 import { LocalDatabase } from '#node/core/state/local.ts'
 import * as keys from '#node/ops/backup/bucket/keys.ts'
 import * as retention from '#node/ops/backup/bucket/retention.ts'
-import { HistoryMonitor } from '#node/ops/backup/history/monitor.ts'
+import * as monitor from '#node/ops/backup/history/monitor.ts'
 import * as signsOfLife from '#node/ops/backup/history/signs-of-life.ts'
 import * as takeover from '#node/ops/backup/history/takeover.ts'
 import { OrderTable } from '#node/shop/orders/orders-table.ts'
@@ -83,7 +83,10 @@ export const historyMutants: readonly Mutant[] = [
     name: 'a running shop does not record that it has seen its clone’s backups, so they later put it on hold',
     scenario: after('clone without a machine id'),
     violation: /P29: the shop is on hold/,
-    apply: () => mutate(HistoryMonitor.prototype, 'recordForks', async () => undefined),
+    apply: () =>
+      mutate(monitor, 'createHistoryMonitor', (create, ...args) =>
+        Object.assign(create(...args), { recordForks: async () => undefined }),
+      ),
   },
   {
     name: 'a recovery skips no order numbers, so a number is given to two orders',

@@ -2,7 +2,7 @@
 
 import { TimelineFence } from '#node/core/cluster/timelines/fencing.ts'
 import * as retention from '#node/ops/backup/bucket/retention.ts'
-import { HistoryMonitor } from '#node/ops/backup/history/monitor.ts'
+import * as monitor from '#node/ops/backup/history/monitor.ts'
 import * as catchUp from '#node/restore/bucket-catch-up.ts'
 import { rescues, type Rescue } from '#test/sim/faults/rescues.ts'
 import { mutate } from './mutations.ts'
@@ -28,7 +28,9 @@ export const rescueMutants: readonly Mutant[] = [
     violation: /P28: a replaced cluster has caused/,
     apply: () => {
       // A node that has just started asks the bucket every second, which would stop it before its output.
-      mutate(HistoryMonitor.prototype, 'start', () => undefined)
+      mutate(monitor, 'createHistoryMonitor', (create, ...args) =>
+        Object.assign(create(...args), { start: () => undefined }),
+      )
       mutate(fence, 'permit', async (permit) => (void permit(), null))
     },
   },

@@ -90,7 +90,7 @@ async function* readCsvChanges(
     currency: catalog.currency(),
     sellsGiftCards: settings.read(giftCardSetting).value.isMultiPurpose,
     current: (handle) => catalog.product(handle),
-    findBySku: (sku) => catalog.variantsBySkuInAnyCase(sku, 2).map(({ handle }) => handle),
+    findBySku: (sku) => pluck(catalog.variantsBySkuInAnyCase(sku, 2), 'handle'),
     nowMs: shop.now(),
     timeZone,
     locale,

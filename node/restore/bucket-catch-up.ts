@@ -33,6 +33,7 @@ import { mapConcurrently } from '#util/concurrency.ts'
 import { findForkIndex, type Generations } from '#util/generations.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
+import { findBy } from '#util/lists.ts'
 import { downloadBackup, type ReplayPorts } from './bucket-replay.ts'
 import { snapshotChunks } from './restore.ts'
 
@@ -184,7 +185,7 @@ async function copyEntries(
       // Check that the first command from the bucket was computed on top of this node's log, by comparing the
       // logs' checksums. A process that was resumed from a VM snapshot makes changes of its own within the
       // same Raft term, so comparing terms doesn't reveal that its log has forked.
-      const command = fresh.find(({ kind }) => kind === 'command')
+      const command = findBy(fresh, 'kind', 'command')
       if (
         command &&
         fresh[0]!.index === afterIndex + 1 &&

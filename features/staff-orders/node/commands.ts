@@ -315,7 +315,7 @@ export const editOrder = command('order.edit', {
     const draft = { ...body.draft, exchange: undefined }
     const subject = draft.edit === undefined ? null : loadSubject(tables, draft)
     const base = subject?.base
-    const known = base && listEventsOf(base, 'edited').find(({ reference }) => reference === body.hash)
+    const known = base && findBy(listEventsOf(base, 'edited'), 'reference', body.hash)
     if (known) return succeeded(getOrderAtRevision(base, known.index + 1))
     return applyDraft(tables, subject, (found, plan) => applyEdit(tables, body, found, plan, position))
   },

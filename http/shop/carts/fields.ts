@@ -198,7 +198,7 @@ export function checkChange(shop: AppContext, change: CartChange): FieldProblem[
   // `checkLine` reports nothing for it. That is safe, because such a change can't create a line.
   const name = 'sku' in change ? change.sku : change.item
   const named = shop.node.catalog.variantsBySku(name as Sku, variantsPerSkuMax)
-  const variant = named.find(({ status }) => status === 'active')?.id ?? (name as VariantId)
+  const variant = findBy(named, 'status', 'active')?.id ?? (name as VariantId)
   return checkLine(shop, variant, 'sku' in change ? change.metadata : undefined)
 }
 

@@ -5,7 +5,7 @@ import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { toDay, toLastDay } from '#http/core/ui/i18n/days.ts'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
-import { compact } from '#util/lists.ts'
+import { compact, findBy } from '#util/lists.ts'
 import { listShopMethods } from './dependencies.ts'
 
 const dayStyle = { dateStyle: 'medium', timeZone: 'UTC' } as const
@@ -33,10 +33,7 @@ export function describeValue(shop: AppContext, { value }: Pick<DiscountFields, 
 
 /** Returns a collection's title, also if the collection was deleted. */
 export function nameCollection({ node }: AppContext, handle: string): string {
-  return (
-    node.collections.all.find((one) => one.handle === handle)?.title ??
-    t('{name} (deleted)', { name: handle })
-  )
+  return findBy(node.collections.all, 'handle', handle)?.title ?? t('{name} (deleted)', { name: handle })
 }
 
 /** Returns a discount's conditions, each as a part of a sentence. */

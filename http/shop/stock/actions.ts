@@ -21,6 +21,7 @@ import {
 import { rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 
 /** The query of the stock list. */
 export const stockQuery = pageQuery.extend({
@@ -66,7 +67,7 @@ export function listVariants({ handle, title, status, variants }: Product): Stoc
  * @throws `no-primary`
  */
 export async function readLevels({ node }: AppContext, items: readonly StockItem[]): Promise<StockItem[]> {
-  const levels = await node.stock.getLevels(items.map(({ variant }) => variant))
+  const levels = await node.stock.getLevels(pluck(items, 'variant'))
   return items.map((item, at) => ({ ...item, level: levels[at]?.level ?? null }))
 }
 
@@ -112,7 +113,7 @@ async function listNamed(
     .filter(({ item }) => (sku === undefined || item.sku === sku) && hasState(item.level, state))
   const following = found[limit]
   return {
-    items: found.slice(0, limit).map(({ item }) => item),
+    items: pluck(found.slice(0, limit), 'item'),
     next: following ? `n.${following.at}` : null,
   }
 }

@@ -7,6 +7,7 @@ import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import { emptyDigest } from '#util/digest.ts'
 import { normalizeEmail } from '#util/email.ts'
 import type { Digest, LogIndex, UserId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import type { accountEventTypes, AccountRecord, RevokedToken } from './account.ts'
 import type { AddressTable } from './addresses-table.ts'
 import type { EmailChangeTable } from './email-changes-table.ts'
@@ -210,7 +211,7 @@ export class AccountTable extends Table {
   }
 
   appendRevoked({ index, tokens }: RevokedTokens): void {
-    const expiresAtMs = Math.max(...tokens.map((token) => token.expiresAtMs))
+    const expiresAtMs = Math.max(...pluck(tokens, 'expiresAtMs'))
     const sql = 'INSERT INTO revoked_tokens ("index", expires_at_ms, tokens) VALUES (?, ?, ?)'
     this.connection.run(sql, index, expiresAtMs, JSON.stringify(tokens))
     this.#newestRevoked.invalidate()

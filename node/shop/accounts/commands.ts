@@ -12,6 +12,7 @@ import {
   userIdSchema,
 } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type UserId } from '#util/ids.ts'
+import { findBy } from '#util/lists.ts'
 import {
   addressesMax,
   accountRecordSchema,
@@ -277,7 +278,7 @@ export const saveAddress = command('address.save', {
   apply(tables: AccountRows, { user, address }) {
     if (tables.accounts.get(user) === null) return failed('not-found', 'no such account')
     const saved = tables.addresses.addresses(user)
-    const before = saved.find(({ id }) => id === address.id)
+    const before = findBy(saved, 'id', address.id)
     if (before === undefined && saved.length >= addressesMax)
       return failed('conflict', `an account has at most ${addressesMax} addresses`)
     tables.addresses.putAddress(user, address)
@@ -291,7 +292,7 @@ export const deleteAddress = command('address.delete', {
   level: 1,
   body: z.object({ user: userIdSchema, id: savedAddressSchema.shape.id }),
   apply(tables: AccountRows, { user, id }) {
-    const address = tables.addresses.addresses(user).find((saved) => saved.id === id)
+    const address = findBy(tables.addresses.addresses(user), 'id', id)
     if (address !== undefined) removeAddress(tables, user, address)
     return succeeded(null)
   },

@@ -1,5 +1,6 @@
 import { defineModule } from '#node/core/module.ts'
 import { positiveInt } from '#util/id-schemas.ts'
+import { findBy } from '#util/lists.ts'
 import { EventTable } from './events-table.ts'
 import { EventFeed } from './feed.ts'
 import type { ShopTimeline } from './timeline.ts'
@@ -45,7 +46,7 @@ export const eventsModule = defineModule({
       fork: positiveInt,
     },
     load: ({ timelines }, { number }) => ({
-      fork: timelines.all<ShopTimeline>().find(({ firstEvent }) => firstEvent === number)?.forkEvent || null,
+      fork: findBy(timelines.all<ShopTimeline>(), 'firstEvent', number)?.forkEvent || null,
     }),
   },
   counters: {

@@ -9,7 +9,7 @@ import { z } from 'zod'
 import { positiveInt, text } from '#util/id-schemas.ts'
 import { imageSizeBytesMax, type ImageName, type ImageSize } from '#util/image.ts'
 import { tryParseJson } from '#util/json.ts'
-import { sumOf } from '#util/lists.ts'
+import { pluck, sumOf } from '#util/lists.ts'
 
 const lengthSizeBytes = 4
 /** Maximum size of an image file's JSON header, which takes about 90 bytes per resolution. */
@@ -62,7 +62,7 @@ export function encodeImageFile(sizes: readonly ImageSize[]): { name: ImageName;
   const header = Buffer.from(JSON.stringify(parts))
   const length = Buffer.alloc(lengthSizeBytes)
   length.writeUInt32BE(header.byteLength)
-  const file = Buffer.concat([length, header, ...sizes.map(({ bytes }) => bytes)])
+  const file = Buffer.concat([length, header, ...pluck(sizes, 'bytes')])
   return { name: hashHeader(header), file }
 }
 

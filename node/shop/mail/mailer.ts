@@ -8,7 +8,7 @@ import { collectReports, mergeDeliveries } from '#node/shop/events/delivery/hist
 import { hourMs } from '#util/durations.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { ignoreExpected, conflict } from '#util/errors.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, pluck } from '#util/lists.ts'
 import { every, noPrimary, repeatingTask } from '#util/timing.ts'
 import { MailChannel, type MailContext } from './channel.ts'
 import { expireMails, queueMail } from './commands.ts'
@@ -145,7 +145,7 @@ function createStatus(context: MailContext, channel: MailChannel, dispatcher: Di
       hasSmtp: smtp() !== null,
       queues: Array.from(states, ([audience, own]) => ({
         audience,
-        state: own.map(({ state }) => state).reduce(mergeStates),
+        state: pluck(own, 'state').reduce(mergeStates),
       })),
       deliveries: audiences.flatMap((audience) => channel.history.list(audience)),
     }

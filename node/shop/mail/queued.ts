@@ -8,6 +8,7 @@ import { z } from 'zod'
 import type { RecordsTable } from '#node/shop/records/records-table.ts'
 import { dayMs } from '#util/durations.ts'
 import { boundedText, nonEmptyText, requestLocaleSchema } from '#util/id-schemas.ts'
+import { pluck } from '#util/lists.ts'
 
 /**
  * The record kind of queued e-mails. `records.write` rejects kinds with a dot, so only this module's commands
@@ -64,8 +65,5 @@ export function findQueuedMail(records: RecordsTable, subject: string): QueuedMa
 export function listExpiredMails(records: RecordsTable, nowMs: number, limit: number): string[] {
   const isExpired = (id: string): boolean =>
     (JSON.parse(records.getJson(queuedKind, id)!) as StoredMail).queuedAtMs + queuedLifetimeMs <= nowMs
-  return records
-    .list(queuedKind, limit)
-    .map(({ id }) => id)
-    .filter(isExpired)
+  return pluck(records.list(queuedKind, limit), 'id').filter(isExpired)
 }

@@ -5,7 +5,7 @@ import { getCashLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { pluck, sumOf } from '#util/lists.ts'
+import { findBy, pluck, sumOf } from '#util/lists.ts'
 import { awaitsDispute, listOpenFailures, sumFailedRefunds } from './failed-refunds.ts'
 import { isPending, listedMax, type Backlog, type PaymentRecord, type Session } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
@@ -35,7 +35,7 @@ const findOpenDispute: Finder = ({ disputes }) => {
 }
 
 const findUnclear: Finder = ({ disputes }, order) =>
-  hasHold(order, 'disputed') ? disputes.find(({ status }) => status === 'unclear') : undefined
+  hasHold(order, 'disputed') ? findBy(disputes, 'status', 'unclear') : undefined
 
 const findWaiting: Finder = ({ sessions }) =>
   sessions.find(({ status, turn }) => status === 'processing' && turn === 'merchant')

@@ -20,7 +20,7 @@ import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumOf } from '#util/lists.ts'
+import { findBy, sumOf } from '#util/lists.ts'
 import { toOutcomeFields } from './apply-refunds.ts'
 import {
   canWithdraw,
@@ -176,7 +176,7 @@ export function applyRefundRequest(
   const { status } = order
   const currency = tables.currency.resolve(order.currency)
   const record = tables.payments.get(id)
-  const known = listEventsOf(order, 'refund-requested').find((event) => event.reference === reference)
+  const known = findBy(listEventsOf(order, 'refund-requested'), 'reference', reference)
   if (known !== undefined) return repeatRequest(record, order, body, known, currency)
   if (record.refunds.some(({ token }) => token?.startsWith(toTokenPrefix(reference)))) {
     const problem = 'this refund was made before a restore, and is recorded under its id at the provider'

@@ -18,7 +18,7 @@ import {
   type Attribute,
 } from '#node/shop/catalog/attributes.ts'
 import { vendorRecords } from '#node/shop/catalog/vendors.ts'
-import { unique } from '#util/lists.ts'
+import { pluck, unique } from '#util/lists.ts'
 import {
   attributeInputs,
   describeAttributeError,
@@ -139,7 +139,7 @@ export const attributePages = settingPages(attributeSetting, {
     // The feed has the attributes of vendors too, but filters don't.
     const isInFeed = (name: string): boolean => isOwn(name) || hasVendorAttribute(node, name)
     const used = [...node.search.listUsed('options'), ...node.search.listUsed('attributes')]
-    const names = unique(used.map(({ name }) => name)).join(', ')
+    const names = unique(pluck(used, 'name')).join(', ')
     return {
       filters: lines(
         t('Options and attributes, one per line'),

@@ -7,7 +7,7 @@ import { findImageUrl } from '#http/core/ui/image.ts'
 import { isLetterSize } from '#http/shop/catalog/properties.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { parseImageUrl } from '#util/image.ts'
-import { compact, unique } from '#util/lists.ts'
+import { compact, pluck, unique } from '#util/lists.ts'
 import { prepareProduct } from './items.ts'
 
 /**
@@ -37,7 +37,7 @@ function listReasons(shop: AppContext, stored: Product): string[] {
     stored,
   )
   const isShown = (src: string | undefined): boolean => src !== undefined && findImageUrl(src) !== null
-  const firstPhoto = product.images.map(({ src }) => src).find(isShown)
+  const firstPhoto = pluck(product.images, 'src').find(isShown)
   const hasLetterSizes = product.options.some(
     ({ name, values }) =>
       properties.get(name) === 'size' && values.some((one) => /x/i.test(one) && isLetterSize(one)),

@@ -15,7 +15,7 @@ import { productCardNotes } from '#http/shop/catalog/slots.ts'
 import { translateTitle } from '#http/shop/catalog/titles.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
-import { unique } from '#util/lists.ts'
+import { findBy, unique } from '#util/lists.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { createPhotoFinder } from './gallery.ts'
@@ -61,7 +61,7 @@ function findSecondPhoto({ product, otherVariants = [], image: shown }: ListedPr
  */
 function showsMainPhoto({ node }: SharedContext, { product, variant, image }: ListedProduct): boolean {
   const opened =
-    product.variants.find(({ id }) => id === variant) ??
+    findBy(product.variants, 'id', variant) ??
     findDefaultVariant(product, ({ id }) => node.stock.isSoldOut(id))
   return (createPhotoFinder(product)(opened)?.src ?? null) === image
 }
@@ -81,7 +81,7 @@ export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false
   const statusBadge = isSoldOut
     ? badge(i18n.t('product.soldOut'), 'sold-out')
     : isOnSale && badge(i18n.t('product.sale'), 'sale')
-  const focalPoint = product.images.find(({ src }) => src === image)?.focalPoint
+  const focalPoint = findBy(product.images, 'src', image)?.focalPoint
   const second = findSecondPhoto(listed)
   const hover = second && html`data-photo="${second}"`
   const other = !showsMainPhoto(shop, listed) && 'data-other-photo'

@@ -25,7 +25,7 @@ import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import type { Measurement, Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
-import { compact, sum } from '#util/lists.ts'
+import { compact, pluck, sum } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
@@ -228,7 +228,7 @@ function describeBreadcrumbs(shop: SharedContext, below: readonly { name: string
 export function toStructuredData(shop: SharedContext, product: Product, chosen: Variant): object[] {
   const { handle, vendor, category, variants, attributes } = product
   const { title, description, seoDescription } = translateProductTexts(shop.i18n, product)
-  const photos = listPhotos(product, chosen).map(({ src }) => src)
+  const photos = pluck(listPhotos(product, chosen), 'src')
   const added = productData.list(shop).flatMap(({ read }) => Object.entries(read(shop, product) ?? {}))
   const described = {
     ...Object.fromEntries(added),

@@ -19,6 +19,7 @@ import { listVariants, readLevels, readConflicts } from '#http/shop/stock/action
 import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle } from '#node/shop/catalog/variant.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
+import { findBy } from '#util/lists.ts'
 import { checkRows, readRows, stockTable, toRow, type StockRow, withConflicts } from './rows.ts'
 import { stockHref, timeoutMs } from './summaries.ts'
 
@@ -52,7 +53,7 @@ async function productStock(visit: AdminVisit, product: Product, typed: readonly
     bestEffort(readLevels(visit.shop, listVariants(product).slice(0, variantsShown)), timeoutMs)
   const rows = typed.length > 0 ? typed : (await load())?.map(toRow)
   const name = ({ item }: StockRow): string => {
-    const title = variants.find(({ id }) => id === item.variant)?.title ?? ''
+    const title = findBy(variants, 'id', item.variant)?.title ?? ''
     return title === '' || title === singleVariantTitle ? product.title : title
   }
   const rest = variants.length - (rows?.length ?? variants.length)

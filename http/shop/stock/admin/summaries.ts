@@ -10,7 +10,7 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { canSell, stockChangesMax, type StockLevel } from '#node/shop/stock/stock.ts'
-import { compact, sumBy } from '#util/lists.ts'
+import { compact, pluck, sumBy } from '#util/lists.ts'
 import { stockBadge } from './rows.ts'
 
 /** The product list shows the total stock only for products with up to this many variants. */
@@ -41,7 +41,7 @@ function totalHtml(levels: readonly (StockLevel | null)[]): Html {
  */
 export async function listStockCells({ node }: AppContext, products: readonly Product[]): Promise<Html[]> {
   const summed = products.filter(({ variants }) => variants.length <= summedVariantsMax)
-  const ids = summed.flatMap(({ variants }) => variants.map(({ id }) => id))
+  const ids = summed.flatMap(({ variants }) => pluck(variants, 'id'))
   const found = await bestEffort(node.stock.getLevels(ids))
   const levels = new Map(found?.map(({ variant, level }) => [variant, level]))
   return products.map(({ handle, variants }) =>

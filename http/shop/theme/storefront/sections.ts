@@ -15,6 +15,7 @@ import { type Collection, toCollectionQuery } from '#node/shop/collections/colle
 import type { ProductPage } from '#node/shop/search/product-query.ts'
 import { type Hero, type Section, sectionItemsMax, type SectionOf } from '#node/shop/theme/schema/sections.ts'
 import type { Handle } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { isDeadLink } from './navigation.ts'
 
 function frame({ type, id }: Section, classes: string, content: Html): Html {
@@ -119,7 +120,7 @@ function collectionListSection(shop: SharedContext, section: SectionOf<'collecti
   const handles =
     section.collections.length > 0
       ? section.collections
-      : shop.node.collections.published.slice(0, sectionItemsMax).map(({ handle }) => handle)
+      : pluck(shop.node.collections.published.slice(0, sectionItemsMax), 'handle')
   const tiles = handles
     .flatMap((handle) => findPublished(shop, handle))
     .filter((collection) => find(collection).total > 0)

@@ -5,7 +5,7 @@ import type { EventRow, FeedRows } from '#node/shop/events/events-table.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import { isIdenticalJson } from '#util/json.ts'
-import { sumOf } from '#util/lists.ts'
+import { findBy, pluck, sumOf } from '#util/lists.ts'
 import { CoalescedTask, noPrimary, overloaded } from '#util/timing.ts'
 import type { Checkpoint, Delivery, Progress, ReaderState, ReceiverResponse, Run } from './delivery.ts'
 import { timeAttempt } from './history.ts'
@@ -313,7 +313,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
 
   #syncSubscriptions(readers: readonly Reader[]): void {
     const { policy } = this.#channel
-    const names = new Set(readers.map(({ name }) => name))
+    const names = new Set(pluck(readers, 'name'))
     for (const name of this.#subscriptions.keys()) if (!names.has(name)) this.#subscriptions.delete(name)
     for (const { name, run } of readers) {
       if (this.#subscriptions.get(name)?.run === run.id) continue
@@ -332,8 +332,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
     // If the reader has no saved progress, start it at the lowest cursor of the other readers with the same
     // run id, if there are any. This matters when a new release adds a reader, which would otherwise deliver
     // all old events since the run began.
-    const cursor = ofRun.length === 0 ? after : Math.min(...ofRun.map((reader) => reader.cursor))
-    return ofRun.find((reader) => reader.name === name) ?? { name, run: id, cursor, ...empty }
+    const cursor = ofRun.length === 0 ? after : Math.min(...pluck(ofRun, 'cursor'))
+    return findBy(ofRun, 'name', name) ?? { name, run: id, cursor, ...empty }
   }
 
   #findEventRow(number: number): EventRow | undefined {
@@ -459,10 +459,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
     })
     const hasChanged =
       readers.some(({ deferred, removed }) => deferred.length + removed.length > 0) ||
-      !isIdenticalJson(
-        readers.map(({ progress }) => progress),
-        table.get().progress,
-      )
+      !isIdenticalJson(pluck(readers, 'progress'), table.get().progress)
     if (!hasChanged && table.findEndedQueue() === null) return
     const revision = this.#revision
     const isSaved = await this.#channel.saveCheckpoint({ revision, writer: this.#writer, readers })

@@ -1,4 +1,5 @@
 import type { OrderId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 
 /**
  * The most orders proposed at once: enough to fill the log's batches, few enough to share one network stream.
@@ -43,5 +44,5 @@ export function planOutbox(entries: Iterable<OutboxEntry>, nowMs: number): Outbo
   }
   const first = [...ready.filter(({ urgent }) => urgent), ...ready.filter(({ urgent }) => !urgent)]
   const freeSlots = Math.max(0, sendsInFlightMax - inFlight)
-  return { send: first.slice(0, freeSlots).map(({ order }) => order), complete, wakeAtMs }
+  return { send: pluck(first.slice(0, freeSlots), 'order'), complete, wakeAtMs }
 }

@@ -10,7 +10,7 @@ import type { UnpaidLimit } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
 import type { VariantId } from '#util/ids.ts'
-import { sumOf, unique } from '#util/lists.ts'
+import { findBy, sumOf, unique } from '#util/lists.ts'
 import type { UnpaidItem } from './unpaid-table.ts'
 
 /**
@@ -56,7 +56,7 @@ export function checkUnpaidShares(
   if (client === undefined) return null
   const { unpaidScarceVariantsMax, unpaidCodeUsesMax } = tables.pricing.settings().value
   const items = listUnpaidItems(tables, intent, discount)
-  const code = items.find(({ kind }) => kind === 'discount')
+  const code = findBy(items, 'kind', 'discount')
   if (code !== undefined && tables.unpaid.getTotal(client, 'discount', code.item) >= unpaidCodeUsesMax)
     return { limit: 'code-uses', max: unpaidCodeUsesMax }
   const wanted = new Map(items.filter((one) => one !== code).map(({ item, count }) => [item, count]))

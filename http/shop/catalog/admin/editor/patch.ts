@@ -33,7 +33,7 @@ import { stockQuantityMax, type ImportedStock } from '#node/shop/stock/stock.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
 import { isIdenticalJson, isSameJson } from '#util/json.ts'
-import { indexBy } from '#util/lists.ts'
+import { indexBy, pluck } from '#util/lists.ts'
 import { getIssueMessage } from '#util/message.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { priceAmountMax } from '#util/money.ts'
@@ -279,9 +279,7 @@ function convertOptions({ draft, stored, errors }: Conversion): ProductFields['o
     const lost = collect(draft.variants, column)
       .union(collect(stored?.variants ?? [], storedColumn))
       .difference(collect(remaining, column))
-    const values = all
-      .map(({ value }) => value)
-      .filter((value) => !lost.has(value) && value.length <= optionLengthMax)
+    const values = pluck(all, 'value').filter((value) => !lost.has(value) && value.length <= optionLengthMax)
     if (all.length > 0) return values.length === 0 ? [] : { name, values }
     if (storedColumn === -1) errors[`values.${column}`] = t('Enter at least one value.')
     return { name, values }

@@ -131,21 +131,15 @@ export function toTracking(carrier = '', numbers: readonly string[], url = ''): 
 }
 
 /**
- * Returns each tracking number of a shipment with its URL. If the shipment has a link instead of a number,
- * the link's host name stands in for the number.
+ * Renders each tracking number of a shipment, as a link if its URL is known. If the shipment has a link instead
+ * of a number, the link's host name stands in for the number.
  */
-export function listTrackingLinks(shipment: Tracking): { number: string; url: string | null }[] {
+export function trackingLinks(shipment: Tracking): (Html | string)[] {
   const { carrier, url } = shipment
   const numbers = listTrackingNumbers(shipment)
-  return (numbers.length === 0 && url !== undefined ? [url] : numbers).map((tracking, index) => ({
-    number: parseLink(tracking)?.host ?? tracking,
-    url: trackingUrl({ carrier, tracking, url: index === 0 ? url : undefined }),
-  }))
-}
-
-/** Renders each tracking number of a shipment, as a link if its URL is known. */
-export function trackingLinks(shipment: Tracking): (Html | string)[] {
-  return listTrackingLinks(shipment).map(({ number, url }) =>
-    url === null ? number : html`<a href="${url}" rel="noopener">${number}</a>`,
-  )
+  return (numbers.length === 0 && url !== undefined ? [url] : numbers).map((tracking, index) => {
+    const number = parseLink(tracking)?.host ?? tracking
+    const href = trackingUrl({ carrier, tracking, url: index === 0 ? url : undefined })
+    return href === null ? number : html`<a href="${href}" rel="noopener">${number}</a>`
+  })
 }

@@ -75,3 +75,8 @@ export function unique<Item>(items: Iterable<Item> | null | undefined): Item[] {
 export function compact<Item>(items: readonly (Item | false | null | undefined | '')[]): Item[] {
   return items.filter(Boolean) as Item[]
 }
+
+/** Returns a list of `count` items, each of which `create` makes from its index. */
+export function times<Item>(count: number, create: (index: number) => Item): Item[] {
+  return Array.from({ length: count }, (_, index) => create(index))
+}

@@ -19,6 +19,7 @@ import { defaultCurrencyCode } from '#util/currencies.ts'
 import { getErrorMessage, StorageError } from '#util/errors.ts'
 import { positiveInt } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
+import { times } from '#util/lists.ts'
 import { nodeIndexMax, type Options } from './options.ts'
 
 const positive = positiveInt
@@ -224,7 +225,7 @@ function isEligible(record: ClusterRecord, index: number): boolean {
  * @throws CliError if that exceeds `nodeIndexMax`.
  */
 export function withMoreNodes(record: ClusterRecord, count: number): ClusterRecord {
-  const added = Array.from({ length: count }, (_, position) => record.nextIndex + position)
+  const added = times(count, (position) => record.nextIndex + position)
   if (record.nextIndex + count - 1 > nodeIndexMax) {
     throw new CliError(`no more than ${nodeIndexMax} nodes can ever be added to one cluster on one machine`)
   }

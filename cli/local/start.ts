@@ -18,7 +18,7 @@ import { environmentName } from '#server/flags/command-line.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { makeDirectory } from '#server/local.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
-import { pluck } from '#util/lists.ts'
+import { pluck, times } from '#util/lists.ts'
 import { filterKeys } from '#util/objects.ts'
 import { getCaller, progress } from './caller.ts'
 import {
@@ -103,7 +103,7 @@ export function merchantArguments(directory: string, env: NodeJS.ProcessEnv): st
 function redirectDescriptors(log: number): (number | 'ignore')[] {
   const open = new Set(readdirSync('/dev/fd').map(Number))
   const isReplaced = (fd: number): boolean => fd === 1 || fd === 2 || (fd > 15 && open.has(fd))
-  return Array.from({ length: Math.max(...open) + 1 }, (_, fd) => (isReplaced(fd) ? log : 'ignore'))
+  return times(Math.max(...open) + 1, (fd) => (isReplaced(fd) ? log : 'ignore'))
 }
 
 /**

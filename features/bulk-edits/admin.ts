@@ -12,7 +12,17 @@ import { check } from '#http/core/routes/input.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { describeError } from '#http/core/ui/admin-components.ts'
 import { selectedIds } from '#http/core/ui/admin-lists.ts'
-import { alert, hidden, paragraph, select, itemList, textLink, postForm } from '#http/core/ui/components.ts'
+import {
+  actionBar,
+  alert,
+  hidden,
+  paragraph,
+  select,
+  itemList,
+  submitButton,
+  textLink,
+  postForm,
+} from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -28,6 +38,7 @@ import { productSelectionForms } from '#http/shop/catalog/slots.ts'
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
+import { compact } from '#util/lists.ts'
 import { filterKeys, mapValues } from '#util/objects.ts'
 import { type BulkReport, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
 
@@ -254,7 +265,7 @@ function describeCounts({ updated, unchanged, rejected }: BulkReport, isPreview:
     unchanged === 0 ? '' : t('{count} unchanged', { count: unchanged }),
     rejected.length === 0 ? '' : t('{count} skipped', { count: rejected.length }),
   ]
-  return counted.filter(Boolean).join(', ')
+  return compact(counted).join(', ')
 }
 
 /**
@@ -267,7 +278,7 @@ function correctionForm(shop: AppContext, form: FormValues): Html | '' {
   return postForm(
     '/admin/bulk',
     html`${hidden({ ...readTargetFields(form), scope })}
-      <div class="actions">${actionInputs(shop, form)}<button>${t('Update preview')}</button></div>`,
+    ${actionBar(actionInputs(shop, form), submitButton(t('Update preview')))}`,
     'correction',
   )
 }

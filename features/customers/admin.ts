@@ -41,6 +41,7 @@ import { numberCell, statusBadge } from '#http/shop/orders/admin/components.ts'
 import { customerPaths } from '#http/shop/orders/slots.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { compact } from '#util/lists.ts'
 import { hasFields } from '#util/objects.ts'
 import { customersQuery } from './api.ts'
 import { examinedOrdersMax, type Customer } from './node/customer.ts'
@@ -72,11 +73,11 @@ export function nameCustomer({ name, email }: Customer): string {
 /** Returns the cells that summarize a customer in a list. */
 function customerCells(shop: AppContext, customer: Customer): (Html | string)[] {
   const { id, name, email, addresses, lastOrder, paid } = customer
-  const place = [addresses[0]?.city, addresses[0]?.country].filter(Boolean).join(', ')
+  const place = compact([addresses[0]?.city, addresses[0]?.country]).join(', ')
   return [
     withDetail(
       textLink(customerHref(id), nameCustomer(customer)),
-      [name && formatEmail(email), place].filter(Boolean).join(' · '),
+      compact([name && formatEmail(email), place]).join(' · '),
     ),
     withDetail(formatCount(customer), lastOrder && relativeTime(shop, lastOrder.at)),
     formatMoney(shop, paid),

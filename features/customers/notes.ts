@@ -3,7 +3,6 @@
  * endpoints.
  */
 
-import { randomUUID } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import { hasPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
@@ -16,7 +15,7 @@ import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { changeHeaders, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createItemsSchema, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { hidden, itemList } from '#http/core/ui/components.ts'
+import { hiddenWithKey, itemList } from '#http/core/ui/components.ts'
 import { blankForm, disclosure, field, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, confirmButton } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -85,10 +84,7 @@ export function notesCard(
     lengthMax: noteLengthMax,
     hint: t('Only staff see it.'),
   }
-  const form = buttonForm(path, t('Save note'), 'secondary', [
-    hidden({ key: randomUUID() }),
-    field(blankForm, input),
-  ])
+  const form = buttonForm(path, t('Save note'), 'secondary', [hiddenWithKey(), field(blankForm, input)])
   return section(t('Notes'), [
     items.length === 0 ? '' : itemList(items, 'notes'),
     mayWrite ? disclosure(t('Add a note'), form) : '',

@@ -109,7 +109,7 @@ export const verificationRoutes = [
     if (context.req.query('sent'))
       return verificationView(shop, html`<p>${i18n.t('account.verify.sent')}</p>`)
     const { id, token = '' } = readLink({ shop, context }) ?? {}
-    const next = `${path}${toQueryString({ link: id })}`
+    const next = path + toQueryString({ link: id })
     const link = textLink(`/login${toQueryString({ next })}`, i18n.t('orders.logOnLink'))
     if (!hasAccount(session))
       return verificationView(shop, html`<p>${i18n.write('account.verify.logIn', { link })}</p>`)

@@ -25,7 +25,7 @@ import { barChart, figureHtml } from '#http/shop/dashboard/bars.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { addMonths } from '#node/shop/invoices/month.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
-import { compact } from '#util/lists.ts'
+import { compact, times } from '#util/lists.ts'
 import { Temporal } from '#util/temporal.ts'
 import { archivedDocumentsMax, downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
@@ -67,7 +67,7 @@ function exportHead(title: Html | string, query: Record<string, string>): Html {
 function monthForm(month: string, currentMonth: string): Html {
   // List the months in a `<select>`, because desktop Firefox and Safari have no input field for a month.
   const newest = [addMonths(month, 12), currentMonth].toSorted()[0]!
-  const months = new Set([month, ...Array.from({ length: 36 }, (_, age) => addMonths(newest, -age))])
+  const months = new Set([month, ...times(36, (age) => addMonths(newest, -age))])
   const choices = [...months]
     .toSorted()
     .toReversed()
@@ -186,10 +186,7 @@ function downloadHtml(summary: MonthEnd): Html | '' {
   const count = countDocuments(summary)
   if (count === 0) return ''
   const dayCount = Temporal.PlainYearMonth.from(month).daysInMonth
-  const days = Array.from(
-    { length: dayCount },
-    (_, index) => [`${index + 1}`, t('Day {day}', { day: index + 1 })] as const,
-  )
+  const days = times(dayCount, (index) => [`${index + 1}`, t('Day {day}', { day: index + 1 })] as const)
   const choices = count > archivedDocumentsMax ? days : [['', t('The whole month')] as const, ...days]
   const isLarge = count > quickDocumentsMax
   const marks = Object.entries({ point: t('CSV with decimal points'), comma: t('CSV with decimal commas') })

@@ -94,7 +94,7 @@ function failuresHtml({ failures, next }: CopyStatus): Html | '' {
 }
 
 function imagesView(status: CopyStatus, cursor?: string, message: Content = ''): View {
-  const href = `${path}${toQueryString({ cursor })}`
+  const href = path + toQueryString({ cursor })
   const polling = html`hx-get="${href}" hx-trigger="every 2s" hx-select="#copies" hx-target="#copies"
   hx-swap="outerHTML"`
   const intro = t(

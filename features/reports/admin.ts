@@ -10,12 +10,13 @@ import {
   hidden,
   mutedText,
   nextPageLink,
+  paragraph,
   secondaryButton,
   smallText,
   textLink,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
-import type { Content } from '#http/core/ui/forms/fields.ts'
+import { section, type Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { getAdminLanguage, t, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -209,10 +210,12 @@ export const bestSellers = dashboardRankings.fill({
       const name = listed ? textLink(productHref(listed.handle), fullTitle(listed)) : title
       return [html`${name}<small>${listed ? listed.sku : sku}</small>`, units!, formatMoney(shop, netSales!)]
     })
-    return html`<section class="box">
-      <h2>${t('Best sellers')} <small>${t('net sales in the last {days} days', { days })}</small></h2>
-      ${listTable('list best-sellers', [], rows, t('No sales yet.'))}
-      <p>${textLink(`${path}?by=variant`, t('View the report'))}</p>
-    </section>`
+    return section(
+      html`${t('Best sellers')} <small>${t('net sales in the last {days} days', { days })}</small>`,
+      [
+        listTable('list best-sellers', [], rows, t('No sales yet.')),
+        paragraph(textLink(`${path}?by=variant`, t('View the report'))),
+      ],
+    )
   },
 })

@@ -1,10 +1,16 @@
 /** The buttons and notices that this feature adds to an order's page in the admin. */
 
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { buttonLink, hidden, notice, paragraph, quietNotice } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  hidden,
+  hiddenWithKey,
+  notice,
+  paragraph,
+  quietNotice,
+} from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { blankForm, field, type Choice } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -47,10 +53,7 @@ function requestMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
   const url = findLinkToPay(shop, order)
   const copy = { name: 'link', label: t('Link to pay'), attributes: html`readonly` }
   const email = formatEmail(order.contact?.email ?? '')
-  const content = [
-    hidden({ key: randomUUID() }),
-    paragraph(t('Emails {email} what is due, and how to pay.', { email })),
-  ]
+  const content = [hiddenWithKey(), paragraph(t('Emails {email} what is due, and how to pay.', { email }))]
   const canMail = shop.node.mail.isConfigured() && findRequestProblem(order) === null
   return actionMenu(t('Request payment'), [
     canMail

@@ -12,6 +12,7 @@ import { problemKinds } from '#http/core/routes/problems.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { describeError } from '#http/core/ui/admin-components.ts'
 import { hasErrors, type Errors, type FormValues } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { correctFields } from '#http/core/ui/forms/submission.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
@@ -63,7 +64,7 @@ async function findVariants(
   { kind, order }: Task,
   typed: FormValues,
 ): Promise<StockItem[]> {
-  const q = (typed['q'] ?? '').trim().slice(0, queryTextLengthMax)
+  const q = readTrimmed(typed, 'q').slice(0, queryTextLengthMax)
   if (q === '') {
     const line =
       order?.lines.find((_, index) => Number(typed[`returned-${index}`]) > 0) ??
@@ -83,7 +84,7 @@ async function findVariants(
 }
 
 async function findCustomers(shop: AppContext, typed: FormValues): Promise<readonly Customer[]> {
-  const q = (typed['customerQuery'] ?? '').trim().slice(0, queryTextLengthMax)
+  const q = readTrimmed(typed, 'customerQuery').slice(0, queryTextLengthMax)
   return q === '' ? [] : (await customersOf(shop).list({ q, limit: customersMax })).items
 }
 

@@ -45,7 +45,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel } from '#node/shop/orders/shipments/fulfillment.ts'
 import { canSell, type StockItem } from '#node/shop/stock/stock.ts'
 import type { VariantId } from '#util/ids.ts'
-import { pluck, unique } from '#util/lists.ts'
+import { compact, pluck, unique } from '#util/lists.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
 import { createDraftInputs, formatPriceField, listTextFields, type Task } from './form.ts'
 import type { Preview } from './node/draft.ts'
@@ -212,7 +212,7 @@ function searchHtml({ shop, currency, form, results }: DraftPage): Html {
     const price = shop.i18n.money(convertPrice(catalog.variant(variant)?.price ?? 0, currency), currency.code)
     const stock = level && (canSell(level) ? t('{count} in stock', { count: level.quantity }) : t('Sold out'))
     return html`${photo(shop, variant)}<span
-        >${title}<small>${[sku, price, stock].filter(Boolean).join(' · ')}</small></span
+        >${title}<small>${compact([sku, price, stock]).join(' · ')}</small></span
       >
       <button
         class="secondary outline"
@@ -230,7 +230,7 @@ function searchHtml({ shop, currency, form, results }: DraftPage): Html {
 function customerSearchHtml({ form, customers }: DraftPage): Html {
   const items = customers.map((customer) => {
     const { id, name, email, addresses } = customer
-    const details = [name && formatEmail(email), addresses[0]?.city].filter(Boolean).join(' · ')
+    const details = compact([name && formatEmail(email), addresses[0]?.city]).join(' · ')
     const title = nameCustomer(customer)
     return html`<span>${title}<small>${details}</small></span>
       <button

@@ -215,7 +215,7 @@ export async function orderWithdrawalHtml(shop: AppContext, access: ShopperOrder
   const latest = all?.find((one) => !one.return)
   const received = latest && i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) })
   const isOffered = node.content.offersWithdrawal() && status !== 'cancelled' && status !== 'refunded'
-  const href = `${withdrawPath}${toQueryString({ order: number })}`
+  const href = withdrawPath + toQueryString({ order: number })
   return [
     all ? orderReturnsHtml(shop, access, all) : '',
     received === undefined ? '' : quietNotice(received),

@@ -166,6 +166,9 @@ export type SharedContext = Pick<
   }
 }
 
+/** The part of the node that handlers of cached responses may use. */
+export type SharedNode = SharedContext['node']
+
 /**
  * The arguments common to page and endpoint handlers. Functions that both kinds of handler call take this
  * type.

@@ -1,6 +1,5 @@
 /** The admin page of a gift card, with its movements and the forms that correct, replace and close it. */
 
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import { reasonLabels, pathCard, cardsQuery } from '#features/gift-cards/actions.ts'
@@ -18,7 +17,7 @@ import { pageHead } from '#http/core/ui/admin-lists.ts'
 import {
   badge,
   factList,
-  hidden,
+  hiddenWithKey,
   nextPageLink,
   secondaryButton,
   table,
@@ -33,6 +32,7 @@ import { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
+import { compact } from '#util/lists.ts'
 
 /** The path of the list of cards. */
 export const listPath = '/admin/gift-cards'
@@ -76,7 +76,7 @@ async function movementsHtml({ shop, context }: AdminVisit, { id, currency }: Gi
   const rows = items.map(({ at, by, reason, order, reference, note, amount, balance }) => [
     withDetail(
       order === undefined ? t(movementLabels[reason]) : textLink(orderHref(order), t(movementLabels[reason])),
-      [branding.admin.time(at), by, note ?? reference].filter(Boolean).join(' · '),
+      compact([branding.admin.time(at), by, note ?? reference]).join(' · '),
     ),
     formatSignedMoney(i18n, amount, currency),
     i18n.money(balance, currency),
@@ -113,7 +113,7 @@ function actionsHtml({ id, recipient }: GiftCard): Html[] {
       `${cardHref(id)}/replace`,
       [t('Replace code'), t('Yes, replace code')],
       t('The old code stops working. The balance stays.'),
-      [email, hidden({ key: randomUUID() })],
+      [email, hiddenWithKey()],
     ),
     confirmButton(
       `${cardHref(id)}/close`,

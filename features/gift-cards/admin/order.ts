@@ -1,6 +1,5 @@
 /** The gift cards on an order's admin page: those that it has issued, and the form that pays with one. */
 
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { requireCard } from '#features/gift-cards/actions.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
@@ -10,7 +9,7 @@ import { computeCommandId } from '#http/core/routes/input.ts'
 import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { hidden, itemList, textLink } from '#http/core/ui/components.ts'
+import { hiddenWithKey, itemList, textLink } from '#http/core/ui/components.ts'
 import { blankForm, field, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
@@ -28,7 +27,7 @@ import { cardHref, nameCard } from './card.ts'
 
 function payForm(order: OrderId): Html {
   const code = field(blankForm, { name: 'code', label: t('Gift card code'), lengthMax: 100 })
-  const fields = [hidden({ key: randomUUID() }), code]
+  const fields = [hiddenWithKey(), code]
   return buttonForm(`${orderHref(order)}/gift-card`, t('Pay with gift card'), 'secondary', fields)
 }
 

@@ -26,6 +26,7 @@ import {
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { parsePrice } from '#http/core/ui/i18n/price.ts'
+import { compact } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { nested, withValues } from '#util/message.ts'
 import { priceAmountMax } from '#util/money.ts'
@@ -93,7 +94,7 @@ function readBalance(shop: AppContext, { numbers }: Table, row: Row, columns: Co
   if (number !== null && 'ambiguity' in number) throw row.toError(number.ambiguity)
   // Take the sign from the text, because a workbook's number has it only in its format.
   const sign = row.text(columns.balance)?.replaceAll(/[\d\s.,'’–-]/g, '') ?? ''
-  const [currency, other] = listCurrencies(shop, [row.text(columns.currency) ?? '', sign].filter(Boolean))
+  const [currency, other] = listCurrencies(shop, compact([row.text(columns.currency) ?? '', sign]))
   const { digits } = shop.node.currency.resolve(currency ?? shop.node.currency.own().code)
   const amount = number?.isNegative === false && parsePrice(`${number.whole}.${number.fraction}`, digits)
   if (typeof amount !== 'number' || amount > priceAmountMax)

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { exportCatalog } from '#features/imports/catalog-export.ts'
@@ -20,7 +19,7 @@ import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import {
   alert,
   buttonLink,
-  hidden,
+  hiddenWithKey,
   paragraph,
   smallText,
   textLink,
@@ -55,7 +54,7 @@ function fileForm(): Html {
     class="box file import-form needs-write"
     data-one-file="${t('Import one file at a time.')}"
   >
-    ${hidden({ key: randomUUID(), dryRun: 'true' })}
+    ${hiddenWithKey({ dryRun: 'true' })}
     <label class="drop"
       >${t('File')}
       <small>${hint}</small>
@@ -84,7 +83,7 @@ function subscribersView(): View {
   const title = t('Import subscribers')
   const body = html`${breadcrumb('/admin/subscribers', t('Mailing list'))} ${pageHead(title)}
     <form method="post" action="${path}" enctype="multipart/form-data" class="box needs-write">
-      ${hidden({ key: randomUUID(), dryRun: 'true', kind: 'subscribers' })}
+      ${hiddenWithKey({ dryRun: 'true', kind: 'subscribers' })}
       <p>${t('An import sends no email, and whoever has unsubscribed stays so. You see a preview first.')}</p>
       <label>${t('CSV file or Excel workbook')} <input type="file" name="file" required /></label>
       ${consentFields({})}

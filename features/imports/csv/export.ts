@@ -14,7 +14,7 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { InvariantError } from '#util/errors.ts'
 import type { VariantId } from '#util/ids.ts'
-import { ascending, pluck } from '#util/lists.ts'
+import { ascending, pluck, times } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { getCustomTitle } from './patch.ts'
 
@@ -63,7 +63,7 @@ export function formatCsvHeader(
   audience: Audience = 'staff',
   attributeColumns: AttributeColumns = new Map(),
 ): string {
-  const options = Array.from({ length: optionColumns }, (_, index) => getOptionTitles(index))
+  const options = times(optionColumns, (index) => getOptionTitles(index))
   const titles = listFields(audience).map((field): string => shopifyTitles[field][0])
   // Number a repeated key, because an import chooses columns by key. A slug never has an underscore.
   const keys = new Set<string>()
@@ -173,7 +173,7 @@ function formatStock(stock: ExportedStock | undefined): Cells {
  */
 function formatOptions({ options, variants }: Product, row: number, columns: number): string[] {
   const variant = variants[row]
-  return Array.from({ length: columns }, (_, index) => {
+  return times(columns, (index) => {
     const name = options[index]?.name
     if (variant === undefined || (name === undefined && index > 0)) return ['', '']
     const value = name === undefined ? singleVariantTitle : (variant.options[name] ?? '')
@@ -217,7 +217,7 @@ export function formatCsvProduct(
     throw new InvariantError(`${product.handle} gained options during the export`)
   const attributes = formatAttributes(product, attributeColumns)
   const fields = listFields(audience)
-  const lines = Array.from({ length: Math.max(product.variants.length, product.images.length) }, (_, row) => {
+  const lines = times(Math.max(product.variants.length, product.images.length), (row) => {
     const variant = product.variants[row]
     const image = product.images[row]
     const cells: Cells = {

@@ -19,7 +19,7 @@ import {
   type VariantPatch,
 } from '#node/shop/catalog/variant.ts'
 import { isIdenticalJson } from '#util/json.ts'
-import { ascending, findBy, indexBy, pluck, unique } from '#util/lists.ts'
+import { ascending, compact, findBy, indexBy, pluck, unique } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 
 /**
@@ -269,8 +269,7 @@ export function toPatch(
   const { attributes = [], ...others } = fields
   const patch = fitFields(others, before, warn)
   if (attributes.length > 0) patch.attributes = setAttributes(before?.attributes ?? [], attributes)
-  const keepsVariants =
-    variants.length > 0 && !deletesVariants && matches.filter(Boolean).length < known.length
+  const keepsVariants = variants.length > 0 && !deletesVariants && compact(matches).length < known.length
   const isPartial = keepsVariants || product.isContinuation === true
   patch.images = keepFocalPoints(
     chooseImages(product, isPartial ? (before?.images ?? []) : [], warn),

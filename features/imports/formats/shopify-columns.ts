@@ -6,6 +6,7 @@
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import type { Column, Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { times } from '#util/lists.ts'
 import { mapValues } from '#util/objects.ts'
 import { listMetafields } from './metafields.ts'
 
@@ -153,7 +154,7 @@ export type ShopifyColumns = ReturnType<typeof findShopifyColumns>
  */
 export function findShopifyColumns(header: Header, chosenMetafields?: string) {
   const kept = mapValues(shopifyTitles, (titles) => header.keep(...titles)) as Record<ShopifyField, Column>
-  const options = Array.from({ length: optionColumnsMax }, (_, index) => {
+  const options = times(optionColumnsMax, (index) => {
     const [name, value] = getOptionTitles(index)
     if (!header.has(value)) return []
     const linkedTo = header.find(`Option${index + 1} Linked To`)

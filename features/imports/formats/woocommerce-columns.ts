@@ -7,6 +7,7 @@ import { findGramsPerUnit } from '#features/imports/csv/values.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { Header, type Column } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
+import { times } from '#util/lists.ts'
 import { mapValues } from '#util/objects.ts'
 import { listOptionFields } from './shopify-columns.ts'
 
@@ -244,7 +245,7 @@ export function findWooColumns(header: Header) {
   const columns = mapValues(titlesByField, (titles, field) =>
     field === 'position' ? header.find(...titles) : header.keepFirst(...titles),
   )
-  const attributes = Array.from({ length: attributesMax }, (_, index) => {
+  const attributes = times(attributesMax, (index) => {
     const list = (part: keyof typeof attributeTranslations): string[] => listAttributeTitles(index, part)
     if (!header.has(...list('name')) || !header.has(...list('value'))) return []
     const visible = header.keepFirst(...list('visible'))

@@ -5,7 +5,7 @@ import { parseBoolean } from '#http/core/csv/cells.ts'
 import { LineError, Row, type Column } from '#http/core/csv/table.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { variantsMax, type VariantPatch, type Variant } from '#node/shop/catalog/variant.ts'
-import { ascending, pluck } from '#util/lists.ts'
+import { ascending, compact, pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { filterKeys } from '#util/objects.ts'
 import type { FileProduct, FileVariant } from './format.ts'
@@ -40,7 +40,7 @@ export function readAttributes({ columns, values }: WooReading, row: Row, parent
     const name = decodeName(row.text(nameColumn) || (text && parent?.text(nameColumn)) || '')
     if (name === '') values.ignore(row, value)
     if (name === '') return []
-    const list = parent === undefined ? splitList(text) : [text.replaceAll('\\,', ',')].filter(Boolean)
+    const list = parent === undefined ? splitList(text) : compact([text.replaceAll('\\,', ',')])
     return [{ name, values: list, isVisible: parseBoolean(row.text(visible) ?? '') !== false }]
   })
 }

@@ -6,6 +6,7 @@ import { LineError, unreadable, type Column, type Header, type Row } from '#http
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
 import type { Handle } from '#util/ids.ts'
+import { compact } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { FileProduct, FileRow, FormatContext, FormatReader, RowOwner, Rows } from './format.ts'
 import {
@@ -139,7 +140,7 @@ function readDescription(
   const isKept = columns.description === undefined && before !== null
   if (isKept) values.ignore(row, columns.shortDescription)
   if (isKept) return undefined
-  const parts = [long.startsWith(short) ? '' : short, long].filter(Boolean)
+  const parts = compact([long.startsWith(short) ? '' : short, long])
   const text = parts.join('\n\n')
   if (/\[\/[a-z][\w-]{1,40}\]|\[[a-z][\w-]{1,40} [\w-]{1,40}=/.test(text))
     values.warn(
@@ -163,7 +164,7 @@ function listCategoryPaths(columns: WooColumns, row: Row): string[] {
  */
 function readCategoryAndTags({ columns, values }: WooReading, row: Row, before: ProductFields | null) {
   const names = listCategoryPaths(columns, row).map((path) => readCategoryPath(path, values.warn))
-  const [category = '', ...others] = names.filter(Boolean).map(decodeName)
+  const [category = '', ...others] = compact(names).map(decodeName)
   if (others.length > 0)
     values.warn('shortened', 'A product has one category in Souk. Its other categories became tags.')
   const given = row.text(columns.tags)

@@ -23,7 +23,7 @@ import { countryCodes, isCountry } from '#util/countries.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
 import { forbidden } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { unique } from '#util/lists.ts'
+import { compact, unique } from '#util/lists.ts'
 import { hasFields, mapValues } from '#util/objects.ts'
 import { addressSchema, type Address } from '#util/postal-address.ts'
 import { truncate } from '#util/unicode.ts'
@@ -123,7 +123,7 @@ function readAddress(
     fiveDigitCountries.has(country ?? '') && /^\d{3,4}$/.test(cells.postalCode)
       ? cells.postalCode.padStart(5, '0')
       : cells.postalCode
-  const street = [cells.street, cells.street2].filter(Boolean).join('\n')
+  const street = compact([cells.street, cells.street2]).join('\n')
   const fields = {
     name,
     address: street,

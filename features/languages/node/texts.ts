@@ -5,7 +5,7 @@ import type { Collection } from '#node/shop/collections/collection.ts'
 import type { Discount } from '#node/shop/discounts/discount.ts'
 import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import { pluck } from '#util/lists.ts'
+import { compact, pluck } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 import { mapTexts } from './look.ts'
@@ -89,7 +89,7 @@ export function listCheckoutTexts(
       toTexts('shipping', `shipping/${index}`, { name, instructions: pickup?.instructions }),
     ),
     // A name has no id, so its place ends in the name itself, as in `taxes/VAT`.
-    ...taxNames.filter(Boolean).map((source) => ({ source, context: 'tax', place: `taxes/${source}` })),
+    ...compact(taxNames).map((source) => ({ source, context: 'tax', place: `taxes/${source}` })),
     ...Object.entries(payments).flatMap(([method, { instructions }]) =>
       toTexts('payment', `payments/${method}`, { instructions }),
     ),

@@ -90,7 +90,7 @@ type Tabs = readonly Choice<string | undefined>[]
  */
 export function filterTabs(label: string, path: string, filter: Filter, name: string, choices: Tabs): Html {
   const links = choices.map(([value, text]) => ({
-    href: `${path}${toQueryString({ ...filter, [name]: value })}`,
+    href: path + toQueryString({ ...filter, [name]: value }),
     text,
     isCurrent: value === filter[name],
   }))

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { ByName } from '#util/objects.ts'
 import { listParameters, toQueryString, type QueryValues } from './format.ts'
@@ -112,6 +113,11 @@ export function hidden(values: QueryValues): Html[] {
   return listParameters(values).map(
     ([name, value]) => html`<input type="hidden" name="${name}" value="${value}" />`,
   )
+}
+
+/** Like `hidden`, and adds a new idempotency key named `key`, so that a form that is sent twice acts once. */
+export function hiddenWithKey(values: QueryValues = {}): Html[] {
+  return hidden({ key: randomUUID(), ...values })
 }
 
 /** Renders a select. Each option is a pair of value and label. */

@@ -50,9 +50,7 @@ function productsCell({ node }: AppContext, listPath: string, handles: readonly 
     .slice(0, cellProductsMax)
     .map(
       (q) =>
-        html`<div>
-          ${textLink(`${listPath}${toQueryString({ q })}`, node.catalog.product(q)?.title ?? q)}
-        </div>`,
+        html`<div>${textLink(listPath + toQueryString({ q }), node.catalog.product(q)?.title ?? q)}</div>`,
     )
   return html`${links}${handles.length > cellProductsMax && '…'}`
 }

@@ -13,12 +13,14 @@ import {
   hasErrors,
   listChecked,
 } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { isCountry } from '#util/countries.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { compact } from '#util/lists.ts'
 import { fromKeys } from '#util/objects.ts'
 import type { Address } from '#util/postal-address.ts'
 import { countryName, countryOptions, defaultCountry } from './countries.ts'
@@ -89,7 +91,7 @@ function orderFields(i18n: I18n, rules: AddressRules): readonly PlaceField[] {
  */
 function readStreet({ address = '', address2 = '' }: FormValues): [first: string, second: string] {
   const [first = '', ...rest] = `${address}\n${address2}`.split(/\r\n?|\n/).map((line) => line.trim())
-  return [first, rest.filter(Boolean).join(', ')]
+  return [first, compact(rest).join(', ')]
 }
 
 /**
@@ -130,7 +132,7 @@ export function validateAddress(
   const typed: FormValues = isBilling ? { ...pickBilling(form), phone: '' } : form
   // Without the first address line, the street counts as missing, even if the second is filled in.
   const street = typed['address']?.trim()
-    ? `${typed['address'].trim()}\n${typed['address2']?.trim() ?? ''}`
+    ? `${typed['address'].trim()}\n${readTrimmed(typed, 'address2')}`
     : ''
   const read = (name: FieldName): string => (name === 'address' ? street : (typed[name] ?? '')).trim()
   const country = read('country')

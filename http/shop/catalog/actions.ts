@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { hasPermission } from '#http/core/auth/roles.ts'
-import type { SharedContext, AppContext } from '#http/core/context.ts'
+import type { SharedContext, AppContext, SharedNode } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import type { SharedVisit } from '#http/core/routes/shared.ts'
 import {
@@ -176,12 +176,12 @@ export function toListed(product: Product): ListedProduct {
 }
 
 /** Returns the first of the `matching` variants that is not sold out, or the first of all if every one is. */
-export function chooseVariant({ stock }: SharedContext['node'], matching: readonly VariantId[]): VariantId {
+export function chooseVariant({ stock }: SharedNode, matching: readonly VariantId[]): VariantId {
   return matching.find((id) => !stock.isSoldOut(id)) ?? matching[0]!
 }
 
 /** Returns the products on a page of a list, as the storefront shows them. */
-export function listShownProducts(node: SharedContext['node'], page: ProductPage): ListedProduct[] {
+export function listShownProducts(node: SharedNode, page: ProductPage): ListedProduct[] {
   return parseProducts(page).map((product) => {
     if (!Object.hasOwn(page.matchingVariants, product.handle)) return toListed(product)
     const ids = page.matchingVariants[product.handle]!

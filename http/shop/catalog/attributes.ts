@@ -1,6 +1,6 @@
 /** The attributes that shoppers see. */
 
-import type { SharedContext } from '#http/core/context.ts'
+import type { SharedNode } from '#http/core/context.ts'
 import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import { omitNamed, type Attribute } from '#node/shop/catalog/attributes.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
@@ -21,7 +21,7 @@ const vendorsByKey = new WeakMap<object, Map<string, Vendor[]>>()
  * Returns a product whose attributes are followed by those of its vendor. The product's own attribute hides
  * the vendor's attribute of the same name.
  */
-export function withVendorAttributes({ records }: SharedContext['node'], product: Product): Product {
+export function withVendorAttributes({ records }: SharedNode, product: Product): Product {
   const all = records.list(vendorRecords)
   const byKey = vendorsByKey.getOrInsertComputed(all, () => Map.groupBy(all, ({ name }) => toValueKey(name)))
   const vendors = byKey.get(toValueKey(product.vendor))

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
-import type { SharedContext } from '#http/core/context.ts'
+import type { SharedContext, SharedNode } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import type { EventFormat } from '#http/core/events.ts'
 import { languageProviders } from '#http/core/languages.ts'
@@ -28,7 +28,7 @@ import { productsQuery } from './schemas.ts'
 import { convertQuery, limitToPriorPrices, toOfferedProduct } from './shown-prices.ts'
 import { serializePricePerUnit } from './unit-price.ts'
 
-type Availability = Pick<SharedContext['node']['stock'], 'isSoldOut' | 'isBackordered'>
+type Availability = Pick<SharedNode['stock'], 'isSoldOut' | 'isBackordered'>
 
 const alwaysAvailable: Availability = { isSoldOut: () => false, isBackordered: () => false }
 
@@ -137,7 +137,7 @@ export function serializeProductList(
  * appended, because they change the response too.
  */
 function formatProductEtag(
-  { stock }: SharedContext['node'],
+  { stock }: SharedNode,
   { catalogVersion, variants }: Product,
   isLimited = false,
   inherited: readonly object[] = [],

@@ -3,7 +3,7 @@
  * limits struck-through prices (Directive 98/6/EC, articles 2 and 6a).
  */
 
-import type { AppContext, SharedContext } from '#http/core/context.ts'
+import type { AppContext, SharedContext, SharedNode } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import type { CartItemView, CartView } from '#node/shop/carts/cart.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
@@ -22,7 +22,7 @@ import { dayMs } from '#util/durations.ts'
 import { isInEuropeanUnion } from '#util/european-union.ts'
 import type { Money } from '#util/money.ts'
 
-type Node = SharedContext['node']
+type Node = SharedNode
 
 /**
  * Returns whether the EU's prior price rule applies to the shop: a struck-through price may not exceed the

@@ -4,6 +4,7 @@ import { noteLengthMax, type Contact } from '#crdt/order-details.ts'
 import type { AppRequest } from '#http/core/context.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import {
   addressToFormValues,
   shownCountry,
@@ -106,7 +107,7 @@ export function validateContact(checkout: Checkout): { contact: Contact; errors:
   const { shop, typed } = checkout
   const { i18n } = shop
   const email = emailField.safeParse(typed['email'] ?? '')
-  const emailError = (typed['email'] ?? '').trim() === '' ? 'checkout.emailMissing' : 'checkout.emailWrong'
+  const emailError = readTrimmed(typed, 'email') === '' ? 'checkout.emailMissing' : 'checkout.emailWrong'
   const chosen = findChosenAddress(checkout)
   const { address, errors } =
     chosen === undefined
@@ -131,7 +132,7 @@ export function validateFields({ shop, cart, typed }: Checkout): {
   errors: Errors
 } {
   const offered = listCheckoutFields(shop, cart)
-  const values = offered.map(({ key }) => [key, typed[toControlName(key)]?.trim() ?? ''] as const)
+  const values = offered.map(({ key }) => [key, readTrimmed(typed, toControlName(key))] as const)
   const metadata = mergeMetadata(undefined, Object.fromEntries(values))
   const problems = cart.items.length === 0 ? [] : checkFields(shop, 'checkout', metadata, offered)
   return { metadata, errors: Object.fromEntries(problems.map(({ key, text }) => [toControlName(key), text])) }

@@ -5,8 +5,8 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable, emptyState, pageHead } from '#http/core/ui/admin-lists.ts'
-import { notice, textLink } from '#http/core/ui/components.ts'
-import type { Content } from '#http/core/ui/forms/fields.ts'
+import { notice, smallText, textLink } from '#http/core/ui/components.ts'
+import { section, type Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t, tHtml, msg } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -123,10 +123,10 @@ function chartsHtml(shop: AppContext, { days }: Sales): Html {
 function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
   const rows = (toShip ?? []).map((order) => orderCells(shop, order).slice(0, 3))
   const emptyText = toShip === null ? t('Orders are temporarily unavailable.') : t('No orders to ship.')
-  return html`<section class="box">
-    <h2>${t('To ship')} <small>${t('oldest first')}</small></h2>
-    ${listTable('list brief', [], rows, emptyText)}
-  </section>`
+  return section(
+    html`${t('To ship')} ${smallText(t('oldest first'))}`,
+    listTable('list brief', [], rows, emptyText),
+  )
 }
 
 function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {

@@ -1,7 +1,7 @@
 /** Aggregates hourly sales into calendar days in the shop's time zone. */
 
 import type { OrderSummary, SummaryQuery } from '#node/shop/orders/reads/summary-schemas.ts'
-import { pluck } from '#util/lists.ts'
+import { pluck, times } from '#util/lists.ts'
 import { Temporal } from '#util/temporal.ts'
 
 /** One day's order counts and revenue (`total`, in minor units). `day` is `YYYY-MM-DD`. */
@@ -17,9 +17,7 @@ function listDayStarts(nowMs: number, count: number, timeZone: string): Temporal
   const today = Temporal.Instant.fromEpochMilliseconds(Math.floor(nowMs))
     .toZonedDateTimeISO(timeZone)
     .toPlainDate()
-  return Array.from({ length: count }, (_, index) =>
-    today.subtract({ days: count - 1 - index }).toZonedDateTime(timeZone),
-  )
+  return times(count, (index) => today.subtract({ days: count - 1 - index }).toZonedDateTime(timeZone))
 }
 
 /**

@@ -34,7 +34,7 @@ export function resultsHref(
   { items, next }: { items: readonly unknown[]; next: string | null },
 ): string {
   const isUnfinished = items.length < resultsShownMax && next !== null
-  return `${path}${toQueryString(isUnfinished ? { q, cursor: next } : { q })}`
+  return path + toQueryString(isUnfinished ? { q, cursor: next } : { q })
 }
 
 /**

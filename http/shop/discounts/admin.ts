@@ -21,6 +21,7 @@ import {
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
 import { pair, section, selectOptions } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { Invalid, parseInputs } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
@@ -151,7 +152,7 @@ async function respondWithSummary({ shop, context }: AdminVisit): Promise<Respon
   const typed = await readForm(context)
   const { code: _code, title: _title, ...inputs } = createDiscountInputs(createInputs(shop), shop, undefined)
   const values = parseInputs(inputs, typed)
-  const q = typed['type'] === 'gift' ? (typed['variant'] ?? '').trim().slice(0, giftLengthMax) : ''
+  const q = typed['type'] === 'gift' ? readTrimmed(typed, 'variant').slice(0, giftLengthMax) : ''
   const gifts = q === '' ? [] : await suggestGifts(shop, q)
   const body = await html`${summaryHtml(shop, values instanceof Invalid ? undefined : values)}
     <datalist id="variant-list" hx-swap-oob="true">${selectOptions(gifts, '')}</datalist>`

@@ -11,6 +11,7 @@ import { openStream, streamEndpoint } from '#http/core/routes/streams.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { FeedPage, FeedQuery } from '#node/shop/events/event.ts'
 import { hasErrorCode, SoukError, isSoukError, rethrowUnless } from '#util/errors.ts'
+import { compact } from '#util/lists.ts'
 import { parseFeedCursor, feedCursorSchema, checkEventFilters } from './schemas.ts'
 
 /** The most events per page of the event feed. A page has fewer if its events are large. */
@@ -26,7 +27,7 @@ const feedQuery = z.object({
         '`latest` returns only the cursor of the feed’s end',
     ),
   types: boundedString(500)
-    .transform((types) => types.split(',').filter((type) => type !== ''))
+    .transform((types) => compact(types.split(',')))
     .pipe(stringList.max(100))
     .default([])
     .openapi({

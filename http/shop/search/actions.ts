@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import type { SharedContext } from '#http/core/context.ts'
+import type { SharedNode } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { listShownProducts } from '#http/shop/catalog/actions.ts'
@@ -8,7 +8,7 @@ const productsMax = 6
 const categoriesMax = 3
 
 /** Returns the top products and categories for a partial query. */
-export function suggest(node: SharedContext['node'], typed: string) {
+export function suggest(node: SharedNode, typed: string) {
   const { search } = node
   const q = typed.trim()
   if (q === '') return { products: [], categories: [], total: 0, nearest: null }

@@ -122,7 +122,7 @@ async function readTicket(
 }
 
 function otherFormHref(form: 'token' | 'password', { next }: FormValues): string {
-  return `${path}${toQueryString({ with: form, next })}`
+  return path + toQueryString({ with: form, next })
 }
 
 const passwordForm = actionForm({

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
@@ -11,6 +10,7 @@ import { pageHead } from '#http/core/ui/admin-lists.ts'
 import {
   badge,
   hidden,
+  hiddenWithKey,
   paragraph,
   submitButton,
   table,
@@ -153,7 +153,7 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
   return html`<div class="webhook-actions chips nowrap">
       ${button('test', t('Send test event'))}
       ${disabled === null ? button('off', t('Disable')) : button('on', t('Enable'))}
-      ${buttonForm(`${href}/secret`, t('Rotate secret'), 'secondary', hidden({ key: randomUUID() }))}
+      ${buttonForm(`${href}/secret`, t('Rotate secret'), 'secondary', hiddenWithKey())}
     </div>
     <div class="box">
       ${disclosure(t('Edit'), form, isEditing)}

@@ -1,5 +1,6 @@
 /** The styles that differ only in one value per rule, and so are generated from tables. */
 
+import { times } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 
 /**
@@ -34,7 +35,7 @@ export const editorIcons = formatIcons(2, {
 })
 
 /** Turns `data-x` and `data-y`, which count tenths, into the position that crop.css reads. */
-export const focalPoints = Array.from(
-  { length: 11 },
-  (_, tenths) => `[data-x='${tenths}']{--x:${10 * tenths}%}[data-y='${tenths}']{--y:${10 * tenths}%}`,
+export const focalPoints = times(
+  11,
+  (tenths) => `[data-x='${tenths}']{--x:${10 * tenths}%}[data-y='${tenths}']{--y:${10 * tenths}%}`,
 ).join('')

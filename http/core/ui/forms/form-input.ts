@@ -1,6 +1,7 @@
 /** Reads the inputs of forms that edit stored data. */
 
 import { ascending } from '#util/lists.ts'
+import type { FormValues } from './fields.ts'
 
 /**
  * Returns an input's trimmed text. If the input is absent or was not edited, it returns `stored` exactly. An
@@ -12,6 +13,11 @@ export function readText(given: string | undefined, stored: string): string {
   const text = given.replace(/\r\n?/g, '\n')
   const before = stored.replace(/\r\n?/g, '\n')
   return text === before || text === before.replaceAll('\n', '') ? stored : text.trim()
+}
+
+/** Returns an input's text without the white space around it. An absent input is empty. */
+export function readTrimmed(typed: Partial<FormValues>, name: string): string {
+  return typed[name]?.trim() ?? ''
 }
 
 /**

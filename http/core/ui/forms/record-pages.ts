@@ -47,7 +47,7 @@ export function paginate<Item>(
   const page = Math.min(Number(/^[1-9]\d{0,5}$/.exec(context.req.query('page') ?? '')?.[0] ?? 1), pages)
   const first = (page - 1) * listPageLength
   const link = (to: number, text: string): Html | '' =>
-    to < 1 || to > pages ? '' : textLink(`${path}${toQueryString({ ...filter, page: String(to) })}`, text)
+    to < 1 || to > pages ? '' : textLink(path + toQueryString({ ...filter, page: String(to) }), text)
   const turns = [link(page - 1, t('Previous page')), link(page + 1, t('Next page'))]
   const links: Content = pages === 1 ? '' : actionBar(turns)
   return { first, shown: items.slice(first, first + listPageLength), turns, links }

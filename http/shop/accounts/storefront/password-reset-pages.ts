@@ -1,6 +1,5 @@
 /** Password reset pages: the form that requests the email, and the form that its link opens. */
 
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { PasswordClaims } from '#http/core/auth/password-links.ts'
@@ -11,7 +10,7 @@ import { readForm, visitors, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import {
   finePrint,
-  hidden,
+  hiddenWithKey,
   narrowView,
   notice,
   paragraph,
@@ -58,7 +57,7 @@ const requestForm = shopperForm({
     const link = textLink('/login', i18n.t('forgot.overLogOn'))
     const body = html`${message}
       <p>${isLinkExpired ? i18n.write('forgot.overText', { link }) : i18n.t(`forgot.text${mode}`)}</p>
-      ${shopperFormHtml('/forgot', i18n.t(`forgot.do${mode}`), hidden({ key: randomUUID() }), email)}`
+      ${shopperFormHtml('/forgot', i18n.t(`forgot.do${mode}`), hiddenWithKey(), email)}`
     return narrowView(i18n.t(isLinkExpired ? 'forgot.over' : 'forgot.title'), body)
   },
 })

@@ -23,6 +23,7 @@ import {
   alert,
   buttonLink,
   hidden,
+  hiddenWithKey,
   paragraph,
   quietNotice,
   smallText,
@@ -150,7 +151,7 @@ function quantityField(shop: AppContext, item: CartItemView, isEditable: boolean
     ${step('1', '+', i18n.t('cart.more', { title }))}`
   const metadata = JSON.stringify(item.metadata)
   return cartChangeForm(
-    html`${hidden({ key: randomUUID(), variant, metadata, title, was: String(count) })}
+    html`${hiddenWithKey({ variant, metadata, title, was: String(count) })}
       ${isEditable ? html`<span class="stepper">${stepper}</span>` : hidden({ quantity: String(count) })}
       <button
         id="remove-${id}"
@@ -184,7 +185,7 @@ function itemRow(
   const { variant, handle, forSale } = item
   const title = cartItemTitle(shop, item)
   const image = privateThumbnail(item.image)
-  const href = `${productPath(handle)}${toQueryString({ variant })}`
+  const href = productPath(handle) + toQueryString({ variant })
   const thumbnail = forSale
     ? html`<a class="thumb" href="${href}" tabindex="-1" aria-hidden="true">${image}</a>`
     : html`<div class="thumb">${image}</div>`
@@ -439,7 +440,7 @@ function changedText(
   const quantity = String(Math.min(Number(was) || 1, quantityMax))
   const metadata = JSON.stringify(line.metadata)
   const undo = cartChangeForm(
-    html`${hidden({ key: randomUUID(), variant, sku, metadata, title, was: '0', quantity })}
+    html`${hiddenWithKey({ variant, sku, metadata, title, was: '0', quantity })}
       <button class="link" id="put-back">${i18n.t('cart.putBack')}</button>`,
   )
   return html`<span>${i18n.t('cart.removed', { title, total })}</span> ${undo}`

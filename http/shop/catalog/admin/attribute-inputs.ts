@@ -12,7 +12,7 @@ import {
   type Field,
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
-import { moveToPositions } from '#http/core/ui/forms/form-input.ts'
+import { moveToPositions, readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import {
@@ -22,6 +22,7 @@ import {
   toNameKey,
   type Attribute,
 } from '#node/shop/catalog/attributes.ts'
+import { times } from '#util/lists.ts'
 
 /** How many empty rows follow the attributes. CSS shows each of them once the row above has a name. */
 const spareRowsCount = 10
@@ -41,8 +42,8 @@ export function formatAttributes(attributes: readonly Attribute[]): FormValues {
  * left out. A name that was typed without a value stays, so that validation reports it.
  */
 export function readAttributes(form: FormValues): Attribute[] {
-  const read = (row: number, part: string): string => form[`attribute.${row}.${part}`]?.trim() ?? ''
-  const rows = Array.from({ length: attributesMax + 2 * spareRowsCount }, (_, row) => ({
+  const read = (row: number, part: string): string => readTrimmed(form, `attribute.${row}.${part}`)
+  const rows = times(attributesMax + 2 * spareRowsCount, (row) => ({
     name: read(row, 'name'),
     values: splitLines(`${read(row, 'values')}\n${read(row, 'added')}`),
     isTyped: !['', read(row, 'shown')].includes(read(row, 'name')),
@@ -68,7 +69,7 @@ export function attributeInputs(shop: AppContext, attributes: readonly Attribute
   const form = { typed: formatAttributes(attributes) }
   const placeholder = t('e.g. {example}', { example: t('Material') })
   const length = attributes.length + (attributes.length < attributesMax ? spareRowsCount : 0)
-  const rows = Array.from({ length }, (_, row) => {
+  const rows = times(length, (row) => {
     const { name = '', values = [] } = attributes[row] ?? {}
     const input = (part: string, label: string, more: Partial<Field>): Html =>
       field(form, { name: `attribute.${row}.${part}`, label, isOptional: true, ...more })

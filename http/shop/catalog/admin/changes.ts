@@ -14,6 +14,7 @@ import {
 import { singleVariantTitle, type VariantPatch } from '#node/shop/catalog/variant.ts'
 import type { FieldChange } from '#util/audit.ts'
 import { tryParseJson } from '#util/json.ts'
+import { compact } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
@@ -49,7 +50,7 @@ function formatVariant(text: string, i18n: I18n): string {
   const variant = tryParseJson(text) as { title?: string; price?: string } | undefined
   if (variant?.price === undefined) return listStrings(text)[0] ?? text
   const title = variant.title === singleVariantTitle ? '' : variant.title
-  return [title, formatMoney(variant.price, i18n)].filter(Boolean).join(', ')
+  return compact([title, formatMoney(variant.price, i18n)]).join(', ')
 }
 
 function formatList(text: string): string {

@@ -1,6 +1,5 @@
 /** The product change history: its admin pages, and the buttons that restore a version. */
 
-import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
@@ -9,9 +8,9 @@ import { checkQuery } from '#http/core/routes/input.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { headedView, listTable } from '#http/core/ui/admin-lists.ts'
 import {
+  hiddenWithKey,
   textLink,
   type Cells,
-  hidden,
   nextPageLink,
   paragraph,
   smallText,
@@ -60,7 +59,7 @@ function restoreForm(
   if (version === current) return smallText(t('Current version'))
   // Offer no button if the version is no longer available. Nodes retain only about 2,000 catalog versions.
   if (shop.node.catalog.productAt(handle, version) === null) return ''
-  const fields = hidden({ key: randomUUID(), to: String(version), version: current?.toString() })
+  const fields = hiddenWithKey({ to: String(version), version: current?.toString() })
   return buttonForm(`${productHref(handle)}/back`, t('Restore this version'), 'secondary outline', fields)
 }
 

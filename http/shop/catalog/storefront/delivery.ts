@@ -96,10 +96,10 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
       const text = i18n.translate(title, 'promotion')
       if (shop.currencyCode === undefined) return text
       // A title can name amounts only in the shop's own currency, so add the converted amounts.
-      const terms = [
-        value.type === 'amount' ? `−${money(value.amount)}` : [],
-        subtotalMin ? i18n.t('product.ordersFrom', { amount: money(subtotalMin) }) : [],
-      ].flat()
+      const terms = compact([
+        value.type === 'amount' && `−${money(value.amount)}`,
+        subtotalMin ? i18n.t('product.ordersFrom', { amount: money(subtotalMin) }) : '',
+      ])
       return terms.length === 0 ? text : `${text} (${terms.join(' ')})`
     })
   const delivery = findDelivery(shop, variant, advertised)
@@ -149,7 +149,7 @@ export function deliveryText(
 ): string {
   if (pickup !== undefined) {
     const ready = deliveryDays && i18n.t('shipping.pickupDays', { days: deliveryDays.max })
-    return [ready, ...i18n.translate(pickup.instructions, 'shipping').split('\n')].filter(Boolean).join(' · ')
+    return compact([ready, ...i18n.translate(pickup.instructions, 'shipping').split('\n')]).join(' · ')
   }
   if (deliveryDays === null) return ''
   const { min, max } = deliveryDays

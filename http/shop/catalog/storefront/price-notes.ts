@@ -89,10 +89,10 @@ export function saleNotes({ i18n, node }: SharedContext, variant: Variant): Html
   const { priorPrice, saleEndsAt } = variant
   if (findFormerPrice(variant) === null) return ''
   const prior = needsPriorPrice(node) ? priorPrice : undefined
-  const notes = [
+  const notes = compact([
     prior && i18n.t('product.priorPrice', { price: i18n.money(prior.amount, prior.currency) }),
     saleEndsAt && i18n.t('product.saleEnds', { time: i18n.time(toLastInstant(saleEndsAt)) }),
-  ].filter(Boolean)
+  ])
   return notes.length === 0 ? '' : paragraph(notes.join(' '), 'price-terms')
 }
 

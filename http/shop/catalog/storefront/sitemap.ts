@@ -12,7 +12,7 @@ import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { sitemapPaths } from '#http/shop/catalog/slots.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { notFound } from '#util/errors.ts'
-import { unique } from '#util/lists.ts'
+import { times, unique } from '#util/lists.ts'
 
 /**
  * The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds.
@@ -104,7 +104,7 @@ function sitemap(shop: AppContext, context: Context): string {
   const length = Math.max(1, Math.ceil(total / urlsPerPage))
   // `/sitemap.xml` covers all languages, and `/fr/sitemap.xml` only French.
   const urls = (shop.inOwnLanguage ? [shop] : listLanguages(shop)).flatMap(({ i18n }) =>
-    Array.from({ length }, (_, index) => base + i18n.toPath(`/sitemap.xml?page=${index + 1}`)),
+    times(length, (index) => base + i18n.toPath(`/sitemap.xml?page=${index + 1}`)),
   )
   return urls.length === 1 ? sitemapPage(shop, base, 1) : renderSitemapXml('sitemapindex', urls)
 }

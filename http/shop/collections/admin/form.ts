@@ -30,7 +30,7 @@ import {
 import type { FacetCount } from '#node/shop/search/product-query.ts'
 import { lengthsMax } from '#util/content-fields.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { compact, unique } from '#util/lists.ts'
+import { compact, times, unique } from '#util/lists.ts'
 import { getRevision, isStoredSince, requireRevision } from '#util/revisions.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
@@ -63,7 +63,7 @@ function isRetry({ node }: AppContext, added: Collection, newSince: number): boo
 }
 
 function readValues(typed: FormValues, name: string): string[] {
-  const values = Array.from({ length: filterValuesMax }, (_, at) => typed[`${name}.${at}`]?.trim())
+  const values = times(filterValuesMax, (at) => typed[`${name}.${at}`]?.trim())
   return unique(compact(values))
 }
 
@@ -79,7 +79,7 @@ function conditionInput(label: string, known: readonly FacetCount[]): Input<stri
     render: (form, name) => {
       const values = readValues(form.typed, name)
       const length = Math.min(filterValuesMax, values.length + 2 - (values.length % 2))
-      const controls = Array.from({ length }, (_, index) =>
+      const controls = times(length, (index) =>
         inputTag({
           name: `${name}.${index}`,
           value: values[index] ?? '',

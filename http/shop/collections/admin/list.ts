@@ -6,7 +6,7 @@ import { pathParameter } from '#http/core/routes/input.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
 import { pageHead, addLink, listTable, moveButtons } from '#http/core/ui/admin-lists.ts'
-import { badge, introText, smallText } from '#http/core/ui/components.ts'
+import { badge, introText, postForm, smallText } from '#http/core/ui/components.ts'
 import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { paginate, listPageLength } from '#http/core/ui/forms/record-pages.ts'
@@ -55,9 +55,11 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
     html`<a id="collection-${index + 1}" href="${editHref(collection)}">${title}</a
       >${smallText(describeMembers(shop, collection))}`,
     published ? places.join(', ') : badge(t('Unpublished'), 'draft'),
-    html`<form class="order" method="post" action="${editHref(collection)}/move">
-      ${moveButtons(title, index + 1, all.length, 'secondary outline')}
-    </form>`,
+    postForm(
+      `${editHref(collection)}/move`,
+      moveButtons(title, index + 1, all.length, 'secondary outline'),
+      'order',
+    ),
   ]
 }
 

@@ -30,6 +30,7 @@ import {
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { inputTag, type FormValues, section } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { doneNotice, settingsView } from '#http/core/ui/forms/form-page.ts'
 import { listPageLength, paginate } from '#http/core/ui/forms/record-pages.ts'
 import { attempt, assignErrors } from '#http/core/ui/forms/submission.ts'
@@ -122,10 +123,14 @@ function chosenProducts(visit: AdminVisit, collection: Collection, place: Place,
       }),
     ]
   })
-  const form = html`<form class="chosen" method="post" action="${pageHref(collection, place)}">
-    ${table('list members', [t('Position'), '', t('Product'), t('Remove')], rows)}
-    ${actionBar(submitButton(t('Save changes')), turns)}
-  </form>`
+  const form = postForm(
+    pageHref(collection, place),
+    [
+      table('list members', [t('Position'), '', t('Product'), t('Remove')], rows),
+      actionBar(submitButton(t('Save changes')), turns),
+    ],
+    'chosen',
+  )
   const intro =
     sort === 'manual'
       ? t('Change a number to move a product.')
@@ -184,7 +189,7 @@ function applyForm(products: readonly string[], typed: FormValues): string[] {
   const kept = unique([...products, ...selectedIds(typed)]).filter((handle) => !(`remove.${handle}` in typed))
   const moves = new Map<string, number>()
   for (const handle of kept) {
-    const position = typed[`position.${handle}`]?.trim() ?? ''
+    const position = readTrimmed(typed, `position.${handle}`)
     if (position === '' || position === typed[`was.${handle}`]) continue
     if (!/^0*[1-9]\d*$/.test(position))
       throw invalidRequest(t('not saved, because a position must be a whole number from 1'))

@@ -2,7 +2,7 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
-import type { SharedContext } from '#http/core/context.ts'
+import type { SharedContext, SharedNode } from '#http/core/context.ts'
 import { listLimitDefault } from '#http/core/limits.ts'
 import { collectionPath } from '#http/core/paths.ts'
 import { sharedPage, type SharedVisit } from '#http/core/routes/shared.ts'
@@ -51,18 +51,18 @@ const knownTiles = new WeakMap<Collection, Tile & { readonly changeCount: number
  */
 const readTileImage = trackReads({
   version: () => null,
-  read: ({ node, handle }: { readonly node: SharedContext['node']; readonly handle: string }) => {
+  read: ({ node, handle }: { readonly node: SharedNode; readonly handle: string }) => {
     const collection = node.collections.find(handle)
     return collection ? knownTiles.get(collection)?.image : undefined
   },
   fingerprint: (image) => JSON.stringify(image),
 })
 
-function isTileCurrent({ catalog }: SharedContext['node'], collection: Collection): boolean {
+function isTileCurrent({ catalog }: SharedNode, collection: Collection): boolean {
   return collection.image !== null || knownTiles.get(collection)?.changeCount === catalog.changeCount()
 }
 
-function loadTile({ catalog, search }: SharedContext['node'], collection: Collection): void {
+function loadTile({ catalog, search }: SharedNode, collection: Collection): void {
   const tile = toTile(collection, search.products(toCollectionQuery(collection, 1)))
   knownTiles.set(collection, { ...tile, changeCount: catalog.changeCount() })
 }
@@ -71,7 +71,7 @@ function loadTile({ catalog, search }: SharedContext['node'], collection: Collec
  * Returns a collection's tile, as `prepareTiles` refreshed it at the start of this request. The catalog may
  * have changed again since, such as during an import, but the tile is not reloaded for that.
  */
-function getTile(node: SharedContext['node'], collection: Collection): Tile {
+function getTile(node: SharedNode, collection: Collection): Tile {
   if (collection.image !== null) return { collection, image: collection.image }
   if (!knownTiles.has(collection)) loadTile(node, collection)
   return { collection, image: readTileImage({ node, handle: collection.handle }) }
@@ -96,7 +96,7 @@ function listCollections({ shop, query }: SharedVisit) {
  * Reloads the tiles that are out of date. Finding a collection's first product scans the catalog, so this
  * yields to the event loop before each scan.
  */
-async function loadTiles(node: SharedContext['node'], collections: readonly Collection[]): Promise<void> {
+async function loadTiles(node: SharedNode, collections: readonly Collection[]): Promise<void> {
   for (const collection of collections) {
     if (isTileCurrent(node, collection)) continue
     await setImmediate()

@@ -12,6 +12,7 @@ import { productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { imageTypes } from '#http/shop/images/uploads.ts'
 import type { FocalPoint } from '#util/image.ts'
+import { times } from '#util/lists.ts'
 import { focalPointPicker, readFocalPoint } from './focal-point.ts'
 
 /** Renders the inputs of one image. `remark` is an optional warning. */
@@ -125,7 +126,7 @@ const imageInputsMax = 300
  * `stored`.
  */
 export function readImages(form: FormValues, stored: readonly Image[]) {
-  const rows = Array.from({ length: imageInputsMax }, (_, index) => {
+  const rows = times(imageInputsMax, (index) => {
     const name = `picture.${index}`
     const read = (part: 'src' | 'alt'): string =>
       readText(form[`${name}.${part}`] ?? '', stored[index]?.[part] ?? '')

@@ -2,7 +2,7 @@
 
 import { toQrPath } from '#http/shop/invoices/qr-path.ts'
 import type { Party, Sheet, SheetRow } from '#http/shop/invoices/sheet.ts'
-import { pluck, sum, sumBy } from '#util/lists.ts'
+import { pluck, sum, sumBy, times } from '#util/lists.ts'
 import type { PdfLogo, PdfRequest } from './thread.ts'
 import { getLineHeight, Typesetter, type Line, type Style } from './typesetter.ts'
 
@@ -134,7 +134,7 @@ function toFactCells(flow: Flow, rows: readonly SheetRow[], from: number, to: nu
   return [from, middle + gap].map((x, side) => {
     const lines = pairs.flatMap((pair) => {
       const length = Math.max(...pluck(pair, 'length'))
-      return Array.from({ length }, (_, index) => pair[side]![index] ?? { text: '', style: plain })
+      return times(length, (index) => pair[side]![index] ?? { text: '', style: plain })
     })
     return { x, anchor: 'start', lines }
   })

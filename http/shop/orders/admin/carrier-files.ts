@@ -24,6 +24,7 @@ import {
   postForm,
 } from '#http/core/ui/components.ts'
 import { type Content, flagBox, section, toChecked } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import {
   handleTableUpload,
   tableFileInput,
@@ -158,7 +159,7 @@ function summarize(results: readonly TrackingResult[]) {
 
 async function previewView({ shop, staff }: AdminVisit, file: Table, preview: TablePreview): Promise<View> {
   const { typed } = preview
-  const { rows, ignored } = await readTrackingRows(file, typed['carrier']?.trim() ?? '')
+  const { rows, ignored } = await readTrackingRows(file, readTrimmed(typed, 'carrier'))
   const hasLeft = typed['hasLeft'] === 'true'
   const results = await importTracking(shop, rows, { by: staff.name, isDryRun: true, hasLeft })
   const { count, warning } = summarize(results)

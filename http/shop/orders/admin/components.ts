@@ -1,6 +1,5 @@
 /** Order components and helpers shared by the admin list, the detail page and printouts. */
 
-import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { Read } from '#http/core/routes/response-schemas.ts'
@@ -8,8 +7,8 @@ import { breadcrumb, describeError, relativeTime } from '#http/core/ui/admin-com
 import { selectAllCheckbox } from '#http/core/ui/admin-lists.ts'
 import {
   badge,
+  hiddenWithKey,
   type Cells,
-  hidden,
   notice,
   smallText,
   strongText,
@@ -392,7 +391,7 @@ export function ordersTable(rows: readonly Cells[], amountTitle: string = msg('T
  */
 export function stepForm(shop: AppContext, order: OrderRecord, status: string, ...content: Content[]): Html {
   return html`<form class="${status}" method="post" action="${orderHref(order.id)}">
-    ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status })} ${content}
+    ${hiddenWithKey({ revision: formatRevision(shop, order), status })} ${content}
   </form>`
 }
 

@@ -7,6 +7,7 @@ import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { smallText, textLink } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -30,7 +31,7 @@ export function createFieldInputs(shop: AppContext): Record<string, Input<string
       name: toControlName(key),
       format: (value, name) => ({ [name]: value }),
       parse(typed, name) {
-        const value = typed[name]?.trim() ?? ''
+        const value = readTrimmed(typed, name)
         const problem = value && check(admin, value)
         return problem ? new Invalid(problem) : value
       },

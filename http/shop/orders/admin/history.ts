@@ -21,6 +21,7 @@ import { isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
+import { compact } from '#util/lists.ts'
 import { getAdminFormats } from './components.ts'
 
 /**
@@ -131,7 +132,7 @@ function describeGoods(
     restock !== undefined && (restock ? t('restocked') : t('not restocked')),
     ...unsent,
   ]
-  return capitalize(parts.filter(Boolean).join(', '))
+  return capitalize(compact(parts).join(', '))
 }
 
 /** Renders an order's changes, newest first, with their amounts and items. */

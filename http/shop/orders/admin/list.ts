@@ -1,6 +1,5 @@
 /** The admin order list, with filters and bulk actions that fit each tab. */
 
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { hasPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
 import { type AppContext, hasRoute } from '#http/core/context.ts'
@@ -20,6 +19,7 @@ import {
 import {
   badge,
   buttonLink,
+  hiddenWithKey,
   type Cells,
   hidden,
   nextPageLink,
@@ -312,7 +312,7 @@ function listHtml(visit: AdminVisit, found: OrderPage, filter: FormValues): Html
   if (found.items.length === 0) return emptyState(emptyText(found, filter))
   const rows = found.items.map((order) => orderRow(visit.shop, order))
   return html`<form method="post" class="selectable" action="/admin/orders/ship">
-    ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actionsHtml(visit, filter)}
+    ${noImplicitSubmit} ${hiddenWithKey({ back: listHref(filter) })} ${actionsHtml(visit, filter)}
     ${ordersTable(rows)}
   </form>`
 }

@@ -19,6 +19,7 @@ import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { countUnshipped, hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import { compact } from '#util/lists.ts'
 import {
   ordersSubpage,
   addressHtml,
@@ -45,7 +46,7 @@ function itemsTable(shop: AppContext, order: OrderRecord, state: FormState): Htm
     const line = order.lines[index]!
     const { variant: { barcode = null } = {}, others } = findVariant(shop, line.variant)
     const sku = getCurrentSku(shop, line)
-    const codes = [sku, barcode, toGtin(barcode)].filter(Boolean)
+    const codes = compact([sku, barcode, toGtin(barcode)])
     const isShared = others.some(
       (other) => (barcode && other.barcode === barcode) || (sku && other.sku === sku),
     )
@@ -61,7 +62,7 @@ function itemsTable(shop: AppContext, order: OrderRecord, state: FormState): Htm
         data-variant="${line.variant}"
         data-title="${line.title}"
         >${line.title}</span
-      >${smallText([sku, barcode, line.isGift && t('Gift')].filter(Boolean).join(' · '))}
+      >${smallText(compact([sku, barcode, line.isGift && t('Gift')]).join(' · '))}
       ${lineMetadataHtml(shop, order, index)} ${releaseWarning(shop, release)}
       ${remark && smallText(remark, 'error')}`
     return [[item, unitsInput({ ...state, typed: { [name]: '0', ...state.typed } }, name, line.title, units)]]
@@ -114,7 +115,7 @@ async function orderView(
   const { shop } = visit
   const collection = collectionCard(visit, order)
   const requested = await scannedReturns.render(visit, order)
-  const returns = [...returnCards(visit, order), ...requested.flat()].filter(Boolean)
+  const returns = compact([...returnCards(visit, order), ...requested.flat()])
   const head = html`<h2>${orderLink(order)} ${statusBadge(shop, order)}</h2>
     ${staleNotice({ stale })} ${collection} ${returns}`
   if (!isReadyToShip(shop, order) || !hasParcel(order)) {

@@ -3,7 +3,6 @@
  * money that the shop then owes.
  */
 
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { Staff } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -16,6 +15,7 @@ import {
   buttonLink,
   factList,
   hidden,
+  hiddenWithKey,
   smallText,
   strongText,
   table,
@@ -32,6 +32,7 @@ import {
   hasErrors,
   untitledSection,
 } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
@@ -61,7 +62,7 @@ import { isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
 import { sumTax } from '#node/shop/quotes/totals.ts'
-import { sum, sumOf } from '#util/lists.ts'
+import { compact, sum, sumOf } from '#util/lists.ts'
 import { cardSharesHtml, describeStoreCredit } from './card-refunds.ts'
 import {
   cellAttributes,
@@ -164,13 +165,11 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
   const quote = getQuote(order)
   const money = createMoneyFormat(i18n, order)
   const details = order.lines.map(({ sku, unitPrice, isGift }, line) =>
-    [
+    compact([
       sku,
       isGift ? t('A gift. If it has not shipped, it is credited with the last paid item.') : money(unitPrice),
       quote.lines[line]!.discount > 0 && t('discounted'),
-    ]
-      .filter(Boolean)
-      .join(' · '),
+    ]).join(' · '),
   )
   const rows = getCurrent(order).lines.map(({ title, line }) => [
     withDetail([title, lineMetadataHtml(shop, order, line)], details[line]),
@@ -346,7 +345,7 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
     ${alert(failure.message ?? null)} ${packingNotice(shop, order)}
     ${mustAwaitDispute(order, record) && warningNotice(t(disputedAdvice))}
     <form class="refund" method="post" action="${refundHref(order)}" autocomplete="off">
-      ${hidden({ key: randomUUID(), revision: formatRevision(shop, order) })}
+      ${hiddenWithKey({ revision: formatRevision(shop, order) })}
       <div class="columns">
         <div
           hx-post="${refundHref(order)}"
@@ -387,7 +386,7 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
   const message = t('Your selection has changed. Check it, and confirm again.')
   if (draft.change === null || !isConfirmed) return refundView(shop, order, typed, { status: 400, message })
   const isAutomatic = isAtGateway || (await splitDraft(shop, shown, draft)).money === 0
-  const reference = isAutomatic ? toRefundReference(typed) : (typed['reference'] ?? '').trim()
+  const reference = isAutomatic ? toRefundReference(typed) : readTrimmed(typed, 'reference')
   if (draft.refund > 0 && (reference === '' || reference.length > referenceLengthMax)) {
     const errors = {
       reference: t('Enter the refund’s reference, in at most {max} characters.', { max: referenceLengthMax }),

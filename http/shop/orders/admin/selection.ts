@@ -3,7 +3,6 @@
  * command, so some can succeed while others fail. The failed orders are shown again with their errors.
  */
 
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -11,7 +10,14 @@ import { largeForm } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { type PageResult, type Page, readForm, seeOther } from '#http/core/routes/page.ts'
 import { selectedIds } from '#http/core/ui/admin-lists.ts'
-import { hidden, paragraph, submitButton, textLink, titledView } from '#http/core/ui/components.ts'
+import {
+  hidden,
+  hiddenWithKey,
+  paragraph,
+  submitButton,
+  textLink,
+  titledView,
+} from '#http/core/ui/components.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
@@ -74,7 +80,7 @@ export function selectionPage(
 /** Renders the toolbar of a form that confirms an action. */
 export function selectionActions({ back }: OrderSelection, button: string, fields: Content = ''): Html {
   return html`<div class="actions">
-    ${hidden({ key: randomUUID(), back })} ${fields} ${submitButton(button)}
+    ${hiddenWithKey({ back })} ${fields} ${submitButton(button)}
     <span class="count" role="status"></span> ${textLink(back, t('Back to orders'))}
   </div>`
 }

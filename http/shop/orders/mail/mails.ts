@@ -48,7 +48,7 @@ import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { sumFailedRefunds } from '#node/shop/payments/failed-refunds.ts'
-import { findBy } from '#util/lists.ts'
+import { compact, findBy } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { filterKeys } from '#util/objects.ts'
 import { noPrimary } from '#util/timing.ts'
@@ -243,7 +243,7 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
   const { contact = {}, total, currency } = order
   const values = { number: order.number ?? '', total: i18n.money(total, currency) }
   const confirmBy = getConfirmationDeadline(order)
-  const customer = [contact.name, formatEmail(contact.email ?? ''), contact.phone].filter(Boolean).join('\n')
+  const customer = compact([contact.name, formatEmail(contact.email ?? ''), contact.phone]).join('\n')
   return {
     customer: contact.email,
     subject: i18n.t('mail.merchant.orderSubject', values),

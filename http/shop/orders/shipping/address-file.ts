@@ -9,7 +9,7 @@ import type { OrderPage } from '#node/shop/orders/requests.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { listUnshippedLines, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import { conflict } from '#util/errors.ts'
-import { sumBy, sumOf } from '#util/lists.ts'
+import { compact, sumBy, sumOf } from '#util/lists.ts'
 import { customsColumns, listCustomsItems, needsCustoms, type CustomsItem } from './customs.ts'
 import { splitStreet } from './house-number.ts'
 import { isReadyToShip, readOrdersToShip, awaitsRelease } from './ready.ts'
@@ -82,13 +82,11 @@ const columns: Columns<ReturnType<typeof toRow> & { readonly item?: CustomsItem 
   Currency: ({ order }) => order.currency,
   'House number addition': ({ parts }) => toPrinted(parts?.addition),
   Warning: ({ parts, grams, item }) =>
-    [
+    compact([
       parts === null && 'Check the house number',
       Number.isNaN(grams) && 'Enter the weight',
       item && !(item.value && item.customsCode && item.originCountry) && 'Complete the customs data',
-    ]
-      .filter(Boolean)
-      .join('. '),
+    ]).join('. '),
   // An extension's `code` names either a service or a pickup point. Each gets a column, because a carrier's
   // software sends a parcel to a pickup point whenever that field is filled in.
   'Service code': ({ method }) => (method?.isPickupPoint ? null : toPrinted(method?.code)),

@@ -58,7 +58,7 @@ import {
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
-import { indexBy } from '#util/lists.ts'
+import { compact, indexBy } from '#util/lists.ts'
 import { shortageText, unpaidLimitText } from './explanations.ts'
 import { shipmentsHtml } from './shipments.ts'
 
@@ -200,12 +200,10 @@ export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
   const method = order.quote?.shippingMethod
   if (!method) return ''
   const sold = withSoldTexts(i18n, order)
-  return [
+  return compact([
     sold.translate(method.name, 'shipping'),
     deliveryText(sold, isDelayed(order) ? { ...method, deliveryDays: null } : method),
-  ]
-    .filter(Boolean)
-    .join(' · ')
+  ]).join(' · ')
 }
 
 /**
@@ -377,7 +375,7 @@ export function orderHistory(i18n: I18n, stored: OrderRecord): Html {
 export function destinationLines(i18n: I18n, { contact = {}, quote }: OrderRecord): string[] {
   const { name, code = '', isPickupPoint } = quote?.shippingMethod ?? { name: '' }
   if (!isPickupPoint) return recipientLines(i18n, contact)
-  return [contact.name ?? '', i18n.t('order.pickupPoint', { name, code })].filter(Boolean)
+  return compact([contact.name ?? '', i18n.t('order.pickupPoint', { name, code })])
 }
 
 /**

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import type { Shopper } from '#http/core/auth/auth.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -10,7 +9,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import {
   alert,
   buttonLink,
-  hidden,
+  hiddenWithKey,
   nextPageLink,
   notice,
   paragraph,
@@ -52,6 +51,7 @@ import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { notFound } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isGuest, parseOrderId } from '#util/ids.ts'
+import { compact } from '#util/lists.ts'
 import { openLinkedOrder, openOwnOrder, orderPath, withoutReferrer, type OrderAccess } from './access.ts'
 import {
   orderContact,
@@ -155,7 +155,7 @@ function isOpen({ status }: OrderRecord): boolean {
 
 /** Renders what the order's own shopper can do with it. */
 function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
-  const key = hidden({ key: randomUUID() })
+  const key = hiddenWithKey()
   const again = buttonForm(`/orders/${order.id}/again`, i18n.t('order.again'), 'secondary', key)
   const canCancel =
     isOpen(order) && !isInReview(order) && !hasShipment(order) && !hasHold(order, 'cancellation-requested')
@@ -311,7 +311,7 @@ function statusRemark(shop: AppContext, order: OrderRecord): Html[] {
     deadline && i18n.t('order.payBy', { time: i18n.time(deadline) }),
     isSale(order.status) && shippingMethodText(i18n, order),
   ]
-  return texts.filter(Boolean).map((text) => html`<br /><small>${text}</small>`)
+  return compact(texts).map((text) => html`<br /><small>${text}</small>`)
 }
 
 async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promise<View> {

@@ -7,6 +7,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { badge, hidden, smallText } from '#http/core/ui/components.ts'
 import { inputTag, type FormValues, fieldError } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { readDecimal } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -65,7 +66,7 @@ export function readRows({ node }: AppContext, form: FormValues): { rows: StockR
     const level = stockLevelSchema.nullable().safeParse(tryParseJson(form[`seen.${at}`] ?? '')).data
     if (id === undefined || level === undefined)
       throw invalidRequest(t('the form is incomplete; reload the page'))
-    const quantity = form[`quantity.${at}`]?.trim() ?? ''
+    const quantity = readTrimmed(form, `quantity.${at}`)
     // If staff enter a quantity for an untracked variant, start tracking it, even if "Track" is not checked.
     const isTracked = `tracked.${at}` in form || (level === null && quantity !== '')
     const inputs = { isTracked, quantity, allowsOversell: `oversell.${at}` in form }

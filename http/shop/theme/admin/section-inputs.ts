@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { select } from '#http/core/ui/components.ts'
-import { type Choice, fieldError, fieldGroup, type FormState } from '#http/core/ui/forms/fields.ts'
+import { inputTag, type Choice, fieldError, fieldGroup, type FormState } from '#http/core/ui/forms/fields.ts'
 import { Input, type Inputs, Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -12,6 +12,7 @@ import { findProduct } from '#http/shop/catalog/admin/products-input.ts'
 import { coverInput } from '#http/shop/collections/admin/cover.ts'
 import { type Section, sectionItemsMax } from '#node/shop/theme/schema/sections.ts'
 import { lengthsMax } from '#util/content-fields.ts'
+import { times } from '#util/lists.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'
 
 /** The name of each type of section. */
@@ -33,8 +34,7 @@ type List = {
 
 /** Returns the input of a list of handles, with a row for each. */
 function listInput({ legend, control, parse }: List): Input<string[]> {
-  const listNames = (name: string): string[] =>
-    Array.from({ length: sectionItemsMax }, (_, index) => `${name}.${index}`)
+  const listNames = (name: string): string[] => times(sectionItemsMax, (index) => `${name}.${index}`)
   const render = (form: FormState, name: string): Html => {
     const names = listNames(name)
     const rows = names
@@ -121,15 +121,15 @@ function ownInputs(input: InputTypes, shop: AppContext, section: Section): Input
     const products = listInput({
       legend: t('Products'),
       control: (name, value) =>
-        html`<input
-          name="${name}"
-          value="${value}"
-          aria-label="${label}"
-          placeholder="${label}"
-          list="found-products"
-          maxlength="200"
-          autocomplete="off"
-        />`,
+        inputTag({
+          name,
+          value,
+          'aria-label': label,
+          placeholder: label,
+          list: 'found-products',
+          maxlength: 200,
+          autocomplete: 'off',
+        }),
       parse: (text) => findProduct(shop, text, section.products),
     })
     return { products }

@@ -12,6 +12,7 @@ import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { deliveryNames, variantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import type { VariantId } from '#util/ids.ts'
+import { compact } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { fromKeys } from '#util/objects.ts'
 import { formatMeasurement } from './measurement.ts'
@@ -182,7 +183,7 @@ export function toCombinationKey(values: VariantDraft['values']): string {
 
 /** Returns the name under which the form lists a variant. */
 export function nameVariant({ name, values, id }: VariantDraft): string {
-  return values.filter(Boolean).join(' / ') || name || (id === null ? t('New variant') : t('Default variant'))
+  return compact(values).join(' / ') || name || (id === null ? t('New variant') : t('Default variant'))
 }
 
 /** Returns whether any input of a scheduled sale is filled in. */

@@ -1,7 +1,6 @@
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { actionBar, hidden, submitButton } from '#http/core/ui/components.ts'
+import { actionBar, hiddenWithKey, submitButton } from '#http/core/ui/components.ts'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
 import { getSlugSpellings, slugify } from '#http/core/ui/format.ts'
 import { untitledSection, type Choice, type Field, richTextHint } from '#http/core/ui/forms/fields.ts'
@@ -118,7 +117,7 @@ export function productForm(
     data-use-image="${t('Use {name}', { name: '{name}' })}"
     data-image-name="${t('Image {number}', { number: '{number}' })}"
   >
-    ${hidden({ key: randomUUID(), baseVersion: source.version?.toString(), from: source.copyOf ?? '', state })}
+    ${hiddenWithKey({ baseVersion: source.version?.toString(), from: source.copyOf ?? '', state })}
     ${actionBar(submitButton(t('Save')), previewButton)}
     <div class="columns">
       <div>

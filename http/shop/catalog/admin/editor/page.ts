@@ -3,7 +3,6 @@
  * rejected.
  */
 
-import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
@@ -18,7 +17,7 @@ import {
   alert,
   badge,
   buttonLink,
-  hidden,
+  hiddenWithKey,
   itemList,
   notice,
   paragraph,
@@ -84,7 +83,7 @@ const productConflict = msg('Someone else changed this product while you were ed
 async function deleteForm(shop: AppContext, { handle, title, catalogVersion }: Product) {
   const effect = t('This removes the product from the shop. Existing orders are not affected.')
   const warning = await withUsages(shop, { kind: 'products', handle }, effect)
-  const fields = hidden({ key: randomUUID(), version: String(catalogVersion) })
+  const fields = hiddenWithKey({ version: String(catalogVersion) })
   return confirmButton(
     `${productHref(handle)}/delete`,
     [t('Delete'), t('Delete {title}', { title })],

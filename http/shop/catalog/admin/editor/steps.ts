@@ -4,6 +4,7 @@
  */
 
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
+import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import type { AmountFormat } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
@@ -83,7 +84,7 @@ function describeCounts(added: number, removed: number, changed: number): string
  */
 export function applySteps(submitted: Draft, form: FormValues, currency: AmountFormat): StepResult {
   const { step = '' } = form
-  const price = form['all.price']?.trim() ?? ''
+  const price = readTrimmed(form, 'all.price')
   const amount = price === '' ? 0 : readPrice(price, currency)
   const failed = (errors: Errors) => ({ draft: submitted, errors, summary: '', needsReview: true })
   if (typeof amount === 'string') return failed({ 'all.price': amount })

@@ -13,7 +13,7 @@ import { readImages, type Image } from '#http/shop/images/admin/section.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { boundedText, omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
-import { indexBy, pluck } from '#util/lists.ts'
+import { indexBy, pluck, times } from '#util/lists.ts'
 import { mapValues } from '#util/objects.ts'
 import {
   blankVariant,
@@ -84,7 +84,7 @@ function decodeState(state: string | undefined, stored: Draft): Draft {
 }
 
 function readOptions(form: FormValues, rendered: readonly OptionDraft[]): OptionDraft[] {
-  const options = Array.from({ length: optionsMax }, (_, column): OptionDraft => {
+  const options = times(optionsMax, (column): OptionDraft => {
     const { name = '', values = [] } = rendered[column] ?? {}
     return {
       name: readText(form[`option.${column}`], name),

@@ -88,6 +88,3 @@ export function createCartAntiEntropy(
     },
   }
 }
-
-/** The service that `createCartAntiEntropy` returns. */
-export type CartAntiEntropy = ReturnType<typeof createCartAntiEntropy>

@@ -23,7 +23,7 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: verify
-              image: example.com/souk:1.0.0-rc.6-dev
+              image: example.com/souk:1.0.0
               args: [backup, verify]
               # An idle shop uploads nothing, so only its nodes can tell an old copy from a stale one.
               env: [{ name: SOUK_URL, value: 'http://souk' }]

@@ -164,7 +164,7 @@ export async function openShopAt(
 type Cart = { items?: { available: boolean }[]; hash: string }
 type SalesReport = { totals: object; items: { sku?: string }[] }
 
-/** Since 1.0.0-rc.6, a cart in which nothing is available has no shipping, and so costs nothing. */
+/** Since 1.0.0, a cart in which nothing is available has no shipping, and so costs nothing. */
 function changeCart(cart: Cart): object {
   if (cart.items?.length !== 1 || cart.items[0]!.available) return cart
   const free = {
@@ -178,7 +178,7 @@ function changeCart(cart: Cart): object {
 }
 
 /**
- * Since 1.0.0-rc.6, a unit counts as returned only if it came back, and otherwise keeps its cost. An exchange
+ * Since 1.0.0, a unit counts as returned only if it came back, and otherwise keeps its cost. An exchange
  * does not count as another order.
  */
 function changeSalesReport({ totals, items, ...report }: SalesReport): object {

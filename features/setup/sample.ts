@@ -5,7 +5,7 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { getDictionary } from '#features/languages/language.ts'
+import { getDictionary, listLocales } from '#features/languages/language.ts'
 import { languagesSetting } from '#features/languages/settings.ts'
 import { writeEntries } from '#features/languages/write.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -19,14 +19,17 @@ import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { Seller } from '#node/shop/quotes/seller.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
+import { chunks } from '#util/batches.ts'
 import { ignoreExpected, rethrowUnless } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
 import { filterKeys, fromKeys } from '#util/objects.ts'
 
 /** The parts of the sample that live in settings. Their items are recognized by a hash of their content. */
 const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates', 'currencies'] as const
+const contentParts = ['collections', ...settingParts] as const
+
 /** The parts of the sample. */
-export const sampleParts = ['products', 'discounts', 'collections', ...settingParts, 'languages'] as const
+export const sampleParts = ['products', 'discounts', ...contentParts, 'languages'] as const
 /** A part of the sample. */
 export type SamplePart = (typeof sampleParts)[number]
 /**
@@ -35,7 +38,7 @@ export type SamplePart = (typeof sampleParts)[number]
  */
 export const partsExceptRates = sampleParts.filter((part) => part !== 'shippingRates' && part !== 'taxRates')
 
-type ContentPart = Exclude<SamplePart, 'products' | 'discounts' | 'languages'>
+type ContentPart = (typeof contentParts)[number]
 
 const versionsSchema = z.array(z.tuple([z.string(), z.int()])).optional()
 const recordSchema = z.object({
@@ -45,17 +48,13 @@ const recordSchema = z.object({
   discounts: versionsSchema,
   /** Locales with the revisions of their dictionaries. */
   languages: versionsSchema,
-  ...fromKeys(['collections', ...settingParts], () => stringList.optional()),
+  ...fromKeys(contentParts, () => stringList.optional()),
 })
 /**
  * The record of the sample content as it was loaded. Products, discounts and languages are listed with their
  * versions. Every other part lists the fingerprints (hashes) of its items.
  */
-type SampleRecord = { readonly [part in ContentPart]?: string[] } & {
-  readonly products?: [handle: string, version: number][]
-  readonly discounts?: [code: string, revision: number][]
-  readonly languages?: [locale: string, revision: number][]
-}
+type SampleRecord = Readonly<z.output<typeof recordSchema> & Partial<Record<ContentPart, string[]>>>
 
 /**
  * The setting that lists the sample content with which the shop started, so that it can be recognized and
@@ -63,7 +62,7 @@ type SampleRecord = { readonly [part in ContentPart]?: string[] } & {
  */
 export const sampleSetting: Setting<SampleRecord> = {
   name: 'sample',
-  schema: recordSchema as z.ZodType<SampleRecord>,
+  schema: recordSchema,
   initial: {},
 }
 
@@ -111,7 +110,7 @@ function listItems(shop: AppContext, part: ContentPart): readonly unknown[] {
   return items.filter((item) => (item ?? '') !== '')
 }
 
-function createTest({ node }: AppContext, part: ContentPart): (item: unknown) => boolean {
+function createTest({ node }: AppContext, part: ContentPart): Test {
   const marked = new Set(node.settings.read(sampleSetting).value[part])
   // Normalize line breaks before hashing. Browsers submit them as CRLF, so saving a form would otherwise make
   // an unedited sample text look edited.
@@ -165,14 +164,12 @@ async function listDiscounts({ node }: AppContext): Promise<[code: string, revis
 
 /** Returns the sample's languages that the shop still has, and in which nobody has translated a text. */
 function listLanguages(shop: AppContext): string[] {
-  const { settings } = shop.node
-  const revisions = new Map(settings.read(sampleSetting).value.languages)
-  return settings
-    .read(languagesSetting)
-    .value.languages.map(({ locale }) => locale)
-    .filter(
-      (locale) => revisions.get(locale) === shop.node.records.revision(getDictionary(shop, locale).kind),
-    )
+  const revisions = new Map(shop.node.settings.read(sampleSetting).value.languages)
+  return listLocales(shop).filter((locale) => revisions.get(locale) === getRevision(shop, locale))
+}
+
+function getRevision(shop: AppContext, locale: string): number {
+  return shop.node.records.revision(getDictionary(shop, locale).kind)
 }
 
 /** The number of unedited sample items in each part. */
@@ -184,13 +181,8 @@ export async function countSample(shop: AppContext): Promise<SampleCounts> {
   return {
     products: listProducts(shop).length,
     discounts: (await listDiscounts(shop)).length,
-    collections: countSampleItems(shop, 'collections'),
-    home: countSampleItems(shop, 'home'),
+    ...(fromKeys(contentParts, (part) => countSampleItems(shop, part)) as Record<ContentPart, number>),
     seller: fingerprint(clearSeller(seller, createTest(shop, 'seller'))) === fingerprint(seller) ? 0 : 1,
-    payments: countSampleItems(shop, 'payments'),
-    shippingRates: countSampleItems(shop, 'shippingRates'),
-    taxRates: countSampleItems(shop, 'taxRates'),
-    currencies: countSampleItems(shop, 'currencies'),
     languages: listLanguages(shop).length,
   }
 }
@@ -226,10 +218,7 @@ export async function markSample(shop: AppContext, selection: z.output<typeof se
       discounts: codes.filter((one) => one !== null).map(({ code, revision }) => [code, revision]),
     }),
     ...(selection.languages && {
-      languages: selection.languages.map((locale) => [
-        locale,
-        shop.node.records.revision(getDictionary(shop, locale).kind),
-      ]),
+      languages: selection.languages.map((locale) => [locale, getRevision(shop, locale)]),
     }),
     ...(selection.collections && {
       collections: selection.collections
@@ -291,8 +280,7 @@ async function removeProducts(shop: AppContext, by: string): Promise<void> {
     handle: handle as Handle,
     ifMatch,
   }))
-  for (let first = 0; first < changes.length; first += catalogChangeItemsMax)
-    await shop.node.catalog.change(changes.slice(first, first + catalogChangeItemsMax), by)
+  for (const batch of chunks(changes, catalogChangeItemsMax)) await shop.node.catalog.change(batch, by)
 }
 
 async function removeDiscounts(shop: AppContext): Promise<void> {

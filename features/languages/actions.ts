@@ -14,6 +14,7 @@ import { legalPageKinds } from '#node/shop/content/legal.ts'
 import { requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { type Message, withValues } from '#util/message.ts'
+import { listLocales } from './language.ts'
 import { isMessageContext } from './node/entry-ids.ts'
 import { listPageTexts } from './node/texts.ts'
 import { kinds } from './progress.ts'
@@ -43,12 +44,10 @@ export const textsQuery = pageQuery.extend({
  */
 export function requireLocale({ shop, context }: AppRequest): string {
   const wanted = context.req.param('locale')?.toLowerCase()
-  const { languages } = shop.node.settings.read(languagesSetting).value
-  const language = requireFound(
-    languages.find(({ locale }) => locale.toLowerCase() === wanted),
+  return requireFound(
+    listLocales(shop).find((locale) => locale.toLowerCase() === wanted),
     'there is no such language',
   )
-  return language.locale
 }
 
 /** Returns the titles of the shop's legal pages whose title or text has no current translation. */

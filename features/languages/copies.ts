@@ -1,6 +1,7 @@
 import { productCopies } from '#http/shop/catalog/slots.ts'
 import { toProductContext } from '#util/text-contexts.ts'
-import { getDictionary, listLocales } from './language.ts'
+import { dictionariesOf } from './dictionary.ts'
+import { listLocales } from './language.ts'
 import { listProductTexts } from './node/product-texts.ts'
 import { writeEntries } from './write.ts'
 
@@ -10,7 +11,7 @@ export const translationCopies = productCopies.fill({
     const product = shop.node.catalog.product(handle)
     const texts = product ? listProductTexts(product).filter(({ context }) => context === 'product') : []
     for (const locale of listLocales(shop)) {
-      const { table } = getDictionary(shop, locale)
+      const table = dictionariesOf(shop)
       const changes = texts.flatMap((text) => {
         const context = toProductContext({ handle: from })
         if (!table.hasOwn(locale, table.toId(text.source, context))) return []

@@ -4,13 +4,15 @@
  */
 
 import { z } from 'zod'
+import type { AppContext } from '#http/core/context.ts'
 import type { NodeApi } from '#node/api.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
-import { nonEmptyText, optionalTrue, text, optionalText } from '#util/id-schemas.ts'
+import { nonEmptyText, optionalTrue, text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
-import type { editsKind } from './node/entries.ts'
+import type { DictionaryTable } from './node/dictionary-table.ts'
+import { type editsKind, editSchema } from './node/entries.ts'
 import { toKindName } from './node/entry-ids.ts'
 import { languagesModule } from './node/module.ts'
 
@@ -44,16 +46,6 @@ export const entrySchema = z.object({
   isDeleted: optionalTrue,
 })
 
-/** The schema of a stored `Edit`. Only commands write edits. */
-const editSchema = z.object({
-  id: text(),
-  earlier: z.array(text()),
-  corrected: z.array(text()),
-  product: optionalText,
-  by: optionalText,
-  clusterTimeMs: z.number(),
-})
-
 /** The kind of the records that hold the edits. */
 export const editRecords = defineRecords({
   name: 'text-edits' satisfies typeof editsKind,
@@ -67,6 +59,11 @@ export const editRecords = defineRecords({
 /** Returns whether the entries with this context tell shoppers where to pay. Only owners may write them. */
 export function isAboutPayment(context: string): boolean {
   return context === 'payment' || isPaymentText(context)
+}
+
+/** Returns the table that holds the dictionaries of all languages. */
+export function dictionariesOf({ node }: AppContext): DictionaryTable {
+  return node.servicesOf(languagesModule).dictionaries
 }
 
 /** The dictionary of one language, in the local replica. */

@@ -11,9 +11,9 @@ import { vendorRecords } from '#node/shop/catalog/vendors.ts'
 import { minuteMs } from '#util/durations.ts'
 import type { Handle } from '#util/ids.ts'
 import { unique } from '#util/lists.ts'
+import { dictionariesOf } from './dictionary.ts'
 import type { ChangedRow } from './node/entries.ts'
 import { toEntryId, toGeneralId } from './node/entry-ids.ts'
-import { languagesModule } from './node/module.ts'
 import { listProductTexts } from './node/product-texts.ts'
 
 /** How long an index stays in memory after its last use. */
@@ -100,7 +100,7 @@ export class ProductTexts {
 export async function readProductTexts(shop: AppContext): Promise<ProductTexts> {
   const state = getIndex(shop, 'products', () => ({ version: '' }) as ProductsState)
   // Don't use the catalog's `changeCount`, which also increases with each saved translation.
-  const { generation } = shop.node.servicesOf(languagesModule).dictionaries
+  const { generation } = dictionariesOf(shop)
   const vendors = `/${shop.node.records.revision(vendorRecords)}`
   const version = `${shop.node.catalog.version()} ${generation}${vendors}`
   if (state.version !== version) {
@@ -124,7 +124,7 @@ type RowIndex = {
 
 /** Returns the current rows of a dictionary or of the edits, by id. */
 export async function readRows(shop: AppContext, kind: string): Promise<ReadonlyMap<string, ChangedRow>> {
-  const { dictionaries } = shop.node.servicesOf(languagesModule)
+  const dictionaries = dictionariesOf(shop)
   const create = (): RowIndex => ({ revision: 0, byId: new Map(), bySlot: [] })
   const index = getIndex(shop, `${kind} ${dictionaries.generation}`, create)
   const { byId, bySlot } = index

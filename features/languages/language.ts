@@ -11,7 +11,7 @@ import type { Translate } from '#util/text-contexts.ts'
 import { Dictionary } from './dictionary.ts'
 import { indexLabels } from './labels.ts'
 import { mapTexts } from './node/look.ts'
-import { DictionaryChanges } from './search.ts'
+import { followChanges } from './search.ts'
 import { languagesSetting } from './settings.ts'
 
 /**
@@ -150,7 +150,7 @@ function createContext(shop: AppContext, locale: string): AppContext {
   const createSearch = () =>
     shop.node.search.createTranslated(locale, {
       translate: translator.translate,
-      changes: new DictionaryChanges(shop, dictionary),
+      changes: followChanges(shop, dictionary),
       isPublished,
     })
   const node = {

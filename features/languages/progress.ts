@@ -9,8 +9,10 @@ import { pageLengthMax } from '#util/batches.ts'
 import type { Handle } from '#util/ids.ts'
 import { unique } from '#util/lists.ts'
 import { toProductContext } from '#util/text-contexts.ts'
+import { dictionariesOf } from './dictionary.ts'
 import { productsPerSlice, readProductTexts, readRows, type ProductTexts } from './indexes.ts'
 import { getDictionary } from './language.ts'
+import { type DictionaryTable, toFallbackId } from './node/dictionary-table.ts'
 import { editsKind, type Entry } from './node/entries.ts'
 import { toEntryId, toGeneralId, toKindName, toOwnSuffix, toSharedId } from './node/entry-ids.ts'
 import { listProductTexts } from './node/product-texts.ts'
@@ -89,6 +91,7 @@ export async function readProgress(shop: AppContext, locale: string): Promise<Pr
 export class Progress {
   readonly locale: string
   readonly #shop: AppContext
+  readonly #table: DictionaryTable
   readonly #products: ProductTexts
   /** All texts except those of products. */
   readonly #others: Map<string, ShopText>
@@ -101,6 +104,7 @@ export class Progress {
   constructor(shop: AppContext, locale: string, products: ProductTexts) {
     this.locale = locale
     this.#shop = shop
+    this.#table = dictionariesOf(shop)
     this.#products = products
     this.#others = indexTexts(listShopTexts(shop))
     this.#othersByGeneralId = Map.groupBy(
@@ -111,12 +115,11 @@ export class Progress {
 
   /** Returns the id of a text's entry. */
   toId(source: string, context: string): string {
-    return getDictionary(this.#shop, this.locale).table.toId(source, context)
+    return this.#table.toId(source, context)
   }
 
   #toSuffix(handle: string): string {
-    const { table } = getDictionary(this.#shop, this.locale)
-    return toOwnSuffix(table.toStoredContext(toProductContext({ handle })))
+    return toOwnSuffix(this.#table.toStoredContext(toProductContext({ handle })))
   }
 
   /** Returns the product's text that has this id. `hint` is the handle of a product that may have it. */
@@ -141,10 +144,9 @@ export class Progress {
     const shop = this.#shop
     const original = this.#others.get(id) ?? this.#findInProduct(id, product)
     if (original !== undefined) return readText(shop, this.locale, original)
-    const { kind, table } = getDictionary(shop, this.locale)
-    const entry = shop.node.records.find(kind, id)?.value
+    const entry = shop.node.records.find(getDictionary(shop, this.locale).kind, id)?.value
     if (!entry) return null
-    const context = table.fromStoredContext(entry.context)
+    const context = this.#table.fromStoredContext(entry.context)
     return { ...entry, context, state: 'unused', permission: getPermission(context) }
   }
 
@@ -160,11 +162,11 @@ export class Progress {
   listContexts({ id, source, context }: Text): string[] {
     const sharedId = toSharedId(id)
     if (id === sharedId) return [context]
-    const { table } = getDictionary(this.#shop, this.locale)
+
     const own = this.#products
       .listHandles((one) => one === sharedId)
       .map((handle) => toProductContext({ handle }))
-    return ['product', ...own.filter((one) => table.hasOwn(this.locale, table.toId(source, one)))]
+    return ['product', ...own.filter((one) => this.#table.hasOwn(this.locale, this.#table.toId(source, one)))]
   }
 
   /** Returns the texts that have the same original as the general entry with this id, in any context. */
@@ -188,8 +190,7 @@ export class Progress {
     const edits = await readRows(shop, editsKind)
     /** Whether a text needs the entry in each slot. */
     const isUsed = new Uint8Array(entries.values().reduce((end, { slot }) => Math.max(end, slot + 1), 0))
-    const findRow = (id: string) =>
-      entries.get(id) ?? (toSharedId(id) === id ? entries.get(toGeneralId(id)) : undefined)
+    const findRow = (id: string) => entries.get(id) ?? entries.get(toFallbackId(id))
     /**
      * Returns the entry that serves a text, and the text's state if it has one. See `DictionaryTable.match`.
      */
@@ -258,7 +259,7 @@ export class Progress {
       for (const { source, context, place } of listProductTexts(product))
         if ([source, place, product.handle].some(contains)) ids.add(toEntryId(source, context))
     }
-    for (const page of getDictionary(shop, this.locale).table.scan(this.locale)) {
+    for (const page of this.#table.scan(this.locale)) {
       await slice.step()
       for (const { id, details } of page.filter((row) => mayContain(row.details))) {
         const { source, translation } = JSON.parse(details) as Entry

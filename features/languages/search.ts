@@ -17,72 +17,66 @@ function toKey(id: string): number {
 
 /**
  * Follows the changed rows of a dictionary. A deletion empties a slot without naming the entry, and a new
- * entry can take that slot at once. So this class remembers the key of the entry in each slot.
+ * entry can take that slot at once. So this remembers the key of the entry in each slot.
  *
  * The methods implement `TranslationChanges` of the search.
  */
-export class DictionaryChanges {
-  readonly #shop: AppContext
-  readonly #dictionary: Dictionary
-  #generation: number
-  #revision = 0
-  #keysBySlot: number[] = []
+export function followChanges(shop: AppContext, dictionary: Dictionary) {
+  const { table, kind } = dictionary
+  let { generation } = table
+  let seenRevision = 0
+  let keysBySlot: number[] = []
   /** The keys that have changed since the last `takeOutdated`, or null if any key may have. */
-  #changed: Set<number> | null = new Set()
+  let changedKeys: Set<number> | null = null
 
-  constructor(shop: AppContext, dictionary: Dictionary) {
-    this.#shop = shop
-    this.#dictionary = dictionary
-    this.#generation = dictionary.table.generation
-    this.hasChanged()
-    this.#changed = new Set()
-  }
-
-  hasChanged(): boolean {
-    const { table, kind } = this.#dictionary
-    if (table.generation !== this.#generation) {
-      this.#generation = table.generation
-      this.#revision = 0
-      this.#keysBySlot = []
-      this.#changed = null
+  const hasChanged = (): boolean => {
+    if (table.generation !== generation) {
+      generation = table.generation
+      seenRevision = 0
+      keysBySlot = []
+      changedKeys = null
     }
-    const revision = this.#dictionary.revision()
-    if (revision !== this.#revision) {
-      for (const { slot, id } of table.listSlots(kind.kind, this.#revision)) {
+    const revision = dictionary.revision()
+    if (revision !== seenRevision) {
+      for (const { slot, id } of table.listSlots(kind.kind, seenRevision)) {
         const key = id === null ? 0 : toKey(id)
-        this.#changed?.add(this.#keysBySlot[slot] ?? key).add(key)
-        this.#keysBySlot[slot] = key
+        changedKeys?.add(keysBySlot[slot] ?? key).add(key)
+        keysBySlot[slot] = key
       }
       // Deleted edits can be ignored. An edit that shows a translation is never deleted, and an edit that
       // hides the shared translation is deleted only together with its product's text.
-      for (const { id } of table.listSlots(editsKind, this.#revision)) if (id) this.#changed?.add(toKey(id))
-      this.#revision = revision
+      for (const { id } of table.listSlots(editsKind, seenRevision)) if (id) changedKeys?.add(toKey(id))
+      seenRevision = revision
     }
-    return this.#changed?.size !== 0
+    return changedKeys?.size !== 0
   }
+  hasChanged()
+  changedKeys = new Set()
 
-  async takeOutdated(): Promise<string[]> {
-    const changed = this.#changed
-    this.#changed = new Set()
-    try {
-      for (const [id, { value }] of changed ? await readRows(this.#shop, editsKind) : [])
-        if ((JSON.parse(String(value)) as string[]).some((earlier) => changed!.has(toKey(earlier))))
-          changed!.add(toKey(id))
-      return (await readProductTexts(this.#shop)).listHandles((id) => changed?.has(toKey(id)) ?? true)
-    } catch (error) {
-      this.#changed = null
-      throw error
-    }
-  }
+  return {
+    hasChanged,
 
-  save(): Float64Array<ArrayBuffer> {
-    return Float64Array.from([this.#revision, ...this.#keysBySlot], (key) => key || 0)
-  }
+    async takeOutdated(): Promise<string[]> {
+      const changed = changedKeys
+      changedKeys = new Set()
+      try {
+        for (const [id, { value }] of changed ? await readRows(shop, editsKind) : [])
+          if ((JSON.parse(String(value)) as string[]).some((earlier) => changed!.has(toKey(earlier))))
+            changed!.add(toKey(id))
+        return (await readProductTexts(shop)).listHandles((id) => changed?.has(toKey(id)) ?? true)
+      } catch (error) {
+        changedKeys = null
+        throw error
+      }
+    },
 
-  restore(saved: Float64Array): void {
-    // The other cache file of the language may be older, and then decides what has to be indexed again.
-    if (saved[0]! >= this.#revision) return
-    this.#revision = saved[0]!
-    this.#keysBySlot = [...saved.subarray(1)]
+    save: () => Float64Array.from([seenRevision, ...keysBySlot], (key) => key || 0),
+
+    restore(saved: Float64Array): void {
+      // The other cache file of the language may be older, and then decides what has to be indexed again.
+      if (saved[0]! >= seenRevision) return
+      seenRevision = saved[0]!
+      keysBySlot = [...saved.subarray(1)]
+    },
   }
 }

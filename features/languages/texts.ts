@@ -1,20 +1,19 @@
 /** Lists the texts that shoppers read, and says how each text stands in one language. */
 
 import type { Permission } from '#http/core/auth/roles.ts'
-import { type AppContext, defineService } from '#http/core/context.ts'
+import type { AppContext } from '#http/core/context.ts'
 import { type MerchantText, merchantTexts } from '#http/core/languages.ts'
 import { findLanguage } from '#http/core/ui/i18n/languages.ts'
 import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
 import { isCatalogText } from '#http/shop/content/permissions.ts'
 import { vendorRecords } from '#node/shop/catalog/vendors.ts'
 import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
-import { isAboutPayment } from './dictionary.ts'
+import { isAboutPayment, dictionariesOf } from './dictionary.ts'
 import { hasLetter } from './indexes.ts'
 import { indexLabels } from './labels.ts'
 import { getDictionary } from './language.ts'
 import type { Match } from './node/entries.ts'
 import { findProduct, isMessageContext, isValueContext } from './node/entry-ids.ts'
-import { languagesModule } from './node/module.ts'
 import {
   listCheckoutTexts,
   listCollectionTexts,
@@ -76,7 +75,7 @@ export function getPermission(context: string): Permission {
  */
 function toExtensionText(shop: AppContext, text: MerchantText): ShopText {
   const { source, place } = text
-  const { dictionaries } = shop.node.servicesOf(languagesModule)
+  const dictionaries = dictionariesOf(shop)
   const wording = (shop.branding.brand.texts as Partial<Record<string, string>>)[place]
   if (!wording || dictionaries.getEdit(place) === null) return { ...text, context: 'extension' }
   const findBuiltIn = (locale: string) =>
@@ -111,12 +110,13 @@ export function* listShopTexts(shop: AppContext): Generator<ShopText> {
 }
 
 /** Souk's built-in messages by locale, and whether they are in that language. Merging them is slow. */
-const getBuiltIns = defineService(
-  () => new Map<string, { messages: Partial<Record<string, string>>; isTranslated: boolean }>(),
-)
+const builtInsByLocale = new Map<
+  string,
+  { messages: Partial<Record<string, string>>; isTranslated: boolean }
+>()
 
-function readBuiltIns(shop: AppContext, locale: string) {
-  return getBuiltIns(shop).getOrInsertComputed(locale, () => ({
+function readBuiltIns(locale: string) {
+  return builtInsByLocale.getOrInsertComputed(locale, () => ({
     messages: getBuiltInMessages(locale),
     isTranslated: findLanguage(locale) !== null,
   }))
@@ -126,11 +126,11 @@ function readBuiltIns(shop: AppContext, locale: string) {
  * Returns Souk's own `translation` of a message as an outdated entry, if the merchant has replaced its
  * wording.
  */
-function matchBuiltIn(shop: AppContext, locale: string, text: ShopText, translation: string): Match | null {
+function matchBuiltIn(shop: AppContext, text: ShopText, translation: string): Match | null {
   const { context: key, replaced } = text
   const { brand } = shop.branding
-  if (!(key in brand.texts) || getDictionary(shop, locale).table.getEdit(key) === null) return null
-  const source = replaced ?? readBuiltIns(shop, brand.locale).messages[key] ?? ''
+  if (!(key in brand.texts) || dictionariesOf(shop).getEdit(key) === null) return null
+  const source = replaced ?? readBuiltIns(brand.locale).messages[key] ?? ''
   return { source, translation, isOutdated: true, isShown: false }
 }
 
@@ -138,14 +138,14 @@ function matchBuiltIn(shop: AppContext, locale: string, text: ShopText, translat
 export function readText(shop: AppContext, locale: string, text: ShopText): Text {
   const { findBuiltIn, position: _position, replaced: _replaced, ...original } = text
   const { source, context, place } = original
-  const { table } = getDictionary(shop, locale)
+  const table = dictionariesOf(shop)
   const wordings: Partial<Record<string, string>> = shop.branding.brand.texts
   const isMessage = isMessageContext(context)
-  const builtIns = readBuiltIns(shop, locale)
+  const builtIns = readBuiltIns(locale)
   const builtIn = findBuiltIn?.(locale) ?? (isMessage ? builtIns.messages[context] : undefined)
   const match = isMessage
     ? (table.matchMessage(locale, context, wordings[context]) ??
-      (builtIn && (findBuiltIn || builtIns.isTranslated) ? matchBuiltIn(shop, locale, text, builtIn) : null))
+      (builtIn && (findBuiltIn || builtIns.isTranslated) ? matchBuiltIn(shop, text, builtIn) : null))
     : table.match(locale, source, context)
   // A built-in translation counts, unless the merchant has reworded the text in the shop's own language.
   const hasBuiltIn = isMessage

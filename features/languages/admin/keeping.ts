@@ -3,11 +3,10 @@
 import { html } from 'hono/html'
 import { type Change, saveChanges, toKept } from '#features/languages/actions.ts'
 import { originalChanged, toFingerprint } from '#features/languages/csv.ts'
-import { editRecords } from '#features/languages/dictionary.ts'
+import { editRecords, dictionariesOf } from '#features/languages/dictionary.ts'
 import { listLocales } from '#features/languages/language.ts'
 import type { Edit } from '#features/languages/node/entries.ts'
 import { toSharedId } from '#features/languages/node/entry-ids.ts'
-import { languagesModule } from '#features/languages/node/module.ts'
 import { indexProduct, indexTexts } from '#features/languages/progress.ts'
 import { listShopTexts, readText, type ShopText, type Text } from '#features/languages/texts.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
@@ -98,10 +97,10 @@ export async function keepNotice(
   if (!first || locales.length === 0 || !hasPermission(staff, 'catalog:write')) return ''
   // A non-voter gets the edits separately from the products. Without a primary, show the edits that it has.
   await shop.node.records.catchUp().catch(() => false)
-  const { dictionaries } = shop.node.servicesOf(languagesModule)
+
   const find = createFinder(shop)
   const edits = locales.flatMap((locale) =>
-    dictionaries.listOpenEdits(locale, listedMax + 1, [Number(first), Number(last), by]),
+    dictionariesOf(shop).listOpenEdits(locale, listedMax + 1, [Number(first), Number(last), by]),
   )
   const outdated = [...new Map(edits.map((edit) => [find(edit), edit]))]
     .map(([original, edit]) => ({ ...edit, texts: original ? listOutdated(shop, original) : [] }))

@@ -2,12 +2,12 @@
 
 import { html } from 'hono/html'
 import { checkPermission } from '#features/languages/actions.ts'
+import { dictionariesOf } from '#features/languages/dictionary.ts'
 import { listLocales, listPublished } from '#features/languages/language.ts'
-import { languagesModule } from '#features/languages/node/module.ts'
 import { indexProduct } from '#features/languages/progress.ts'
 import { readText } from '#features/languages/texts.ts'
 import { savedNotices } from '#http/core/routes/admin-page.ts'
-import { textLink, warningNotice } from '#http/core/ui/components.ts'
+import { textLink, warningNotice, itemList } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { productSections } from '#http/shop/catalog/slots.ts'
@@ -35,10 +35,9 @@ export const outdatedNotices = dashboardNotices.fill({
   position: 31,
   permission: 'catalog:write',
   render({ shop, staff }) {
-    const { dictionaries } = shop.node.servicesOf(languagesModule)
     const find = createFinder(shop)
     return listPublished(shop).map((locale) => {
-      const lost = dictionaries
+      const lost = dictionariesOf(shop)
         .listOpenEdits(locale, checkedEditsMax)
         .values()
         .flatMap((edit) => [find(edit) ?? []].flat())
@@ -70,12 +69,10 @@ export const productTranslations = productSections.fill({
           counts[readText(shop, locale, original).state] += 1
         }
         const link = textLink(toTextsHref(locale, { product: handle }), nameLanguage(locale))
-        return await html`<li>${link}: ${describeProgress(counts)}</li>`
+        return [link, ': ', describeProgress(counts)]
       })
-      const list = html`<ul class="plain-list">
-        ${items}
-      </ul>`
-      return await html`${items.length > 0 && section(t('Translations'), list)}`
+
+      return await html`${items.length > 0 && section(t('Translations'), itemList(items, 'plain-list'))}`
     },
   }),
 })

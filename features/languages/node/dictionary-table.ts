@@ -26,7 +26,7 @@ const pageLength = 1_000
 const everything = [0, Number.MAX_SAFE_INTEGER, null] as const
 
 /** Returns the id of the general entry that applies in place of an entry. A product's own entry has none. */
-function toFallbackId(id: string): string {
+export function toFallbackId(id: string): string {
   return toSharedId(id) === id ? toGeneralId(id) : id
 }
 

@@ -1,5 +1,8 @@
 /** The stored entries of a dictionary, and the edits that link a text to its earlier wordings. */
 
+import { z } from 'zod'
+import { optionalText, text } from '#util/id-schemas.ts'
+
 /** The kind of the records that link an edited text to its earlier wordings. */
 export const editsKind = 'text-edits'
 
@@ -10,25 +13,28 @@ export type Entry = { readonly source: string; readonly translation: string; rea
  * Records that the merchant has edited a translated text. Its id is the entry id of the new wording. One edit
  * serves all languages, so an edit costs one small row however long the translations are.
  */
-export type Edit = {
-  readonly id: string
+export const editSchema = z.object({
+  id: text(),
   /**
    * The entry ids of the earlier wordings that have a translation, newest first. All wordings of one of Souk's
    * own messages have the same entry id, so the edit of a message has the hashes of those wordings instead.
    */
-  readonly earlier: readonly string[]
+  earlier: z.array(text()),
   /**
    * The `earlier` wordings from which the new wording differs only in its formatting, so that shoppers still
    * read their translations. The translations of the others are only offered to translators. A stored edit
    * may also list wordings that merely look like typing errors, so a reader must compare them again.
    */
-  readonly corrected: readonly string[]
+  corrected: z.array(text()),
   /** The handle of the edited product, if the text is a product's. */
-  readonly product?: string | undefined
+  product: optionalText,
   /** The name of who has made the edit. It is absent for Souk's own jobs, and below feature level 4. */
-  readonly by?: string | undefined
-  readonly clusterTimeMs: number
-}
+  by: optionalText,
+  clusterTimeMs: z.number(),
+})
+
+/** A stored edit. Only commands write edits. */
+export type Edit = Readonly<z.output<typeof editSchema>>
 
 /** Selects edits by the log entries that wrote them. With `by`, it leaves out the edits of other people. */
 export type EditRange = readonly [first: number, last: number, by: string | null]

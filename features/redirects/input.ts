@@ -66,15 +66,13 @@ export function parseRedirect(
   const url = parseUrl('target', to)
   const isOwnHost = publicUrl !== null && url.host === new URL(publicUrl).host
   const target = to.startsWith('/') ? to : isOwnHost ? url.href.slice(url.origin.length) : url.href
-  for (const [field, text] of [
-    ['path', path],
-    ['target', target],
-  ] as const)
-    if (text.length > urlLengthMax)
+  const fields = { path, target }
+  for (const field of ['path', 'target'] as const)
+    if (fields[field].length > urlLengthMax)
       throw invalid(field, withValues('a URL has at most {count} characters', { count: urlLengthMax }))
   if (!target.startsWith('/') && !hasPermission(staff, 'settings:write')) {
     const message = 'only an owner or a manager can redirect to another site'
     throw new SoukError('forbidden', message, { errors: [{ path: 'target', message }] })
   }
-  return { path, target }
+  return fields
 }

@@ -54,90 +54,79 @@ function splitLanguage(inherited: AppContext, url: URL): { language: AppContext;
 }
 
 /**
- * Resolves the redirect target for one request. It follows a chain of redirects to its end, so that the
- * visitor is redirected only once.
+ * Returns the targets of the stored redirects that match a URL, the most specific first. The URL's query is
+ * passed on to a target within the shop, unless the redirect's source path itself includes a query.
+ *
+ * For `/fr/old`, the redirects from `/fr/old` precede those from `/old`, and both lead to French pages.
  */
-class Resolution {
-  readonly #request: Lookup
-  readonly #start: string | null
-  #steps = 0
-  /**
-   * The first redirect target encountered that has no page in Souk. If no target leads to a page, the visitor
-   * is sent here anyway, because a reverse proxy in front of Souk may serve that path.
-   */
-  missingTarget: URL | null = null
+function listTargets({ shop, context }: Lookup, url: URL, inherited: AppContext): URL[] {
+  const { language, bare } = splitLanguage(inherited, url)
+  // Look up two spellings. Redirects that staff enter are stored with all letters lowercased, but the
+  // automatic redirect for a renamed handle has only its ASCII letters lowercased.
+  const spellings = new Set(
+    [url, bare].flatMap((one) => [toSourcePath(one), toCanonicalPath(one.pathname + one.search)]),
+  )
+  return [...spellings]
+    .flatMap((spelling) => redirectsOf(shop).match(spelling))
+    .flatMap(({ path, target }) => {
+      const parsed = URL.parse(target, localOrigin)
+      if (parsed === null) return []
+      const isOwnHost = context !== undefined && parsed.host === new URL(context.req.url).host
+      if (!isOwnHost && parsed.origin !== localOrigin) return parsed
+      const local = toLocalUrl(language.i18n.toPath(parsed.href.slice(parsed.origin.length)))
+      // Skip a redirect that only removes the prefix, such as from `/fr/products/mug` to `/products/mug`.
+      // It dates from before the language was published, and would now lead to its own source.
+      if (url !== bare && local.pathname === url.pathname && !path.includes('?')) return []
+      return path.includes('?') ? local : addParameters(local, url.searchParams)
+    })
+}
 
-  /**
-   * `start` is the URL that returned 404. It is never accepted as a target, because the URL would then
-   * redirect to itself.
-   */
-  constructor(request: Lookup, start: URL | null) {
-    this.#request = request
-    const query = start?.searchParams.toString()
-    this.#start = start && start.pathname + (query ? `?${query}` : '')
-  }
+/**
+ * Returns the page that the URL `first` leads to, or null. It follows a chain of redirects to its end, so
+ * that the visitor is redirected only once.
+ * @param isMissing Set if `first` has returned 404. It is then never accepted as a target, because it would
+ * redirect to itself. If no target has a page in Souk, the first target is returned anyway, because a reverse
+ * proxy in front of Souk may serve that path.
+ */
+async function followRedirects(request: Lookup, first: URL, isMissing: boolean): Promise<URL | null> {
+  const query = first.searchParams.toString()
+  const start = isMissing ? first.pathname + (query && `?${query}`) : null
+  let steps = 0
+  let missingTarget: URL | null = null
 
-  /** Returns the page that a URL leads to, or null. */
-  async resolve(url: URL, inherited = this.#request.shop): Promise<URL | null> {
+  async function resolve(url: URL, inherited: AppContext): Promise<URL | null> {
     if (url.origin !== localOrigin) return url
-    if ((this.#steps += 1) > stepsMax) return null
+    if ((steps += 1) > stepsMax) return null
     const { language, bare } = splitLanguage(inherited, url)
     const page = isOldHomeUrl(bare) ? null : findLivePage(language, bare)
     const live = page && language.i18n.toPath(page)
-    if (live !== null) return live.split('#')[0] === this.#start ? null : toLocalUrl(live)
-    for (const target of this.#listTargets(url, language)) {
-      const found = await this.resolve(target, language)
+    if (live !== null) return live.split('#')[0] === start ? null : toLocalUrl(live)
+    for (const target of listTargets(request, url, language)) {
+      const found = await resolve(target, language)
       // As in a browser, a target without a fragment inherits it (RFC 9110, section 10.2.2).
       if (found?.hash === '') found.hash = target.hash
       if (found !== null) return found
-      if (this.missingTarget?.hash === '') this.missingTarget.hash = target.hash
+      if (missingTarget?.hash === '') missingTarget.hash = target.hash
       // Don't fall back to a target that is an unpublished product or collection, because the redirect would
       // reveal its handle.
       const isHidden = isPublished(language, listSegments(splitLanguage(language, target).bare)) === false
-      const isEnd = this.#steps <= stepsMax && !isHidden && this.#listTargets(target, language).length === 0
-      if (isEnd && !target.pathname.startsWith('//')) this.missingTarget ??= target
+      const isEnd = steps <= stepsMax && !isHidden && listTargets(request, target, language).length === 0
+      if (isEnd && !target.pathname.startsWith('//')) missingTarget ??= target
     }
-    for await (const href of listStandardTargets(this.#request, bare)) {
+    for await (const href of listStandardTargets(request, bare)) {
       const target = toLocalUrl(language.i18n.toPath(href))
-      const found = href === bare.pathname + bare.search ? null : await this.resolve(target, language)
+      const found = href === bare.pathname + bare.search ? null : await resolve(target, language)
       if (found !== null) return found
     }
     return null
   }
 
-  /**
-   * Returns the targets of the stored redirects that match a URL, the most specific first. The URL's query is
-   * passed on to a target within the shop, unless the redirect's source path itself includes a query.
-   *
-   * For `/fr/old`, the redirects from `/fr/old` precede those from `/old`, and both lead to French pages.
-   */
-  #listTargets(url: URL, inherited: AppContext): URL[] {
-    const { shop, context } = this.#request
-    const { language, bare } = splitLanguage(inherited, url)
-    // Look up two spellings. Redirects that staff enter are stored with all letters lowercased, but the
-    // automatic redirect for a renamed handle has only its ASCII letters lowercased.
-    const spellings = new Set(
-      [url, bare].flatMap((one) => [toSourcePath(one), toCanonicalPath(one.pathname + one.search)]),
-    )
-    return [...spellings]
-      .flatMap((spelling) => redirectsOf(shop).match(spelling))
-      .flatMap(({ path, target }) => {
-        const parsed = URL.parse(target, localOrigin)
-        if (parsed === null) return []
-        const isOwnHost = context !== undefined && parsed.host === new URL(context.req.url).host
-        if (!isOwnHost && parsed.origin !== localOrigin) return parsed
-        const local = toLocalUrl(language.i18n.toPath(parsed.href.slice(parsed.origin.length)))
-        // Skip a redirect that only removes the prefix, such as from `/fr/products/mug` to `/products/mug`.
-        // It dates from before the language was published, and would now lead to its own source.
-        if (url !== bare && local.pathname === url.pathname && !path.includes('?')) return []
-        return path.includes('?') ? local : addParameters(local, url.searchParams)
-      })
-  }
+  return (await resolve(first, request.shop)) ?? (isMissing ? missingTarget : null)
 }
 
 /** Returns whether a local URL has a page, or leads to one. */
 export async function leadsToPage(shop: AppContext, href: string): Promise<boolean> {
-  return (await new Resolution({ shop }, null).resolve(toLocalUrl(href))) !== null
+  return (await followRedirects({ shop }, toLocalUrl(href), false)) !== null
 }
 
 /**
@@ -150,8 +139,7 @@ export async function findLocation(request: AppRequest, href: string): Promise<s
     isTrackingParameter(name) ? 'tracking' : 'others',
   )
   url.search = new URLSearchParams(others).toString()
-  const resolution = new Resolution(request, url)
-  const target = (await resolution.resolve(url)) ?? resolution.missingTarget
+  const target = await followRedirects(request, url, true)
   if (target === null) return null
   addParameters(target, tracking)
   return target.origin === localOrigin ? target.href.slice(localOrigin.length) : target.href

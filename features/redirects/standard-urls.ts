@@ -16,8 +16,8 @@ import { contentPageHref } from '#http/shop/content/storefront.ts'
 import type { LegalPageKind } from '#node/shop/content/legal.ts'
 import { compact, unique } from '#util/lists.ts'
 import { findLivePage, listSegments, toLocalUrl } from './live-pages.ts'
-import { redirectsModule } from './node/module.ts'
 import { toCanonicalPath } from './node/redirect.ts'
+import { redirectsOf } from './service.ts'
 import { findBySlug, listSpellings } from './slugs.ts'
 
 /**
@@ -201,10 +201,10 @@ async function* listCollections(request: Lookup, slug: string, query: URLSearchP
  * Returns the candidates for `/collections/HANDLE/TAGS` if no collection has that handle. If the handle
  * redirects to another collection, the tags are appended to that collection's URL.
  */
-function listTagged({ shop: { node } }: Lookup, handle: string, tags: string, search: string): string[] {
-  if (handle === 'all' || node.collections.find(handle) !== null) return []
+function listTagged({ shop }: Lookup, handle: string, tags: string, search: string): string[] {
+  if (handle === 'all' || shop.node.collections.find(handle) !== null) return []
   const path = collectionPath({ handle })
-  const target = node.servicesOf(redirectsModule).redirects.findTarget(toCanonicalPath(path)) ?? ''
+  const target = redirectsOf(shop).findTarget(toCanonicalPath(path)) ?? ''
   const isCollection = /^\/collections\/[^/?#]+$/.test(target)
   return isCollection ? [`${target}/${encodeURIComponent(tags)}${search}`, path] : [path]
 }

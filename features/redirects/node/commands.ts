@@ -24,11 +24,14 @@ import type { RedirectRows, RedirectTable } from './redirects-table.ts'
  */
 const storedSchema = z.object({ id: boundedText(100), revision: nonNegativeInt.optional() })
 
+/** The stored redirect that a command changes. */
+export type Stored = z.infer<typeof storedSchema>
+
 function refuse(code: 'conflict' | 'invalid-request', path: string, message: Message): ApplyOutcome<never> {
   return failed(code, message, { errors: [{ path, message }] })
 }
 
-function findStored(redirects: RedirectTable, { id, revision }: z.infer<typeof storedSchema>) {
+function findStored(redirects: RedirectTable, { id, revision }: Stored) {
   const stored = redirects.get(id)
   if (stored === null) return failed('not-found', 'there is no such redirect')
   return (revision ?? stored.revision) === stored.revision ? stored : staleRevision(stored.revision)

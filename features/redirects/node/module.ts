@@ -4,7 +4,7 @@ import { settingsModule } from '#node/shop/settings/module.ts'
 import { createBrokenLinkService, brokenLinksRpc } from './broken-links.ts'
 import { deleteRedirect, importRedirects, putRedirect } from './commands.ts'
 import { RedirectTable } from './redirects-table.ts'
-import { RedirectService, redirectChanges } from './redirects.ts'
+import { redirectChanges, createRedirectService } from './redirects.ts'
 import { observeRenames } from './renames.ts'
 
 /** Redirects from old URLs, and the URLs that were not found. */
@@ -27,5 +27,5 @@ export const redirectsModule = defineModule({
   rpcs: [brokenLinksRpc],
   commands: [putRedirect, deleteRedirect, importRedirects],
   observe: observeRenames,
-  create: (core) => ({ redirects: new RedirectService(core), brokenLinks: createBrokenLinkService(core) }),
+  create: (core) => ({ redirects: createRedirectService(core), brokenLinks: createBrokenLinkService(core) }),
 })

@@ -1,6 +1,4 @@
-import type { Database } from '#node/core/module.ts'
-import type { Connection } from '#node/core/sqlite/connection.ts'
-import type { Meta } from '#node/core/sqlite/meta.ts'
+import { Table } from '#node/core/state/table.ts'
 import { hashImageUrl } from '#node/shop/catalog/image-urls.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
 import type { Handle } from '#util/ids.ts'
@@ -73,21 +71,13 @@ function getOrigin(url: string): string {
  * The tables of the remote images that are to be copied. A "use" is a row that links an image to a product
  * that contains its URL. An image is deleted when its last use is deleted.
  */
-export class RemoteImageTable {
-  readonly #connection: Connection
-  readonly #meta: Meta
-
-  constructor({ connection, meta }: Database) {
-    this.#connection = connection
-    this.#meta = meta
-  }
-
+export class RemoteImageTable extends Table {
   progress(): Progress {
-    return this.#meta.get('remote_images', noProgress)
+    return this.meta.get('remote_images', noProgress)
   }
 
   setProgress(change: Partial<Progress>): void {
-    this.#meta.set('remote_images', { ...this.progress(), ...change })
+    this.meta.set('remote_images', { ...this.progress(), ...change })
   }
 
   #count(name: RemoteImage['state'] | 'copied', difference: number): void {
@@ -95,7 +85,7 @@ export class RemoteImageTable {
   }
 
   get(key: string): RemoteImage | undefined {
-    const row = this.#connection.one<Row>(`${select} WHERE key = ?`, key)
+    const row = this.connection.one<Row>(`${select} WHERE key = ?`, key)
     return row && toImage(row)
   }
 
@@ -103,9 +93,9 @@ export class RemoteImageTable {
   addUse(handle: Handle, url: string): RemoteImage {
     const key = hashImageUrl(url)
     const insert = 'INSERT OR IGNORE INTO remote_images (key, url, host) VALUES (?, ?, ?)'
-    this.#count('pending', this.#connection.run(insert, key, url, getOrigin(url)))
+    this.#count('pending', this.connection.run(insert, key, url, getOrigin(url)))
     const image = this.get(key) as RemoteImage
-    this.#connection.run(
+    this.connection.run(
       'INSERT OR IGNORE INTO remote_image_uses (handle, image) VALUES (?, ?)',
       handle,
       image.id,
@@ -114,9 +104,9 @@ export class RemoteImageTable {
   }
 
   deleteUse(handle: Handle, { id, state }: RemoteImage): void {
-    this.#connection.run('DELETE FROM remote_image_uses WHERE handle = ? AND image = ?', handle, id)
+    this.connection.run('DELETE FROM remote_image_uses WHERE handle = ? AND image = ?', handle, id)
     if (this.listProducts(id, 1).length > 0) return
-    this.#connection.run('DELETE FROM remote_images WHERE id = ?', id)
+    this.connection.run('DELETE FROM remote_images WHERE id = ?', id)
     this.#count(state, -1)
     if (state === 'stored') this.#count('copied', 1)
   }
@@ -126,18 +116,18 @@ export class RemoteImageTable {
     const stored = failure === null || typeof failure === 'string' ? failure : JSON.stringify(failure)
     const sql =
       'UPDATE remote_images SET state = ?, attempts = ?, due_ms = ?, copy = ?, failure = ? WHERE id = ?'
-    this.#connection.run(sql, state, attempts, dueMs, copy, stored, id)
+    this.connection.run(sql, state, attempts, dueMs, copy, stored, id)
     this.#count(image.state, -1)
     this.#count(state, 1)
   }
 
   listImages(handle: Handle): RemoteImage[] {
     const sql = `${select} WHERE id IN (SELECT image FROM remote_image_uses WHERE handle = ?) ORDER BY id`
-    return this.#connection.all<Row>(sql, handle).map(toImage)
+    return this.connection.all<Row>(sql, handle).map(toImage)
   }
 
   listProducts(image: number, limit: number): Handle[] {
-    return this.#connection.column(
+    return this.connection.column(
       'SELECT handle FROM remote_image_uses WHERE image = ? ORDER BY handle LIMIT ?',
       image,
       limit,
@@ -152,10 +142,7 @@ export class RemoteImageTable {
     const stored = `SELECT handle FROM remote_images CROSS JOIN remote_image_uses ON image = id
       WHERE state = 'stored' ORDER BY id, handle LIMIT ?`
     const changed = 'SELECT handle FROM remote_image_uses WHERE is_stale = 1 ORDER BY handle LIMIT ?'
-    return new Set([
-      ...this.#connection.column<Handle>(stored, limit),
-      ...this.#connection.column<Handle>(changed, limit),
-    ])
+    return new Set([stored, changed].flatMap((sql) => this.connection.column<Handle>(sql, limit)))
   }
 
   /**
@@ -163,7 +150,7 @@ export class RemoteImageTable {
    * product changes.
    */
   markCurrent(handle: Handle): void {
-    this.#connection.run('UPDATE remote_image_uses SET is_stale = 0 WHERE handle = ?', handle)
+    this.connection.run('UPDATE remote_image_uses SET is_stale = 0 WHERE handle = ?', handle)
   }
 
   /**
@@ -172,7 +159,7 @@ export class RemoteImageTable {
    */
   nextHost(host: string): string | null {
     const sql = `SELECT host FROM remote_images WHERE state = 'pending' AND host > ? ORDER BY host LIMIT 1`
-    const next = this.#connection.oneValue<string>(sql, host)
+    const next = this.connection.oneValue<string>(sql, host)
     return next ?? (host === '' ? null : this.nextHost(''))
   }
 
@@ -183,13 +170,13 @@ export class RemoteImageTable {
   listDue(host: string, nowMs: number, limit: number, skipped: readonly string[] = []): RemoteImage[] {
     const sql = `${select} WHERE state = 'pending' AND host = ? AND due_ms <= ?
       AND key NOT IN (SELECT value FROM json_each(?)) ORDER BY due_ms, id LIMIT ?`
-    return this.#connection.all<Row>(sql, host, nowMs, JSON.stringify(skipped), limit).map(toImage)
+    return this.connection.all<Row>(sql, host, nowMs, JSON.stringify(skipped), limit).map(toImage)
   }
 
   /** Returns the images after the id `after` whose last attempt failed. */
   listFailures(after: number, limit: number): RemoteImage[] {
     const sql = `${select} INDEXED BY remote_images_failing WHERE failure IS NOT NULL AND id > ?
       ORDER BY id LIMIT ?`
-    return this.#connection.all<Row>(sql, after, limit).map(toImage)
+    return this.connection.all<Row>(sql, after, limit).map(toImage)
   }
 }

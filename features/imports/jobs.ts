@@ -6,10 +6,10 @@ import { toProblemOrInternal } from '#http/core/routes/problems.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { Logger } from '#util/clock.ts'
-import { ignoreExpected, SoukError, notFound, requireFound } from '#util/errors.ts'
-import { descending } from '#util/lists.ts'
+import { ignoreExpected, SoukError, requireFound } from '#util/errors.ts'
+import { descending, compact } from '#util/lists.ts'
 import { initialCounts } from './batches.ts'
-import { PreviewFiles } from './preview-files.ts'
+import { createPreviewFiles } from './preview-files.ts'
 import { columnChoiceSchema, type ColumnChoice, type ImportReport, type ImportJob } from './schemas.ts'
 
 /**
@@ -38,6 +38,7 @@ export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
 }
 /** The retained file of a dry run. */
 type PreviewFile = Required<Pick<ImportTask, 'next' | 'drop'>>
+
 type PreviewRequest = Parameters<NodeApi['imports']['importPreviewed']>[1]
 type Started = { readonly id: string; readonly ended: Promise<ImportReport> }
 
@@ -71,7 +72,7 @@ class ImportJobs {
    * number of event streams is already limited.
    */
   readonly #changes = new EventEmitter().setMaxListeners(0)
-  readonly #files = new PreviewFiles<PreviewFile>()
+  readonly #files = createPreviewFiles<PreviewFile>()
   #running = 0
 
   constructor({ node, logger, now }: Services) {
@@ -80,8 +81,7 @@ class ImportJobs {
     this.#now = now
     node.imports.register((id) => {
       if (id === null) return [...this.#jobs.values()].map(withoutDetails)
-      const job = this.#jobs.get(id)
-      return job === undefined ? [] : [job]
+      return compact([this.#jobs.get(id)])
     }, this.#importLocalPreview.bind(this))
   }
 
@@ -112,7 +112,7 @@ class ImportJobs {
     if (choice !== undefined && previewedAs !== undefined)
       return (await this.#importLocalPreview(previewedAs, request)) ?? previewedAs
     const file = choice === undefined && state === 'failed' ? null : this.#files.take(preview)
-    if (file === null) return null
+    if (!file) return null
     try {
       const { id } = await this.start(() => Promise.resolve(file.next({ by: request.by, role }, choice)))
       if (this.#jobs.has(preview)) this.#change(preview, choice ? { previewedAs: id } : { importedAs: id })
@@ -133,8 +133,7 @@ class ImportJobs {
    */
   async get(id: string): Promise<ImportJob> {
     const [job] = await this.#find(id)
-    if (job !== undefined) return job
-    throw notFound('there is no such import')
+    return requireFound(job, 'there is no such import')
   }
 
   async newestFirst(): Promise<ImportJob[]> {
@@ -184,7 +183,7 @@ class ImportJobs {
       const id = randomUUID()
       const startedAt = toIsoTime(this.#now())
       const job = { id, ...initialProgress, type, dryRun, by, startedAt }
-      this.#set({ ...job, endedAt: null, answer: null, problem: null })
+      this.#change(id, { ...job, endedAt: null, answer: null, problem: null })
       const ended = this.#run(id, task)
       // Avoids an unhandled rejection. The job records the error for clients that poll.
       ended.catch(() => undefined)
@@ -218,15 +217,12 @@ class ImportJobs {
   }
 
   #change(id: string, change: Partial<ImportJob>): void {
-    this.#set({ ...(this.#jobs.get(id) as ImportJob), ...change })
-  }
-
-  #set(job: ImportJob): void {
-    this.#jobs.set(job.id, job)
+    const job = { ...this.#jobs.get(id), ...change } as ImportJob
+    this.#jobs.set(id, job)
     const finished = [...this.#jobs.values()].filter(({ endedAt }) => endedAt !== null)
-    for (const { id } of finished.slice(0, Math.max(0, this.#jobs.size - retainedImportJobsMax)))
-      this.#jobs.delete(id)
-    this.#changes.emit(job.id, job)
+    for (const old of finished.slice(0, Math.max(0, this.#jobs.size - retainedImportJobsMax)))
+      this.#jobs.delete(old.id)
+    this.#changes.emit(id, job)
   }
 }
 

@@ -1,6 +1,5 @@
 /** The kinds of CSV files, and the fields for which staff can choose a column in each. */
 
-import { tableChoiceSchema } from '#http/core/csv/choices.ts'
 import { chooseColumns, mapColumns, parseChoices, type ColumnFields } from '#http/core/csv/columns.ts'
 import type { Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -81,33 +80,22 @@ function detectKind(header: Header, columns: string | undefined): FileKind {
  */
 export function applyChoice(
   given: Header,
-  choice: ColumnChoice,
+  { columns, metafields: chosenMetafields, ...choice }: ColumnChoice,
 ): { header: Header; columns: NonNullable<ImportJob['columns']> } {
   // Treat a request with a `consent` answer as a subscriber import, because only that import asks for one.
   // The header can't be used to detect the kind, since a subscriber file may have the same columns as a
   // customer file.
-  const kind = choice.kind ?? (choice.consent ? 'subscribers' : detectKind(given, choice.columns))
+  const kind = choice.kind ?? (choice.consent ? 'subscribers' : detectKind(given, columns))
   const { translate, fields: fixed } = fileKinds[kind]
   const fields = 'oldUrl' in fixed ? { ...fixed, ...listOldUrlFields(given, kind) } : fixed
-  const header = chooseColumns(translate?.(given) ?? given, fields, choice.columns)
+  const header = chooseColumns(translate?.(given) ?? given, fields, columns)
   const map = mapColumns(header, fields)
   // If the first line contains an e-mail address, the file has no header row, and the "titles" are really a
   // person's data. Blank them, because titles are shown in the import job, which every staff role can read.
   if (beginsWithAddress(given)) map.titles.fill('')
-  const found = kind === 'products' ? listMetafields(header, choice.metafields) : []
+  const found = kind === 'products' ? listMetafields(header, chosenMetafields) : []
   const metafields = found.length > 0 && {
     metafields: found.map(({ column: _column, ...metafield }) => metafield),
   }
-  return {
-    header,
-    columns: {
-      ...map,
-      ...metafields,
-      ...tableChoiceSchema.parse(choice),
-      kind,
-      language: choice.language,
-      consent: choice.consent,
-      wording: choice.wording,
-    },
-  }
+  return { header, columns: { ...map, ...metafields, ...choice, kind } }
 }

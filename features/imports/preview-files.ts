@@ -3,30 +3,25 @@ export const previewFilesMax = 4
 /** How long a node retains an uploaded file after its import preview (dry run). */
 const previewFileRetentionMs = 30 * 60_000
 
-type Droppable = { readonly drop: () => Promise<void> }
-
 /** Retains the files of import previews for a limited time, so that confirming needs no second upload. */
-export class PreviewFiles<File extends Droppable> {
+export function createPreviewFiles<File extends { readonly drop: () => Promise<void> }>() {
   /** The retained files by the id of their preview job, oldest first. */
-  readonly #entries = new Map<string, { readonly file: File; readonly timer: NodeJS.Timeout }>()
+  const entries = new Map<string, { readonly file: File; readonly timer: NodeJS.Timeout }>()
+  const drop = async (preview: string): Promise<void> => await take(preview)?.drop()
 
-  add(preview: string, file: File): void {
-    const timer = setTimeout(() => void this.take(preview)?.drop(), previewFileRetentionMs).unref()
-    this.#entries.set(preview, { file, timer })
-    const [oldest] = this.#entries.keys()
-    if (this.#entries.size > previewFilesMax && oldest !== undefined) void this.take(oldest)?.drop()
+  function add(preview: string, file: File): void {
+    const timer = setTimeout(() => void drop(preview), previewFileRetentionMs).unref()
+    entries.set(preview, { file, timer })
+    if (entries.size > previewFilesMax) void drop(entries.keys().next().value!)
   }
 
-  /** Removes a file and transfers its ownership to the caller. Returns null if there is none. */
-  take(preview: string): File | null {
-    const entry = this.#entries.get(preview)
-    if (entry === undefined) return null
-    clearTimeout(entry.timer)
-    this.#entries.delete(preview)
-    return entry.file
+  /** Removes a file and transfers its ownership to the caller. */
+  function take(preview: string): File | undefined {
+    const { file, timer } = entries.get(preview) ?? {}
+    clearTimeout(timer)
+    entries.delete(preview)
+    return file
   }
 
-  async stop(): Promise<void> {
-    await Promise.all([...this.#entries.keys()].map(async (preview) => await this.take(preview)?.drop()))
-  }
+  return { add, take, stop: () => Promise.all([...entries.keys()].map(drop)) }
 }

@@ -111,7 +111,15 @@ export async function* readLines(
   // Collect the pieces of an unfinished line and join them once, to avoid quadratic copying.
   let rest: string[] = []
   let restLength = 0
-  const decode = createUtf8Decoder(what)
+  const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+  /** Decodes a chunk, which may split a character. Without one, it ends the stream. */
+  const decode = (chunk?: Uint8Array): string => {
+    try {
+      return decoder.decode(chunk, { stream: chunk !== undefined })
+    } catch {
+      throw invalidRequest(withValues('{what} is not UTF-8', { what: nested(what) }))
+    }
+  }
   for await (const chunk of chunks) {
     const lines = decode(chunk).split('\n')
     const last = lines.pop() ?? ''
@@ -131,26 +139,6 @@ export async function* readLines(
       )
     yield* lines
   }
-  decode(null)
+  decode()
   if (restLength > 0) yield rest.join('')
-}
-
-/**
- * Returns a decoder for chunks that may split a character. Null ends the stream. It throws `invalid-request`
- * for invalid UTF-8.
- */
-function createUtf8Decoder(what: string): (chunk: Uint8Array | null) => string {
-  const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-  return (chunk) => {
-    try {
-      return chunk === null ? decoder.decode() : decoder.decode(chunk, { stream: true })
-    } catch (cause) {
-      throw new SoukError(
-        'invalid-request',
-        withValues('{what} is not UTF-8', { what: nested(what) }),
-        {},
-        { cause },
-      )
-    }
-  }
 }

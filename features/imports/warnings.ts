@@ -26,7 +26,7 @@ const overflowMessage = 'There are more kinds of warnings than this list can hol
 
 /** The warnings of one import. It counts every product, and names a bounded number of them. */
 export class Warnings {
-  readonly #byMessage = new Map<string, ImportWarning & { lastLine: number }>()
+  #byMessage = new Map<string, ImportWarning & { lastLine: number }>()
   #leftBytes = importWarningsSizeBytesMax
 
   /** Adds a warning about a product, or about the whole file if there is no `subject`. */
@@ -51,8 +51,7 @@ export class Warnings {
 
   /** Adds the warnings of `other` to this list, which must be empty. */
   copyFrom(other: Warnings): void {
-    for (const [key, warning] of other.#byMessage)
-      this.#byMessage.set(key, { ...warning, products: [...warning.products] })
+    this.#byMessage = structuredClone(other.#byMessage)
     this.#leftBytes = other.#leftBytes
   }
 

@@ -111,7 +111,7 @@ export function openTranslations(bytes: Buffer, choice: FileChoice): Promise<Tab
  */
 export async function readTranslations(progress: Progress, staff: Staff, file: Table) {
   const [idColumn, sourceColumn, column] = Object.values(translationFields).map(({ titles }) =>
-    file.header.keep(...titles),
+    file.header.keep(titles),
   )
   for (const title of hintTitles) file.header.keepFirst(title)
   if (idColumn === undefined || column === undefined)

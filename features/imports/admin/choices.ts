@@ -42,8 +42,11 @@ function languageField({ language = '' }: Pick<ColumnChoice, 'language'>): Html 
   const hint = t(
     'If the file has several languages, but not your shop’s, enter the code of one, such as “en”.',
   )
-  const spec = { name: 'language', label: t('Language to import'), hint, isOptional: true }
-  return html`${field({ typed: { language } }, spec)} ${secondaryButton(t('Update preview'))}`
+
+  return field(
+    { typed: { language } },
+    { name: 'language', label: t('Language to import'), hint, isOptional: true },
+  )
 }
 
 /**
@@ -95,17 +98,20 @@ export function choiceForms(job: ImportJob, action: string): Html | '' {
     ...(answer?.warnings ?? []).map(({ message }) => message),
   ]
   const question = messages.find(asksForChoice)
-  const forms = html`<form method="post" action="${action}" class="kind-form needs-write">
-      ${hidden({ sheet, encoding, decimalMark, dateOrder })}
-      ${field({ typed: { kind } }, { name: 'kind', label: t('The file has'), choices })}
-      ${secondaryButton(t('Change kind'))}
-    </form>
+  const kindForm = postForm(
+    action,
+    html`${hidden({ sheet, encoding, decimalMark, dateOrder })}
+    ${field({ typed: { kind } }, { name: 'kind', label: t('The file has'), choices })}
+    ${secondaryButton(t('Change kind'))}`,
+    'kind-form needs-write',
+  )
+  const update = secondaryButton(t('Update preview'))
+  const forms = html`${kindForm}
     <form method="post" action="${action}" id="columns" class="columns-form needs-write">
       ${hidden({ kind, sheet })} ${kind === 'subscribers' && consentFields(columns)}
-      ${kind === 'woocommerce' && languageField(columns)}
-      ${question !== undefined && paragraph(toSentence(question))} ${tableChoiceSelects(columns)}
-      ${question !== undefined && paragraph(secondaryButton(t('Update preview')))}
-      ${columnSelects(fileKinds[kind].fields, columns)} ${secondaryButton(t('Update preview'))}
+      ${kind === 'woocommerce' && [languageField(columns), update]}
+      ${question && paragraph(toSentence(question))} ${tableChoiceSelects(columns)}
+      ${question && paragraph(update)} ${columnSelects(fileKinds[kind].fields, columns)} ${update}
     </form>`
   return html`${sheetForm(columns, action)} ${metafieldSection(columns)}
     <div class="box">

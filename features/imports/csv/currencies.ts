@@ -65,7 +65,7 @@ function listSpellings(currency: string): Set<string> {
  * Lets a title such as `Price (USD)` stand for `Price`, if the file has no other price with one of `titles`.
  */
 export function namePriceColumn(header: Header, titles: readonly string[]): Header {
-  if (header.has(...titles)) return header
+  if (header.has(titles)) return header
   const [found, other] = header.names.filter((name) => {
     const currency = findInTitle(name)
     return currency !== undefined && /^price(?:in)?$/.test(normalizeTitle(name.replace(currency, '')))
@@ -82,7 +82,7 @@ export type CurrencyCheck = (row: Row, column: Column, sign: string | undefined)
  * Returns a function that throws a `LineError` if the file states another currency than `code` for a price.
  */
 export function createCurrencyCheck(header: Header, code: string): CurrencyCheck {
-  const currencyColumn = header.keepFirst(...currencyTitles)
+  const currencyColumn = header.keepFirst(currencyTitles)
   const inTitles = header.titles.map(findInTitle)
   let spellings: Set<string> | undefined
   return (row, column, sign) => {

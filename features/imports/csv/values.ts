@@ -208,7 +208,7 @@ export class ValueReader {
    */
   #measure(row: Row, column: Column, unitColumn: Column, implied?: number): Measure | null | undefined {
     const text = row.text(column)
-    const unitText = row.text(unitColumn) ?? ''
+    const unitText = row.textOrEmpty(unitColumn)
     if (!text && unitText === '') return text === '' ? null : undefined
     // As with weights, three decimal places are common for a large unit, and thousands are not.
     const only = /^(?:kg|lb|l|gal|m[23²³]?)$/i.test(unitText) ? 'decimals' : undefined

@@ -5,8 +5,7 @@
 
 import { quote } from '#http/core/csv/cells.ts'
 import { unreadable, type Header } from '#http/core/csv/table.ts'
-import type { SoukError } from '#util/errors.ts'
-import { nested, withValues, type Message } from '#util/message.ts'
+import { nested, withValues } from '#util/message.ts'
 import type { FormatContext, FormatReader } from './format.ts'
 import { shopifyInventory } from './shopify-inventory.ts'
 import { shopify } from './shopify.ts'
@@ -57,12 +56,6 @@ const otherFormats: { readonly [description: string]: readonly string[] } = {
   ],
 }
 
-function refuse(description: Message): SoukError {
-  return unreadable(
-    withValues('it is {format}. {advice}', { format: nested(description), advice: nested(supported) }),
-  )
-}
-
 /**
  * Returns the reader for a file with this header.
  * @throws `invalid-request` if there is none
@@ -77,7 +70,10 @@ export function openFormat(header: Header, context: FormatContext): FormatReader
     (header.has('Regular price') && header.has('Name'))
   const hasAll = (titles: string): boolean => titles.split('|').every((title) => header.has(title))
   const other = Object.entries(otherFormats).find(([, signatures]) => signatures.some(hasAll))
-  if (other !== undefined && !isProductCsv) throw refuse(other[0])
+  if (other !== undefined && !isProductCsv)
+    throw unreadable(
+      withValues('it is {format}. {advice}', { format: nested(other[0]), advice: nested(supported) }),
+    )
   if (context.kind === 'woocommerce') return openWooCommerce(header, context)
   const reader = shopifyInventory(header, context) ?? shopify(header, context)
   if (reader !== null) return reader

@@ -68,7 +68,7 @@ export function listSkuOwners(context: FormatContext, row: Row, column: Column):
  */
 export function identifyBySku(context: FormatContext, row: Row, column: Column): Handle {
   const [handle, other] = listSkuOwners(context, row, column)
-  const sku = quote(row.text(column) ?? '')
+  const sku = quote(row.textOrEmpty(column))
   if (handle === undefined) throw row.toError(withValues('no variant has the SKU {sku}', { sku }))
   if (other === undefined) return handle
   throw row.toError(

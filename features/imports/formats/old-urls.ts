@@ -52,8 +52,8 @@ export function createOldUrlReader(
   ignore: (row: Row, column: Column) => void,
 ) {
   const { oldUrl, oldSlug } = listOldUrlFields(header, kind)
-  const urlColumn = header.keepFirst(...oldUrl.titles)
-  const slugColumn = header.keepFirst(...oldSlug.titles)
+  const urlColumn = header.keepFirst(oldUrl.titles)
+  const slugColumn = header.keepFirst(oldSlug.titles)
   // Custom fields such as `_wp_old_slug` hold an earlier slug, and not the product's latest.
   const isSlugCurrent = !/_wp_(?:old|desired)/.test(header.describe(slugColumn))
 

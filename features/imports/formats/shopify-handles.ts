@@ -15,7 +15,7 @@ import { shopifyTitles, type ShopifyColumns } from './shopify-columns.ts'
 /** Returns whether a file has SKUs, and a column that Souk can import for them. */
 export function isListBySku(header: Header): boolean {
   const { sku, ...others } = shopifyTitles
-  return header.has('Variant SKU') || (header.has(...sku) && header.has(...Object.values(others).flat()))
+  return header.has('Variant SKU') || (header.has(sku) && header.has(Object.values(others).flat()))
 }
 
 /** @throws LineError if the text is no valid handle. */
@@ -59,7 +59,7 @@ export function createIdentifier(columns: ShopifyColumns, context: FormatContext
   let last: Handle | undefined
   let hasSkus = false
   return (row) => {
-    const text = row.text(columns.handle) ?? ''
+    const text = row.textOrEmpty(columns.handle)
     lacksHandles ??= text === ''
     if (!lacksHandles || text !== '') return (last = readHandle(row, text))
     const isFirst = last === undefined && !hasSkus

@@ -82,7 +82,7 @@ const numberFields = [
 
 function readStatus({ columns, values }: Reading, row: Row): ProductStatus | undefined {
   const status = row.text(columns.status)?.toLowerCase() ?? ''
-  const published = row.text(columns.published) ?? ''
+  const published = row.textOrEmpty(columns.published)
   if (status === '' && published === '') return undefined
   if (!['active', 'draft', 'archived', 'unlisted', ''].includes(status))
     throw row.toError(
@@ -130,8 +130,8 @@ function readJson<Value>(
 function readMetadata(reading: Reading, head: Row): FileProduct['fields']['metadata'] {
   const { metafields, options } = reading.columns
   const links = options.map(({ name, linkedTo }) => ({
-    name: head.text(name) ?? '',
-    id: head.text(linkedTo) ?? '',
+    name: head.textOrEmpty(name),
+    id: head.textOrEmpty(linkedTo),
   }))
   const meanings = toFeedMetadata([...metafields.filter(({ column }) => head.isFilled(column)), ...links])
   for (const field of audienceColumns) {
@@ -145,7 +145,7 @@ function readMetadata(reading: Reading, head: Row): FileProduct['fields']['metad
 
 function readFields(reading: Reading, head: Row, before: ProductFields | null): FileProduct['fields'] {
   const { columns, values } = reading
-  const isGiftCard = parseBoolean(head.text(columns.giftCard) ?? '')
+  const isGiftCard = parseBoolean(head.textOrEmpty(columns.giftCard))
   const isHeldBack = isGiftCard === true && !values.sellsGiftCards && !before?.isGiftCard
   if (isHeldBack)
     values.warn(
@@ -153,7 +153,7 @@ function readFields(reading: Reading, head: Row, before: ProductFields | null): 
       'Gift cards are imported as drafts. To sell them, confirm in their settings how they are taxed, and import the file again.',
     )
   const status = readStatus(reading, head)
-  const order = splitLines(head.text(columns.attributeOrder) ?? '')
+  const order = splitLines(head.textOrEmpty(columns.attributeOrder))
   const tags = head.text(columns.tags)?.split(',')
   return {
     title: head.text(columns.title),
@@ -305,7 +305,7 @@ function readScheduledSale(reading: Reading, row: Row): VariantPatch['scheduledS
 
 function readWeight({ columns, values }: Reading, row: Row): VariantPatch['weightGrams'] {
   if (columns.weight !== undefined)
-    return values.grams(row, columns.weight, findGramsPerUnit(row.text(columns.weightUnit) ?? ''))
+    return values.grams(row, columns.weight, findGramsPerUnit(row.textOrEmpty(columns.weightUnit)))
   // Take 0 literally in Souk's own export, which leaves the cell empty for a variant without a weight.
   const isOwnExport = columns.attributeOrder !== undefined
   return isOwnExport && row.text(columns.grams) === '0' ? 0 : values.grams(row, columns.grams, 1)
@@ -423,8 +423,7 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
 /** Shopify's product CSV, in its classic and current editions. It is also the format of Souk's export. */
 export const shopify: CsvFormat = (header, context) => {
   const { handle, title, price } = shopifyTitles
-  const isKnown =
-    header.has(...handle) || (header.has(...title) && header.has(...price)) || isListBySku(header)
+  const isKnown = header.has(handle) || (header.has(title) && header.has(price)) || isListBySku(header)
   if (!isKnown) return null
   const columns = findShopifyColumns(header, context.metafields)
   return {

@@ -101,7 +101,7 @@ export function openStatus(header: Header): (row: Row) => Status {
     .filter((title) => header.has(title) && !outdated.includes(title))
     .map((title) => ({ title, column: header.keep(title) }))
   return (row) => {
-    const found = columns.map(({ title, column }) => readCell(title, row.text(column) ?? ''))
+    const found = columns.map(({ title, column }) => readCell(title, row.textOrEmpty(column)))
     return statuses.find((status) => found.includes(status)) ?? 'none'
   }
 }

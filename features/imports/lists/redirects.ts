@@ -128,7 +128,7 @@ export function nameRedirectColumns(header: Header): Header {
 /** Returns whether a header has the columns of redirects, and is not that of products. */
 export function isOfRedirects(header: Header): boolean {
   const isOfProducts = header.has('Handle', 'URL handle', 'SKU', 'Variant SKU')
-  return header.has(...titles.from) && header.has(...titles.to) && !isOfProducts
+  return header.has(titles.from) && header.has(titles.to) && !isOfProducts
 }
 
 /**
@@ -167,15 +167,15 @@ function checkTargets(
  */
 export function openRedirects(run: Run, header: Header): ListReader<RedirectFields> {
   const { shop } = run
-  const [from, to, ...others] = Object.values(titles).map((names) => header.keep(...names))
+  const [from, to, ...others] = Object.values(titles).map((names) => header.keep(names))
   if (from === undefined || to === undefined)
     throw unreadable('choose the columns of the old and the new URL')
   const inFile = new Map<string, string>()
   const parse = (row: Row): RedirectFields => {
     try {
       return parseRedirect(shop, run, {
-        path: row.text(from) ?? '',
-        target: addFirstSlash(row.text(to) ?? ''),
+        path: row.textOrEmpty(from),
+        target: addFirstSlash(row.textOrEmpty(to)),
       })
     } catch (error) {
       throw isSoukError(error) ? row.toError(error.source.message) : error

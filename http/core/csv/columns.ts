@@ -77,7 +77,7 @@ export function chooseColumns(header: Header, fields: ColumnFields, text = ''): 
 /** Returns the column in which each field is found, with the header's titles. */
 export function mapColumns(header: Header, fields: ColumnFields): ColumnMap {
   const found = Object.entries(fields).flatMap(([name, { titles }]) => {
-    const column = header.find(...titles)
+    const column = header.find(titles)
     return column === undefined ? [] : [[name, column + 1] as const]
   })
   const titles = header.titles.slice(0, offeredMax).map((title) => truncate(title, 60))

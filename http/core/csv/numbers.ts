@@ -98,7 +98,7 @@ export class NumberReader {
    */
   read(row: Row, column: Column, only?: 'decimals' | 'thousands'): Decimal | { ambiguity: Message } | null {
     const value = row.value(column)
-    const text = value ?? row.text(column) ?? ''
+    const text = value ?? row.textOrEmpty(column)
     const numeral = parseNumeral(text)
     if (numeral === null || !numeral.isAmbiguous || value !== undefined || only === 'decimals') return numeral
     const grouped = { ...numeral, whole: numeral.whole + numeral.fraction, fraction: '' }

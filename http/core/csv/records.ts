@@ -3,6 +3,7 @@
 import { finished } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
+import type { SoukError } from '#util/errors.ts'
 import { pluck } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import type { TableChoice } from './choices.ts'
@@ -17,8 +18,7 @@ export type CsvFile = Pick<DecodedFile, 'guess'> & {
   readonly header: Header
   /** The number of lines above the header that are not empty, and that are not read. */
   readonly linesAbove: number
-  /** It is empty for a workbook. */
-  readonly delimiter: string
+
   /**
    * True if a spreadsheet program had saved each line as a single cell, and the reader has split those cells
    * into columns again.
@@ -125,85 +125,76 @@ function countLines(cells: readonly string[]): number {
 
 /**
  * Splits a file into rows. It yields to the event loop regularly, because blocking would stop Raft
- * heartbeats.
+ * heartbeats. If the file does not end with a line break, `onUnterminated` gets the first line of its last row.
  */
-class RowParser {
-  /** The line on which the last row begins, if the file does not end with a line break. Otherwise 0. */
-  unterminatedLine = 0
-  readonly #file: DecodedFile
-  readonly #dialect: Dialect
-  readonly #found: Row[] = []
-  #titles: readonly string[] | undefined
-  #line: number
-  #lastLine = 0
-
-  constructor(file: DecodedFile, dialect: Dialect) {
-    this.#file = file
-    this.#dialect = dialect
-    this.#line = dialect.headerLine
-  }
-
-  #add(cells: string[]): null {
-    const line = (this.#lastLine = this.#line)
-    this.#line += countLines(cells)
+async function* parseRows(
+  file: DecodedFile,
+  { delimiter, headerLine, allowsQuotes = false }: Dialect,
+  onUnterminated?: (line: number) => void,
+): AsyncGenerator<Row> {
+  const found: Row[] = []
+  let titles: readonly string[] | undefined
+  let nextLine = headerLine
+  let lastLine = 0
+  const add = (cells: string[]): null => {
+    lastLine = nextLine
+    nextLine += countLines(cells)
     if (cells.every((cell) => cell.trim() === '')) return null
-    this.#titles ??= cells
-    this.#found.push(new Row(line, cells))
+    titles ??= cells
+    found.push(new Row(lastLine, cells))
     return null
   }
-
-  #fail(why: Message, line: number, column: number): never {
-    throw unreadable(why, { line, column: column + 1, title: this.#titles?.[column]?.trim() ?? '' })
-  }
-
-  #take(): Row[] {
-    const rows = this.#found.splice(0)
-    for (const { line, cells } of rows) {
-      if (cells.length > columnsMax) this.#fail(tooManyCells, line, columnsMax)
-      const damaged = this.#file.isDamaged ? cells.findIndex((cell) => cell.includes('\uFFFD')) : -1
+  const toError = (why: Message, line: number, column: number): SoukError =>
+    unreadable(why, { line, column: column + 1, title: titles?.[column]?.trim() ?? '' })
+  const take = (): Row[] => {
+    for (const { line, cells } of found) {
+      if (cells.length > columnsMax) throw toError(tooManyCells, line, columnsMax)
+      const damaged = file.isDamaged ? cells.findIndex((cell) => cell.includes('\uFFFD')) : -1
       if (damaged !== -1)
-        this.#fail('a character is not valid UTF-8; retype it, and save the file as CSV UTF-8', line, damaged)
+        throw toError(
+          'a character is not valid UTF-8; retype it, and save the file as CSV UTF-8',
+          line,
+          damaged,
+        )
     }
-    return rows
+    return found.splice(0)
   }
 
-  async *rows(): AsyncGenerator<Row> {
-    const parser = parse({
-      bom: true,
-      delimiter: this.#dialect.delimiter,
-      relax_column_count: true,
-      relax_quotes: this.#dialect.allowsQuotes === true,
-      max_record_size: recordLengthMax,
-      // That limit counts no delimiters. So put all excess columns into one cell, instead of into millions.
-      ignore_last_delimiters: columnsMax + 1,
-      record_delimiter: ['\r\n', '\n', '\r'],
-      on_record: (cells: string[]) => this.#add(cells),
-    })
-    const ended = finished(parser.resume())
-    // Avoids an unhandled rejection; `ended` is awaited below.
-    ended.catch(() => undefined)
-    let lastByte = 0
-    for await (const chunk of this.#file.read()) {
-      if (parser.destroyed) break
-      lastByte = chunk.at(-1) ?? lastByte
-      for (let at = 0; at < chunk.length && !parser.destroyed; at += bytesPerTick) {
-        parser.write(chunk.subarray(at, at + bytesPerTick))
-        await setImmediate()
-        yield* this.#take()
-      }
+  const parser = parse({
+    bom: true,
+    delimiter,
+    relax_column_count: true,
+    relax_quotes: allowsQuotes,
+    max_record_size: recordLengthMax,
+    // That limit counts no delimiters. So put all excess columns into one cell, instead of into millions.
+    ignore_last_delimiters: columnsMax + 1,
+    record_delimiter: ['\r\n', '\n', '\r'],
+    on_record: add,
+  })
+  const ended = finished(parser.resume())
+  // Avoids an unhandled rejection; `ended` is awaited below.
+  ended.catch(() => undefined)
+  let lastByte = 0
+  for await (const chunk of file.read()) {
+    if (parser.destroyed) break
+    lastByte = chunk.at(-1) ?? lastByte
+    for (let at = 0; at < chunk.length && !parser.destroyed; at += bytesPerTick) {
+      parser.write(chunk.subarray(at, at + bytesPerTick))
+      await setImmediate()
+      yield* take()
     }
-    parser.end()
-    try {
-      await ended
-    } catch (error) {
-      if (!(error instanceof CsvError)) throw error
-      const column = Number(error['index'])
-      const why = column < columnsMax ? parseErrors[error.code] : tooManyCells
-      this.#fail(why ?? error.message, this.#line, column)
-    }
-    if (lastByte !== 10 && lastByte !== 13) this.unterminatedLine = this.#lastLine
-    yield* this.#take()
   }
+  parser.end()
+  try {
+    await ended
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error
+    const column = Number(error['index'])
+    const why = column < columnsMax ? parseErrors[error.code] : tooManyCells
+    throw toError(why ?? error.message, nextLine, column)
+  }
+  if (lastByte !== 10 && lastByte !== 13) onUnterminated?.(lastLine)
+  yield* take()
 }
 
 /**
@@ -223,7 +214,7 @@ function isWrapped(head: string): boolean {
 function unwrap(file: DecodedFile): DecodedFile {
   async function* read(): AsyncGenerator<Buffer> {
     let next = 1
-    for await (const { line, cells } of new RowParser(file, { delimiter: ';', headerLine: 1 }).rows()) {
+    for await (const { line, cells } of parseRows(file, { delimiter: ';', headerLine: 1 })) {
       const text = cells.slice(0, cells.findLastIndex(Boolean) + 1).join(';')
       yield Buffer.from(`${'\n'.repeat(line - next)}${text}\n`)
       next = line + countLines(cells)
@@ -246,17 +237,17 @@ export async function readCsv(
   const file = skip(whole, offset)
   const wasWrapped = isWrapped(head.toString('utf8', offset))
   const dialect = { ...found, ...(wasWrapped && { delimiter: ',' }), allowsQuotes }
-  const parser = new RowParser(wasWrapped ? unwrap(file) : file, dialect)
-  const rows = parser.rows()
+  let unterminatedLine = 0
+  const rows = parseRows(wasWrapped ? unwrap(file) : file, dialect, (line) => (unterminatedLine = line))
   const first = await rows.next()
   if (first.done) throw unreadable('it is empty')
   return {
     header: new Header(first.value.cells, first.value.line),
     linesAbove,
-    delimiter: dialect.delimiter,
+
     guess: file.guess,
     wasWrapped,
     rows,
-    isUnterminated: (line) => line === parser.unterminatedLine,
+    isUnterminated: (line) => line === unterminatedLine,
   }
 }

@@ -9,6 +9,9 @@ import { isErrorValue } from './values-in-text.ts'
 /** The 0-based position of a column, or undefined if the file lacks it. */
 export type Column = number | undefined
 
+/** Titles that a column may have, in order of preference. A list among them stands for its items. */
+type Titles = readonly (string | readonly string[])[]
+
 /** The exact values of a row's cells that are numbers in a workbook, by column. See `Row.value`. */
 export type CellValues = { [column: number]: string }
 
@@ -71,7 +74,7 @@ export class Header {
   /** The titles by which columns are looked up. They may differ from those in the file. */
   readonly names: readonly string[]
   readonly #columns: Map<string, readonly number[]>
-  readonly #importedColumns = new Set<number>()
+  readonly #importedColumns = new Set<Column>()
   readonly #values: CellValues | undefined
 
   constructor(titles: readonly string[], line: number, names = titles, values?: CellValues) {
@@ -88,51 +91,55 @@ export class Header {
    */
   withColumns(chosen: readonly (readonly [titles: readonly string[], column: Column])[]): Header {
     const changed = chosen.filter(
-      ([titles, column]) => this.find(...titles) !== column || this.#findAll(titles).length > 1,
+      ([titles, column]) => this.find(titles) !== column || this.#findAll(titles).length > 1,
     )
     const names = this.names.map((name, at) => (changed.some(([, column]) => column === at) ? '' : name))
     const header = new Header(this.titles, this.line, names, this.#values)
     for (const [titles] of changed) for (const title of titles) header.#columns.delete(normalizeTitle(title))
     for (const [titles, column] of chosen)
-      if (column !== undefined && header.find(...titles) !== column)
+      if (column !== undefined && header.find(titles) !== column)
         header.#columns.set(normalizeTitle(titles[0] ?? ''), [column])
     return header
   }
 
   /** Returns the column with the first of these titles that the file has. */
-  find(...titles: readonly string[]): Column {
+  find(...titles: Titles): Column {
     return this.#findAll(titles)[0]
   }
 
-  has(...titles: readonly string[]): boolean {
-    return this.find(...titles) !== undefined
+  has(...titles: Titles): boolean {
+    return this.#findAll(titles).length > 0
   }
 
   /**
    * Like `find`, but also marks the column as imported.
    * @throws `invalid-request` if the file has the column twice
    */
-  keep(...titles: readonly string[]): Column {
-    const [, second] = this.#findAll(titles)
-    if (second === undefined) return this.keepFirst(...titles)
+  keep(...titles: Titles): Column {
+    const [first, second] = this.#findAll(titles)
+    if (second === undefined) return this.keepAt(first)
     const at = { line: this.line, column: second + 1, title: this.titles[second] ?? '' }
     throw unreadable('the file has this column twice; delete one of them', at)
   }
 
   /** Like `keep`, but a second column with the same title is only reported as ignored. */
-  keepFirst(...titles: readonly string[]): Column {
-    const column = this.find(...titles)
-    if (column !== undefined) this.#importedColumns.add(column)
+  keepFirst(...titles: Titles): Column {
+    return this.keepAt(this.#findAll(titles)[0])
+  }
+
+  /** Marks a column as imported, and returns it. */
+  keepAt(column: Column): Column {
+    this.#importedColumns.add(column)
     return column
   }
 
-  /** Marks a column as imported. */
-  keepAt(column: number): void {
-    this.#importedColumns.add(column)
-  }
-
-  #findAll(titles: readonly string[]): readonly number[] {
-    return titles.map((title) => this.#columns.get(normalizeTitle(title))).find(Boolean) ?? []
+  #findAll(titles: Titles): readonly number[] {
+    return (
+      titles
+        .flat()
+        .map((title) => this.#columns.get(normalizeTitle(title)))
+        .find(Boolean) ?? []
+    )
   }
 
   /** Returns the header's cells as a data row. Use it when the file turns out to have no header line. */
@@ -195,6 +202,11 @@ export class Row {
   /** Returns a cell's trimmed text, or undefined if there is no such cell. */
   text(column: Column): string | undefined {
     return this.verbatim(column)?.trim()
+  }
+
+  /** Like `text`, but a missing cell is empty. */
+  textOrEmpty(column: Column): string {
+    return this.text(column) ?? ''
   }
 
   isFilled(column: Column): boolean {

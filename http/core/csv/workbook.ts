@@ -65,7 +65,7 @@ export async function readWorkbook(
     rows: rows(),
     linesAbove,
     sheets,
-    delimiter: '',
+
     guess: null,
     wasWrapped: false,
     isUnterminated: () => false,

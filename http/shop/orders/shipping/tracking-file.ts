@@ -144,7 +144,7 @@ function readCode(row: Row, column: Column): string {
 export async function readTrackingRows(table: Table, carrier: string) {
   const { header } = table
   const fields = Object.values(trackingFileFields)
-  const [order, tracking, named, url] = fields.map((field) => header.keepFirst(...field.titles))
+  const [order, tracking, named, url] = fields.map((field) => header.keepFirst(field.titles))
   if (order === undefined) throw unreadable('choose the column of the order number')
   if ((tracking ?? url) === undefined) throw unreadable('choose the column of the tracking number')
   const all = await readAllRows(table, trackingFileLimits.rows)

@@ -106,7 +106,7 @@ export function nameColumns(given: Header, first: Row | undefined, chosen = ''):
 
 /** Returns whether a header has the columns that every tax table needs. */
 export function isComplete(header: Header): boolean {
-  return header.has(...taxFields.country.titles) && header.has(...taxFields.rate.titles)
+  return header.has(taxFields.country.titles) && header.has(taxFields.rate.titles)
 }
 
 const countCells = (cells: readonly string[]): number => cells.findLastIndex((cell) => cell.trim() !== '') + 1
@@ -124,7 +124,7 @@ export function readUntitled(row: Row, dates: DateReader): Line {
   const usual = isWooCommerce ? wooColumns : soukColumns
   const columns = hasDay ? { ...toColumns(order.slice(0, count - 1)), firstDay: count - 1 } : usual
   // In `DE,,,,5,1`, the last cell is the rest of the rate 5,1, and does not say that shipping is taxed.
-  const isSplit = !isWooCommerce && /^\d/.test(row.text(columns.shipping) ?? '')
+  const isSplit = !isWooCommerce && /^\d/.test(row.textOrEmpty(columns.shipping))
   const fits = row.cells.length >= requiredColumnCount && count <= usual.firstDay! + 1 && !isSplit
   return { row, columns: fits ? columns : null, isWooCommerce }
 }
@@ -135,7 +135,7 @@ export function readUntitled(row: Row, dates: DateReader): Line {
  * @throws `invalid-request` if the header has a column twice
  */
 export function openTitled(header: Header): typeof readUntitled {
-  const found = fields.map((field) => [field, header.keep(...taxFields[field].titles)] as const)
+  const found = fields.map((field) => [field, header.keep(taxFields[field].titles)] as const)
   const columns: Columns = Object.fromEntries(found)
   const isWooCommerce =
     (columns.priority ?? columns.compound) !== undefined ||

@@ -79,7 +79,7 @@ export type Readers = Pick<Table, 'numbers' | 'dates'>
 function readPercentCell({ row, columns }: Line, { numbers }: Readers): string {
   const number = numbers.read(row, columns?.rate, 'decimals')
   const isPercent = number !== null && 'whole' in number && !number.isNegative && /^%?$/.test(number.unit)
-  return isPercent ? normalizePercent(`${number.whole}.${number.fraction}`) : (row.text(columns?.rate) ?? '')
+  return isPercent ? normalizePercent(`${number.whole}.${number.fraction}`) : row.textOrEmpty(columns?.rate)
 }
 
 /** Returns a line's priority, which is 1 for an empty cell, or null if the cell is no whole number. */

@@ -5,7 +5,7 @@ import { ImageInventory } from './inventory.ts'
 import { createImageMaintenance } from './maintenance.ts'
 import { imageGetRpc, imageListRpc, imageStoreRpc, imagesHeartbeat } from './messages.ts'
 import type { ImageStorage } from './storage.ts'
-import { ImageSync } from './sync.ts'
+import { createImageSync } from './sync.ts'
 
 /** Content-addressed image files, replicated to every member. */
 export const imagesModule = defineModule({
@@ -17,7 +17,7 @@ export const imagesModule = defineModule({
     const context = { ...core, catalogReplicator, imageStorage }
     const inventory = new ImageInventory(context)
     const images = new ImageService(context, inventory)
-    const imageSync = new ImageSync(context, inventory, images)
+    const imageSync = createImageSync(context, inventory, images)
     return {
       images,
       imageSync,

@@ -87,9 +87,9 @@ const comparableEmailSchema = emailField.transform(toComparableEmail)
 
 /**
  * Returns two schemas for a field: one that checks only its type, for reads, and one that also checks its
- * limits, for writes.
+ * limits, for writes. A field without limits has only the first.
  */
-function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
+function toSchemas(field: Field): [typed: z.ZodType, limited?: z.ZodType] {
   switch (field.type) {
     case 'text':
       return [z.string(), nonEmptyText(field.lengthMax ?? lengthsMax.text)]
@@ -102,13 +102,13 @@ function toSchemas(field: Field): [typed: z.ZodType, limited: z.ZodType] {
     case 'email':
       return [z.string(), comparableEmailSchema]
     case 'day':
-      return [z.iso.date(), z.iso.date()]
+      return [z.iso.date()]
     case 'choice':
-      return [z.enum(Object.keys(field.choices)), z.enum(Object.keys(field.choices))]
+      return [z.enum(Object.keys(field.choices))]
     case 'image':
       return [z.string(), text().refine((src) => parseImageUrl(src) !== null)]
     case 'boolean':
-      return [z.boolean().default(false), z.boolean().default(false)]
+      return [z.boolean().default(false)]
     // For `richText` and `products`, only the read schema has a default. A record that comes from a list
     // lacks these fields. If the write schema had a default, writing such a record back would silently empty
     // them.
@@ -128,7 +128,8 @@ function isOptional(field: Field): boolean {
  * are already stored.
  */
 export function toSchema(field: Field, use: 'read' | 'write'): z.ZodType {
-  const schema = toSchemas(field)[use === 'read' ? 0 : 1]
+  const [typed, limited = typed] = toSchemas(field)
+  const schema = use === 'read' ? typed : limited
   return isOptional(field) ? schema.nullable().default(null) : schema
 }
 
@@ -161,8 +162,10 @@ function imageInput(shop: AppContext, name: string, label: string, options: Inpu
       </div>`
       // Never mark the file input as `required`, because the record may already have an image.
       const control = { ...options, name, label, type: 'file', isOptional: true, attributes } as const
-      const marker = isOptional(field) ? {} : { marker: '' }
-      return [fieldHtml(form, { ...control, ...marker }), parseImageUrl(src) === null ? '' : current]
+      return [
+        fieldHtml(form, { ...control, ...(!isOptional(field) && { marker: '' }) }),
+        parseImageUrl(src) === null ? '' : current,
+      ]
     },
   })
 }
@@ -186,8 +189,9 @@ function numberInput(typed: Input<string>, locale: string, field: Field & { type
 }
 
 function toInput(input: InputTypes, shop: AppContext, field: Field, name: string, stored: unknown) {
-  const label = translate(field.label, getAdminLanguage())
-  const options = field.hint === undefined ? {} : { hint: translate(field.hint, getAdminLanguage()) }
+  const language = getAdminLanguage()
+  const label = translate(field.label, language)
+  const options = field.hint === undefined ? {} : { hint: translate(field.hint, language) }
   const orNull = <Value>(required: Input<Value>) => (isOptional(field) ? required.optional() : required)
   switch (field.type) {
     case 'text': {
@@ -209,7 +213,7 @@ function toInput(input: InputTypes, shop: AppContext, field: Field, name: string
       return orNull(input.day(label, options))
     case 'choice': {
       const choices = Object.entries(field.choices).map(
-        ([value, own]) => [value, translate(own, getAdminLanguage())] as const,
+        ([value, own]) => [value, translate(own, language)] as const,
       )
       const select = input.text(label, { ...options, choices: [['', ''], ...choices] })
       const check = (value: string) =>

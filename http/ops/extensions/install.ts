@@ -15,6 +15,7 @@ import { extensionNamePattern, extensionsMax, type LoadedExtension } from '#node
 import { matchesTypeFilter } from '#node/shop/events/event.ts'
 import { optionalBoolean } from '#util/id-schemas.ts'
 import { pluck, unique } from '#util/lists.ts'
+import { mapValues } from '#util/objects.ts'
 import { roleSchema } from './api.ts'
 import { cssSchema, parse, template, textSchema, toAdminText } from './content.ts'
 import { fieldsSchema } from './fields.ts'
@@ -91,113 +92,109 @@ type Module = { readonly exported: unknown; readonly url: string; readonly hash:
 const toFirstSegment = (path: string): string => `/${path.split('/')[1]!.toLowerCase()}`
 const toShape = ({ method, path }: Page): string => `${method.toUpperCase()} ${path.replace(/:\w+/g, '*')}`
 
-/** Collects the declarations of one extension. */
-class Declarations {
-  readonly routes: Page[] = []
-  readonly menu: AdminMenuItem[] = []
-  readonly fills: Fill[] = []
-  readonly assets: AssetSource[] = []
-  readonly lists: ExtensionRecords[] = []
-  readonly handlers: { readonly type: string; readonly handle: EventHandler }[] = []
-  isClosed = false
-  readonly #scope: Scope
-  /**
-   * The owner (Souk or an earlier extension) of each first path segment that is taken, such as `/products`.
-   */
-  readonly #owners: ReadonlyMap<string, string>
-  readonly #eventTypes: readonly string[]
-
-  constructor(scope: Scope, owners: ReadonlyMap<string, string>, eventTypes: readonly string[]) {
-    this.#scope = scope
-    this.#owners = owners
-    this.#eventTypes = eventTypes
-  }
-
-  /** Returns the `souk` object that is passed to the extension's `setup` function. */
-  toSouk(): Souk {
-    const scope = this.#scope
-    const declarers: Omit<Souk, 'html'> = {
-      defineRecords: (definition) => {
-        const list = new ExtensionRecords(scope.name, definition)
-        if (this.lists.some(({ name }) => name === list.name))
-          throw new Error(`the records ${list.name} are defined twice`)
-        if (list.urlPrefix !== undefined) this.#claim(list.urlPrefix)
-        this.lists.push(list)
-        return list as never
-      },
-      page: (path, render) => {
-        parse(`page ${path}`, functionSchema, render)
-        this.#add([cachedRoute(scope, this.#claim(path), render)])
-      },
-      route: (method, path, handle) => {
-        parse(`route ${path}`, functionSchema, handle)
-        const spec = { method: parse('the method', methodSchema, method), path: this.#claim(path) }
-        this.#add([handledRoute(scope, spec, handle)])
-      },
-      adminRecords: (records, options) => {
-        const list = requireRecords(records)
-        const path = this.#toAdminPath(`/${list.name}`)
-        const checked = parse('adminRecords', createRecordsSchema(list), options)
-        const { pages, tasks } = toRecordsAdmin(path, list, checked as never)
-        this.#add(pages, path, options.menu)
-        this.fills.push(tasks)
-      },
-      adminForm: (given, form) => {
-        parse(`adminForm ${given}`, formSchema, form)
-        const path = this.#toAdminPath(given)
-        this.#add(formPages(scope, path, form as never), path, form.menu)
-      },
-      adminRoute: (method, given, access, handle) => {
-        const { permission, menu, isSensitive = false } = parse(`adminRoute ${given}`, accessSchema, access)
-        parse(`adminRoute ${given}`, functionSchema, handle)
-        const path = this.#toAdminPath(given)
-        const spec = { method: parse('the method', methodSchema, method), path, permission, isSensitive }
-        if (isSensitive && spec.method === 'get') throw new Error(`${path}: only a POST can be sensitive`)
-        this.#add([handledRoute(scope, spec, handle)], path, menu)
-      },
-      fill: (slots) => void this.fills.push(...toFills(scope, slots)),
-      on: (type, handle) => {
-        if (!this.#eventTypes.some((known) => matchesTypeFilter([type], known)))
-          throw new Error(`there is no event ${type}; there are ${this.#eventTypes.join(', ')}`)
-        parse(`on ${type}`, functionSchema, handle)
-        this.handlers.push({ type, handle })
-      },
-      texts: (texts) => void this.fills.push(declareTexts(Object.values(parse('texts', textsSchema, texts)))),
-      style: (css) =>
-        void this.assets.push({ name: 'shop.css', files: [], text: parse('style', cssSchema, css) }),
-      ...createFieldDeclarers(scope, this.fills),
-      quote: (hook, options) => void this.fills.push(...toQuoteFills(scope, hook, options)),
-    }
-    const guarded = Object.entries(declarers).map(([name, declare]) => [
-      name,
-      (...args: unknown[]) => {
-        if (this.isClosed) throw new Error(`souk.${name} can be called only during setup`)
-        return Reflect.apply(declare, undefined, args) as unknown
-      },
-    ])
-    return { html: template, ...Object.fromEntries(guarded) } as Souk
-  }
-
-  #claim(path: string): string {
-    const segment = toFirstSegment(parse(`the path ${path}`, pathSchema, path))
-    const owner = this.#owners.get(segment)
+/**
+ * Collects the routes and menu items of the extension `name`. `owners` has the owner (Souk or an earlier
+ * extension) of each first path segment that is taken, such as `/products`.
+ */
+function createRouteTable(name: string, owners: ReadonlyMap<string, string>) {
+  const routes: Page[] = []
+  const menuItems: AdminMenuItem[] = []
+  const checkPath = (path: string): string => parse(`the path ${path}`, pathSchema, path)
+  const toAdminPath = (path: string): string => `/admin/ext/${name}${checkPath(path)}`
+  const claim = (path: string): string => {
+    const segment = toFirstSegment(checkPath(path))
+    const owner = owners.get(segment)
     if (owner !== undefined) throw new Error(`the path ${path} is taken: ${segment} belongs to ${owner}`)
     return path
   }
-
-  #toAdminPath(path: string): string {
-    return `/admin/ext/${this.#scope.name}${parse(`the path ${path}`, pathSchema, path)}`
-  }
-
-  #add(pages: readonly Page[], href = '', menu?: MenuItem): void {
-    const repeated = pages.map(toShape).find((shape) => this.routes.some((page) => toShape(page) === shape))
+  const add = (pages: readonly Page[], href = '', menu?: MenuItem): void => {
+    const repeated = pages.map(toShape).find((shape) => routes.some((page) => toShape(page) === shape))
     if (repeated !== undefined) throw new Error(`the route ${repeated} is declared twice`)
-    this.routes.push(...pages)
+    routes.push(...pages)
     if (menu === undefined) return
     if (href.includes(':') || !pages.some(({ method }) => method === 'get'))
       throw new Error(`${href} can't have a menu item: only a GET route without parameters can`)
-    this.menu.push({ section: menu.section, href, label: toAdminText(menu.label) })
+    menuItems.push({ section: menu.section, href, label: toAdminText(menu.label) })
   }
+  return { toAdminPath, claim, add, routes, menu: menuItems }
+}
+
+/** Runs an extension's `setup` with a `souk` object whose `declarers` work only until it has finished. */
+async function runSetup(scope: Scope, extension: Extension, declarers: Omit<Souk, 'html'>): Promise<void> {
+  let isClosed = false
+  const guarded = mapValues(declarers, (declare, name) => (...args: unknown[]): unknown => {
+    if (isClosed) throw new Error(`souk.${name} can be called only during setup`)
+    return Reflect.apply(declare, undefined, args)
+  })
+  await runInScope(scope, () => extension.setup?.({ html: template, ...(guarded as typeof declarers) }))
+  isClosed = true
+}
+
+/** Runs an extension's `setup`, and returns what it has declared. */
+async function collectDeclarations(
+  scope: Scope,
+  extension: Extension,
+  owners: ReadonlyMap<string, string>,
+  eventTypes: readonly string[],
+) {
+  const { toAdminPath, claim, add, ...routing } = createRouteTable(scope.name, owners)
+  const fills: Fill[] = []
+  const assets: AssetSource[] = []
+  const lists: ExtensionRecords[] = []
+  const handlers: { readonly type: string; readonly handle: EventHandler }[] = []
+
+  await runSetup(scope, extension, {
+    defineRecords: (definition) => {
+      const list = new ExtensionRecords(scope.name, definition)
+      if (lists.some(({ name }) => name === list.name))
+        throw new Error(`the records ${list.name} are defined twice`)
+      if (list.urlPrefix !== undefined) claim(list.urlPrefix)
+      lists.push(list)
+      return list as never
+    },
+    page: (path, render) => {
+      parse(`page ${path}`, functionSchema, render)
+      add([cachedRoute(scope, claim(path), render)])
+    },
+    route: (method, path, handle) => {
+      parse(`route ${path}`, functionSchema, handle)
+      const spec = { method: parse('the method', methodSchema, method), path: claim(path) }
+      add([handledRoute(scope, spec, handle)])
+    },
+    adminRecords: (records, options) => {
+      const list = requireRecords(records)
+      const path = toAdminPath(`/${list.name}`)
+      const checked = parse('adminRecords', createRecordsSchema(list), options)
+      const { pages, tasks } = toRecordsAdmin(path, list, checked as never)
+      add(pages, path, options.menu)
+      fills.push(tasks)
+    },
+    adminForm: (given, form) => {
+      parse(`adminForm ${given}`, formSchema, form)
+      const path = toAdminPath(given)
+      add(formPages(scope, path, form as never), path, form.menu)
+    },
+    adminRoute: (method, given, access, handle) => {
+      const { permission, menu, isSensitive = false } = parse(`adminRoute ${given}`, accessSchema, access)
+      parse(`adminRoute ${given}`, functionSchema, handle)
+      const path = toAdminPath(given)
+      const spec = { method: parse('the method', methodSchema, method), path, permission, isSensitive }
+      if (isSensitive && spec.method === 'get') throw new Error(`${path}: only a POST can be sensitive`)
+      add([handledRoute(scope, spec, handle)], path, menu)
+    },
+    fill: (slots) => void fills.push(...toFills(scope, slots)),
+    on: (type, handle) => {
+      if (!eventTypes.some((known) => matchesTypeFilter([type], known)))
+        throw new Error(`there is no event ${type}; there are ${eventTypes.join(', ')}`)
+      parse(`on ${type}`, functionSchema, handle)
+      handlers.push({ type, handle })
+    },
+    texts: (texts) => void fills.push(declareTexts(Object.values(parse('texts', textsSchema, texts)))),
+    style: (css) => void assets.push({ name: 'shop.css', files: [], text: parse('style', cssSchema, css) }),
+    ...createFieldDeclarers(scope, fills),
+    quote: (hook, options) => void fills.push(...toQuoteFills(scope, hook, options)),
+  })
+  return { feature: { ...routing, fills, assets }, lists, handlers }
 }
 
 function checkExport(exported: unknown, earlier: readonly InstalledExtension[]): Extension {
@@ -236,15 +233,12 @@ export async function installExtension(
     ...earlier.flatMap((other) => listSegments(other.feature.routes, `the extension ${other.name}`)),
     ...listSegments(own.routes, 'Souk'),
   ])
-  const declared = new Declarations(scope, owners, own.events.types)
-  await runInScope(scope, () => extension.setup?.(declared.toSouk()))
-  declared.isClosed = true
-  const { routes, menu, fills, assets, lists, handlers } = declared
+  const { feature, lists, handlers } = await collectDeclarations(scope, extension, owners, own.events.types)
   return {
     name,
     hash,
     scope,
-    feature: { routes, menu, fills, assets },
+    feature,
     gateways: (extension.gateways ?? []).map((definition) => scopeGateway(scope, definition)),
     eventTypes: unique(pluck(handlers, 'type')),
     kinds: pluck(lists, 'typed'),

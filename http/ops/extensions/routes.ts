@@ -100,8 +100,13 @@ function toResult(reply: unknown): View | File | { readonly redirect: string } {
     return { ...rest, body: typeof text === 'string' ? text : String(toHtml(text) as string) }
   }
   const { body, head, image, description = '', ...rest } = parse('the reply', replySchemas.title, reply)
-  const preview = image ? { image: fullImageUrl(image) } : {}
-  return { ...rest, ...preview, description, body: toHtml(body), head: toHtml(head) }
+  return {
+    ...rest,
+    ...(image && { image: fullImageUrl(image) }),
+    description,
+    body: toHtml(body),
+    head: toHtml(head),
+  }
 }
 
 /**

@@ -21,7 +21,7 @@ import { decimalPattern, lengthsMax, shopperFieldsSchema, toSchema } from './fie
 import { functionSchema } from './routes.ts'
 import type { Scope } from './scope.ts'
 import { toLines, toProduct } from './shop.ts'
-import { PartGuard } from './slots.ts'
+import { createPartGuard } from './slots.ts'
 import { declareTexts, translateForShopper } from './texts.ts'
 
 type ShopperField = ShopperFields[string]
@@ -119,7 +119,7 @@ export function createFieldDeclarers(
       fills.push(declareTexts([field.label, field.hint ?? [], choices].flat()))
       return toDeclared(key, field)
     })
-    const guard = new PartGuard(scope, `the condition of ${what}`)
+    const guard = createPartGuard(scope, `the condition of ${what}`)
     // If the extension's condition throws, or is skipped for being too slow, treat it as true. The shopper is
     // then asked for the fields, so that no order lacks a required field.
     const holds = (shared: SharedContext, ask: (shop: Shop, app: AppContext) => unknown): boolean =>

@@ -64,51 +64,63 @@ const pathsSchema = z.array(z.string().startsWith('/'))
 /** A circuit breaker (Nygard, "Release It!") for one part on one node. */
 type Breaker = { timeouts: number; retryAtMs: number }
 
-const getState = defineService(({ node }) => ({
-  breakers: new Map<object, Breaker>(),
-  /**
-   * Makes the cached copy of the page that is being rendered expire within `degradedForMs`. The page then
-   * depends on this value, which changes at that interval.
-   */
-  degrade: trackValue(() => Math.floor(node.clusterTime.calendarMs() / degradedForMs)),
-}))
+/**
+ * Returns the function that makes the cached copy of the page that is being rendered expire within
+ * `degradedForMs`. The page then depends on a value that changes at that interval.
+ */
+const getDegrader = defineService(({ node }) =>
+  trackValue(() => Math.floor(node.clusterTime.calendarMs() / degradedForMs)),
+)
 
 /** Calls one part of an extension, catches its errors, and skips it while it keeps timing out. */
-export class PartGuard {
-  readonly #scope: Scope
-  readonly #name: string
+export function createPartGuard(scope: Scope, name: string) {
+  const getBreaker = defineService((): Breaker => ({ timeouts: 0, retryAtMs: 0 }))
+  const report = ({ node }: AppContext, error: unknown): void =>
+    node.extensions.reportFailure(scope.name, name, error)
 
-  constructor(scope: Scope, name: string) {
-    this.#scope = scope
-    this.#name = name
+  function admit(shop: AppContext): boolean {
+    const breaker = getBreaker(shop)
+    if (breaker.timeouts < timeoutsMax) return true
+    const nowMs = shop.node.clusterTime.calendarMs()
+    if (nowMs < breaker.retryAtMs) return false
+    // Let this page retry the part, and move the retry time forward so that concurrent pages keep skipping
+    // it.
+    breaker.retryAtMs = nowMs + skippedForMs
+    return true
+  }
+
+  function count(shop: AppContext, isLate: boolean): Breaker {
+    const breaker = getBreaker(shop)
+    breaker.timeouts = isLate ? breaker.timeouts + 1 : 0
+    breaker.retryAtMs = shop.node.clusterTime.calendarMs() + skippedForMs
+    return breaker
   }
 
   /**
    * Runs a synchronous part of a cached page. Returns its result, or null if it fails or is being skipped. A
    * slow call can't be interrupted, but counts as a timeout.
    */
-  run<Result>(
+  function run<Result>(
     shared: SharedContext,
     render: (shop: Shop, app: AppContext, prices: ShownPrices) => Result,
   ): Result | null {
     // The cast is safe. At run time, `shared` is a full `AppContext`. Its type only hides the data that the
     // response cache does not track, and `createShop` reads none of that data.
     const shop = shared as AppContext
-    if (this.#admit(shop)) {
+    if (admit(shop)) {
       const startedAtMs = performance.now()
       const prices: ShownPrices = new Map()
       try {
-        return runInScope(this.#scope, () =>
-          render(createPricedShop(shop, this.#scope.name, prices), shop, prices),
-        )
+        return runInScope(scope, () => render(createPricedShop(shop, scope.name, prices), shop, prices))
       } catch (error) {
-        this.#report(shop, error)
+        report(shop, error)
       } finally {
-        const { timeouts } = this.#count(shop, performance.now() - startedAtMs > partTimeoutMs)
-        if (timeouts >= timeoutsMax) this.#report(shop, new Error(`it took over ${partTimeoutMs} ms`))
+        const { timeouts } = count(shop, performance.now() - startedAtMs > partTimeoutMs)
+        if (timeouts >= timeoutsMax) report(shop, new Error(`it took over ${partTimeoutMs} ms`))
       }
     }
-    getState(shop).degrade()
+    const degrade = getDegrader(shop)
+    degrade()
     return null
   }
 
@@ -116,53 +128,31 @@ export class PartGuard {
    * Renders a part of an uncached page. Returns its HTML, or '' if it fails, takes too long or is being
    * skipped.
    */
-  async wait(
+  async function wait(
     shop: AppContext,
     render: (shop: Shop) => Content | Promise<Content>,
     locale?: string,
   ): Promise<Html | ''> {
-    if (!this.#admit(shop)) return ''
+    if (!admit(shop)) return ''
     let isLate = (): boolean => false
     try {
-      const content = await withDeadline(this.#scope, partTimeoutMs, (signal) => {
+      const content = await withDeadline(scope, partTimeoutMs, (signal) => {
         isLate = () => signal.aborted
-        return render(createShop(shop, this.#scope.name, locale))
+        return render(createShop(shop, scope.name, locale))
       })
       return toHtml(content)
     } catch (error) {
-      this.#report(shop, error)
+      report(shop, error)
       return ''
     } finally {
-      this.#count(shop, isLate())
+      count(shop, isLate())
     }
   }
 
-  #getBreaker(shop: AppContext): Breaker {
-    return getState(shop).breakers.getOrInsert(this, { timeouts: 0, retryAtMs: 0 })
-  }
-
-  #admit(shop: AppContext): boolean {
-    const breaker = this.#getBreaker(shop)
-    if (breaker.timeouts < timeoutsMax) return true
-    if (shop.node.clusterTime.calendarMs() < breaker.retryAtMs) return false
-    // Let this page retry the part, and move the retry time forward so that concurrent pages keep skipping
-    // it.
-    breaker.retryAtMs = shop.node.clusterTime.calendarMs() + skippedForMs
-    return true
-  }
-
-  #count(shop: AppContext, isLate: boolean): Breaker {
-    const breaker = this.#getBreaker(shop)
-    breaker.timeouts = isLate ? breaker.timeouts + 1 : 0
-    breaker.retryAtMs = shop.node.clusterTime.calendarMs() + skippedForMs
-    return breaker
-  }
-
-  #report({ node }: AppContext, error: unknown): void {
-    node.extensions.reportFailure(this.#scope.name, this.#name, error)
-  }
+  return { run, wait }
 }
 
+type PartGuard = ReturnType<typeof createPartGuard>
 type Adapters = {
   readonly [Name in keyof Slots]-?: (own: NonNullable<Slots[Name]>, guard: PartGuard, name: string) => Fill
 }
@@ -238,7 +228,7 @@ const adapters: Adapters = {
   dashboard: ({ permission, render }, guard) =>
     dashboardSections.fill({
       permission,
-      render: (visit) => guard.wait(visit.shop, (shop) => render(shop), getAdminLanguage()),
+      render: (visit) => guard.wait(visit.shop, render, getAdminLanguage()),
     }),
 }
 
@@ -251,6 +241,6 @@ export function toFills(scope: Scope, slots: unknown): Fill[] {
   return parts.flatMap(([name, own]) =>
     own === undefined
       ? []
-      : adapters[name](own as never, new PartGuard(scope, `the slot ${name}`), scope.name),
+      : adapters[name](own as never, createPartGuard(scope, `the slot ${name}`), scope.name),
   )
 }

@@ -1,11 +1,20 @@
 /** The admin page for alerts. It shows the open alerts and their recipients, and sends a test alert. */
 
 import { html } from 'hono/html'
+import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { alert, descriptionList, itemList, warningNotice } from '#http/core/ui/components.ts'
+import {
+  alert,
+  descriptionList,
+  itemList,
+  paragraph,
+  smallText,
+  strongText,
+  warningNotice,
+} from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import { section, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, type FormPage } from '#http/core/ui/forms/form-page.ts'
@@ -18,18 +27,17 @@ import { remedies } from '#http/shop/mail/admin/problems.ts'
 import { alertSetting, extraAddressesMax } from '#node/ops/alerts/settings.ts'
 import type { AlertStatus, AlertTest } from '#node/ops/alerts/status.ts'
 import { minuteMs } from '#util/durations.ts'
+import { compact } from '#util/lists.ts'
 
 const path = '/admin/alerts'
 const noRecipient = msg('Nobody gets alerts yet. Create your owner account, or add an address below.')
 
-function statusHtml({ shop }: AdminVisit, status: AlertStatus): Html {
+function statusHtml(shop: AppContext, status: AlertStatus): Html {
   const { recipients, mailNodes, heartbeatNodes, testedAt } = status
-  const warnings = [
-    ...(mailNodes.length > 0
-      ? []
-      : [tLink('No alert can be sent until you <a>set up email</a>.', '/admin/mail')]),
-    ...(recipients.length > 0 ? [] : [t(noRecipient)]),
-  ]
+  const warnings = compact([
+    mailNodes.length === 0 && tLink('No alert can be sent until you <a>set up email</a>.', '/admin/mail'),
+    recipients.length === 0 && t(noRecipient),
+  ])
   return html`${warnings.map(warningNotice)}
   ${descriptionList({
     [t('Recipients')]: html`<span class="breakable">${recipients.join(', ') || '–'}</span>`,
@@ -39,18 +47,18 @@ function statusHtml({ shop }: AdminVisit, status: AlertStatus): Html {
   ${buttonForm(`${path}/test`, t('Send test alert'), testedAt === null ? '' : 'secondary')}`
 }
 
-function openHtml({ shop }: AdminVisit, { open }: AlertStatus): Html | '' {
+function openHtml(shop: AppContext, { open }: AlertStatus): Html | '' {
   const items = [...Map.groupBy(open, ({ sentence }) => sentence).values()].map(([first]) => {
     const { sentence, remedy, since } = first!
-    return html`<div lang="en"><strong>${sentence}</strong> ${remedyHtml(remedy)}</div>
-      <small>${relativeTime(shop, since)}</small>`
+    return html`<div lang="en">${strongText(sentence)} ${remedyHtml(remedy)}</div>
+      ${smallText(relativeTime(shop, since))}`
   })
   const intro = t('An alert stays open for a while after its trouble is gone, in case that returns.')
   return items.length === 0 ? '' : section(t('Open alerts'), itemList(items), intro)
 }
 
-function pageHtml(visit: AdminVisit, form: Html, message: Content): Html {
-  const status = visit.shop.node.alerts.status()
+function pageHtml({ shop }: AdminVisit, form: Html, message: Content): Html {
+  const status = shop.node.alerts.status()
   const intro = t(
     'When a trouble has lasted {count, plural, one {# minute} other {# minutes}}, such as a dead server or a failing backup, the owners get an email that says what to do. A reminder follows every day, and an email when it is over.',
     { count: Math.ceil(status.afterMs / minuteMs) },
@@ -60,13 +68,12 @@ function pageHtml(visit: AdminVisit, form: Html, message: Content): Html {
   )
   const uptime = tHtml(
     'An uptime monitor can also watch <code>{url}</code>, which fails during any trouble.',
-    { url: `${visit.shop.shopUrl}/statusz` },
+    { url: `${shop.shopUrl}/statusz` },
   )
-  const monitors = html`<p>${heartbeat}</p>
-    <p>${uptime}</p>`
+  const monitors = [paragraph(heartbeat), paragraph(uptime)]
   return html`<div class="settings">
     <h1>${t('Alerts')}</h1>
-    ${message} ${openHtml(visit, status)} ${section(t('Status'), statusHtml(visit, status), intro)}
+    ${message} ${openHtml(shop, status)} ${section(t('Status'), statusHtml(shop, status), intro)}
     ${section(t('More recipients'), form)} ${section(t('Outside monitoring'), monitors)}
   </div>`
 }
@@ -109,9 +116,9 @@ function describeFailure({ mails, heartbeat, isRecorded }: AlertTest): Html | st
   for (const { to, problem, answer } of mails)
     if (problem !== null)
       return html`${t('The test alert was not sent to {address}.', { address: to })} ${t(remedies[problem])}
-        <small>${answer}</small>`
+      ${smallText(answer)}`
   if (heartbeat !== null && heartbeat.error !== null)
-    return html`${t('The test alert was sent, but the heartbeat failed.')} <small>${heartbeat.error}</small>`
+    return html`${t('The test alert was sent, but the heartbeat failed.')} ${smallText(heartbeat.error)}`
   return isRecorded ? null : t('The test alert was sent, but could not be recorded. Try again later.')
 }
 

@@ -14,9 +14,11 @@ import type { MemberStatus } from '#node/ops/monitoring/status.ts'
 import { ignoreNotFound, notFound } from '#util/errors.ts'
 import { parseNodeName, type NodeName } from '#util/ids.ts'
 import type { ByName } from '#util/objects.ts'
+import { confirmField } from './api/schemas.ts'
 
 type Action = {
-  readonly title: (node: string) => string
+  /** A text with the placeholder `{node}`. */
+  readonly title: string
   readonly effect: string
   /** Returns what the action means for the members that it leaves, or null if there is nothing to say. */
   readonly warn?: (others: readonly MemberStatus[]) => string | null
@@ -34,24 +36,24 @@ function warnOfFewVoters(others: readonly MemberStatus[]): string | null {
 
 const actions = {
   primary: {
-    title: (node) => t('Make {node} the primary', { node }),
+    title: msg('Make {node} the primary'),
     effect: msg('Orders pause for a few milliseconds during the transfer. No requests fail.'),
     run: (cluster, node) => cluster.handOver(node),
   },
   drain: {
-    title: (node) => t('Drain {node}', { node }),
+    title: msg('Drain {node}'),
     effect: msg(
       'The node moves its shoppers to other nodes and steps down if it is the primary. It keeps running, with its data and its vote.',
     ),
     run: (cluster, node, confirm) => cluster.patchMember(node, { draining: true }, confirm !== undefined),
   },
   take: {
-    title: (node) => t('Undrain {node}', { node }),
+    title: msg('Undrain {node}'),
     effect: msg('The node is assigned shoppers again within seconds.'),
     run: (cluster, node) => cluster.patchMember(node, { draining: false }),
   },
   succeed: {
-    title: (node) => t('Mark {node} as replaceable', { node }),
+    title: msg('Mark {node} as replaceable'),
     effect: msg(
       'Use this only if the node’s disk is lost; otherwise restart the node. A new node with an empty data directory can then take over its name and its vote.',
     ),
@@ -59,7 +61,7 @@ const actions = {
       cluster.patchMember(node, { replaceable: true }, false, confirm === 'data-loss'),
   },
   remove: {
-    title: (node) => t('Remove {node} permanently', { node }),
+    title: msg('Remove {node} permanently'),
     effect: msg(
       'The node is removed once its images are replicated and the cluster can do without its vote. Keep it running until its own cluster page says to stop it. It can rejoin only with an empty data directory, so don’t remove a node that you plan to restart.',
     ),
@@ -69,14 +71,14 @@ const actions = {
       cluster.removeMember(node, confirm !== undefined, confirm === 'data-loss').catch(ignoreNotFound),
   },
   keep: {
-    title: (node) => t('Cancel the removal of {node}', { node }),
+    title: msg('Cancel the removal of {node}'),
     effect: msg('The node stays a member, and is eligible to vote again.'),
     run: (cluster, node) => cluster.patchMember(node, { eligible: true }),
   },
 } as const satisfies ByName<Action>
 
 const actionSchema = z.enum(Object.keys(actions) as [keyof typeof actions])
-const formSchema = z.object({ confirm: z.enum(['one-disk', 'data-loss', 'all-drained']).optional() })
+const formSchema = z.object({ confirm: confirmField })
 
 type ActionRequest = { node: NodeName; action: Action; path: string; others: MemberStatus[] }
 
@@ -95,13 +97,11 @@ function confirmation(
   message: Content = '',
   confirm?: string,
 ): View {
-  const name = title(node)
+  const name = t(title, { node })
   const label = confirm === undefined ? name : t('{action} anyway', { action: name })
   const warning = warn?.(others)
-  const content = html`${message}
-    <p>${t(effect)}</p>
-    ${warning && paragraph(strongText(warning))} ${buttonForm(path, label, '', hidden({ confirm }))}
-    <p>${textLink('/cluster', t('Back to cluster'))}</p>`
+  const content = html`${message} ${paragraph(t(effect))} ${warning && paragraph(strongText(warning))}
+  ${buttonForm(path, label, '', hidden({ confirm }))} ${paragraph(textLink('/cluster', t('Back to cluster')))}`
   return { ...narrowView(`${name}?`, content), title: name }
 }
 

@@ -12,12 +12,13 @@ import { parseNodeName } from '#util/ids.ts'
 import { hasFields } from '#util/objects.ts'
 import { clusterEvents } from './events.ts'
 import {
-  logLevelBody,
-  clusterResponse,
   clusterHistoryResponse,
-  primaryTransferResponse,
-  memberResponse,
+  clusterResponse,
+  confirmField,
   joinTokenResponse,
+  logLevelBody,
+  memberResponse,
+  primaryTransferResponse,
   upgradeResponse,
 } from './schemas.ts'
 
@@ -39,14 +40,11 @@ const memberBody = z
 
 const memberChangeSpec = {
   query: z.object({
-    confirm: z
-      .enum(['one-disk', 'data-loss', 'all-drained'])
-      .optional()
-      .describe(
-        'The value from `needs-confirmation`: `one-disk` if orders may be left with one replica, ' +
-          '`data-loss` if a member that is down may have the only replicas of some images, ' +
-          '`all-drained` if no other member can take over the shoppers',
-      ),
+    confirm: confirmField.describe(
+      'The value from `needs-confirmation`: `one-disk` if orders may be left with one replica, ' +
+        '`data-loss` if a member that is down may have the only replicas of some images, ' +
+        '`all-drained` if no other member can take over the shoppers',
+    ),
   }),
   problems: ['not-found', 'conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
 } as const

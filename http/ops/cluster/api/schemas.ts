@@ -174,6 +174,9 @@ export const clusterResponse = responseObject('Cluster', {
 /** The response schema of a primary transfer. */
 export const primaryTransferResponse = responseObject('Primary', { node: z.string(), term: z.int() })
 
+/** The field with which an operator accepts the risk of a change to a member. */
+export const confirmField = z.enum(['one-disk', 'data-loss', 'all-drained']).optional()
+
 /** The body that sets a log level. */
 export const logLevelBody = requestObject('LogLevel', { level: z.enum(logLevels) })
 

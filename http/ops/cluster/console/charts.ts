@@ -1,4 +1,5 @@
 import { html } from 'hono/html'
+import { strongText, withDetail } from '#http/core/ui/components.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Measure, Series, StatsSeries } from '#node/ops/monitoring/stats.ts'
 import { minuteMs } from '#util/durations.ts'
@@ -48,8 +49,9 @@ function toSvgPath(points: Series, top: number): string {
   return levels
     .map((level, x) => {
       if (level === null) return ''
-      if (levels[x - 1] === undefined || levels[x - 1] === null) return `M${x} ${level}h0`
-      return levels[x - 1] === level && levels[x + 1] === level ? '' : `L${x} ${level}`
+      const previous = levels[x - 1] ?? null
+      if (previous === null) return `M${x} ${level}h0`
+      return previous === level && levels[x + 1] === level ? '' : `L${x} ${level}`
     })
     .join('')
 }
@@ -79,9 +81,7 @@ function chartHtml({ title, unit, lines, topMin, alertFrom }: Chart): Html {
   const isBad = now !== null && now >= alertFrom
   const at = now && worst?.node ? ` on ${worst.node}` : ''
   return html`<figure class="chart ${isBad && 'bad'}">
-    <figcaption>
-      ${title} <strong>${now === null ? '–' : formatNumber(now)}<small>${unit}</small></strong>
-    </figcaption>
+    <figcaption>${title} ${strongText(withDetail(now === null ? '–' : formatNumber(now), unit))}</figcaption>
     <svg
       viewBox="0 0 ${width} ${height}"
       preserveAspectRatio="none"

@@ -10,6 +10,7 @@ import { neverSeenMs, type ClusterView, type MemberStatus } from '#node/ops/moni
 import { formatDuration } from '#util/durations.ts'
 import { formatCount } from '#util/format-count.ts'
 import { formatList } from '#util/format-list.ts'
+import { compact } from '#util/lists.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
 import { chartsHtml } from './charts.ts'
 
@@ -44,7 +45,7 @@ function healthHtml({ condition, faultTolerance }: ClusterView, state: string = 
   return html`<div class="condition ${state}" role="status">
     <h1>${condition.sentence}</h1>
     ${condition.remedy !== null && paragraph(remedyHtml(condition.remedy))}
-    ${others.map(({ sentence, remedy }) => html`<p><strong>${sentence}</strong> ${remedyHtml(remedy)}</p>`)}
+    ${others.map(({ sentence, remedy }) => paragraph([strongText(sentence), ' ', remedyHtml(remedy)]))}
     ${faultTolerance && paragraph(faultTolerance.sentence)}
   </div>`
 }
@@ -109,60 +110,58 @@ function statusIconHtml({ alive, node, loadPercent, troubles }: MemberStatus): H
 }
 
 function renderRoles({ cart }: ConsoleState, member: MemberStatus): Html[] {
-  const roles: [boolean, string, string][] = [
-    [member.primary, 'primary', 'Leads the Raft log'],
-    [member.voter, 'voter', 'Stores the log and votes in elections'],
-    [!member.voter && member.eligible, 'eligible', 'Can be promoted to voter'],
-    [member.draining, 'draining', 'Is moving its shoppers to other nodes'],
-    [member.replaceable, 'replaceable', 'A new node can replace this one under the same name'],
-    [cart?.home === member.node, 'your home server', 'Serves your cart'],
-    [cart?.serverSet.includes(member.node) === true, 'your server set', 'Stores a replica of your cart'],
-  ]
-  return roles
-    .filter(([is]) => is)
-    .map(([, role, title]) => html`<span class="badge ${role}" title="${title}">${role}</span> `)
+  const role = (name: string, title: string): Html =>
+    html`<span class="badge ${name}" title="${title}">${name}</span> `
+  return compact([
+    member.primary && role('primary', 'Leads the Raft log'),
+    member.voter && role('voter', 'Stores the log and votes in elections'),
+    !member.voter && member.eligible && role('eligible', 'Can be promoted to voter'),
+    member.draining && role('draining', 'Is moving its shoppers to other nodes'),
+    member.replaceable && role('replaceable', 'A new node can replace this one under the same name'),
+    cart?.home === member.node && role('your home server', 'Serves your cart'),
+    cart?.serverSet.includes(member.node) && role('your server set', 'Stores a replica of your cart'),
+  ])
 }
 
 /** Renders the member's health problems with their remedies, then informational notes. */
 function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
-  const problems = member.troubles.map(
-    ({ kind, sentence, remedy }) =>
-      // If the member is down, show only the remedy, because the header of the member's card already says it
-      // is down.
-      html`<p class="${troubleKinds[kind].severity === 'info' ? 'note' : 'error'}">
-        ${downKinds.has(kind) ? '' : strongText(sentence)} ${remedyHtml(remedy)}
-      </p>`,
+  const problems = member.troubles.map(({ kind, sentence, remedy }) =>
+    // If the member is down, show only the remedy, because the header of the member's card already says it
+    // is down.
+    paragraph(
+      [downKinds.has(kind) ? '' : strongText(sentence), ' ', remedyHtml(remedy)],
+      troubleKinds[kind].severity === 'info' ? 'note' : 'error',
+    ),
   )
   if (!member.alive) return problems
   const { undeliveredCarts, oldestUndeliveredMs, capacity, capacityInUse, catalogVersion } = member
-  const carts =
-    undeliveredCarts === 1 ? '1 cart has been waiting' : `${undeliveredCarts} carts have been waiting`
+  const carts = undeliveredCarts === 1 ? '1 cart has' : `${undeliveredCarts} carts have`
   const notes = [
     oldestUndeliveredMs > backlogNoticeMs &&
-      `${carts} ${formatDuration(oldestUndeliveredMs)} to be replicated. ` +
+      `${carts} been waiting ${formatDuration(oldestUndeliveredMs)} to be replicated. ` +
         'Replication resumes when all nodes are back.',
     capacityInUse < capacity && `Weight temporarily reduced to ${capacityInUse} of ${capacity}.`,
     catalogVersion < view.catalog.version &&
       `Catalog is behind, at version ${catalogVersion} of ${view.catalog.version}.`,
   ]
-  return [...problems, ...notes.filter((note) => note !== false).map((note) => paragraph(note, 'note'))]
+  return [...problems, ...compact(notes).map((note) => paragraph(note, 'note'))]
 }
 
 function renderActions({ view }: ConsoleState, member: MemberStatus): Html[] {
   const { node, alive, primary, voter, draining, replaceable, troubles } = member
-  const actions: [boolean, string, string][] = [
-    [alive && voter && !primary && !draining, 'primary', 'Make primary'],
-    [alive && !draining, 'drain', 'Drain'],
+  const link = (action: string, label: string): Html =>
+    html`<a href="/admin/cluster/${node}/${action}">${label}…</a> `
+  const isLeaving = isHalfRemoved(view, member)
+  return compact([
+    alive && voter && !primary && !draining && link('primary', 'Make primary'),
+    alive && !draining && link('drain', 'Drain'),
     // Offer "Undrain" only if an operator has drained the member. A member that drains because of a health
     // problem, such as a full disk, resumes automatically.
-    [draining && troubles.every(({ kind }) => kind === 'replicating'), 'take', 'Undrain'],
-    [!alive && !replaceable, 'succeed', 'Replace'],
-    [view.members.length > 1, 'remove', isHalfRemoved(view, member) ? 'Finish removal' : 'Remove'],
-    [isHalfRemoved(view, member), 'keep', 'Cancel removal'],
-  ]
-  return actions
-    .filter(([is]) => is)
-    .map(([, action, label]) => html`<a href="/admin/cluster/${node}/${action}">${label}…</a> `)
+    draining && troubles.every(({ kind }) => kind === 'replicating') && link('take', 'Undrain'),
+    !alive && !replaceable && link('succeed', 'Replace'),
+    view.members.length > 1 && link('remove', isLeaving ? 'Finish removal' : 'Remove'),
+    isLeaving && link('keep', 'Cancel removal'),
+  ])
 }
 
 function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): Html {

@@ -1,12 +1,10 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { table, textLink } from '#http/core/ui/components.ts'
+import { paragraph, strongText, table, textLink } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { ByName } from '#util/objects.ts'
 
-type Schema = { readonly $ref?: string; readonly type?: string | string[] } & {
-  readonly [name: string]: unknown
-}
+type Schema = { readonly $ref?: string; readonly type?: string | string[] }
 type Content = ByName<{ readonly schema?: Schema }>
 type Operation = {
   readonly summary?: string
@@ -61,17 +59,14 @@ function operationHtml(path: string, method: string, operation: Operation): Html
     html`${codeHtml(description)}`,
     contentHtml(content),
   ])
-  const body =
-    operation.requestBody === undefined
-      ? ''
-      : html`<p>Body: ${contentHtml(operation.requestBody.content)}</p>`
+  const { summary = '', parameters = [], requestBody } = operation
   return html`<details class="operation">
     <summary class="breakable">
       <span class="method ${method}">${method.toUpperCase()}</span>
-      <code>${path}</code> ${codeHtml(operation.summary ?? '')}
+      <code>${path}</code> ${codeHtml(summary)}
     </summary>
-    ${needs !== '' && html`<p>Requires: ${needs}</p>`}
-    ${(operation.parameters ?? []).map(
+    ${needs !== '' && paragraph(`Requires: ${needs}`)}
+    ${parameters.map(
       (parameter) =>
         html`<p>
           <code>${parameter.name}</code>
@@ -79,7 +74,8 @@ function operationHtml(path: string, method: string, operation: Operation): Html
           ${schemaLink(parameter.schema)} ${codeHtml(parameter.description ?? '')}
         </p>`,
     )}
-    ${body} ${table('striped', [], responses)}
+    ${requestBody && html`<p>Body: ${contentHtml(requestBody.content)}</p>`}
+    ${table('striped', [], responses)}
   </details>`
 }
 
@@ -94,7 +90,7 @@ function toResource(path: string): string {
 function firstCallHtml({ adminUrl, shopUrl }: AppContext, { paths = {} }: Document): Html {
   const [credential, url] =
     '/api/admin/orders' in paths
-      ? [html`an <a href="/admin/keys">API key</a>`, `${adminUrl}/api/admin/orders`]
+      ? [html`an ${textLink('/admin/keys', 'API key')}`, `${adminUrl}/api/admin/orders`]
       : [html`the token from <code>POST /api/guests</code>`, `${shopUrl}/api/cart`]
   return html`<p>For a first call, send ${credential} as a bearer token:</p>
     <pre><code>curl -H "Authorization: Bearer $TOKEN" ${url}</code></pre>`
@@ -114,21 +110,20 @@ export function docsView(shop: AppContext): View {
     ),
   }))
   const body = html`<h1>API reference</h1>
-    <p>${codeHtml(document.info?.description ?? '')}</p>
-    ${firstCallHtml(shop, document)}
+    ${paragraph(codeHtml(document.info?.description ?? ''))} ${firstCallHtml(shop, document)}
     <p>
-      <a href="/openapi.json">OpenAPI 3.1 document</a> · <a href="/problems">problems</a> · version
+      ${textLink('/openapi.json', 'OpenAPI 3.1 document')} · ${textLink('/problems', 'problems')} · version
       ${document.info?.version}
     </p>
     <nav class="contents" aria-label="Contents">
       ${chapters.map(
         ({ tag, resources }) =>
           html`<p class="chips">
-            <strong>${textLink(`#${tag}`, tag)}</strong>
+            ${strongText(textLink(`#${tag}`, tag))}
             ${resources.map(([resource]) => textLink(`#${tag}-${resource}`, resource))}
           </p>`,
       )}
-      <strong><a href="#schemas">Schemas</a></strong>
+      ${strongText(textLink('#schemas', 'Schemas'))}
     </nav>
     ${chapters.map(
       ({ tag, resources }) =>

@@ -3,7 +3,7 @@ import { pathParameter } from '#http/core/routes/input.ts'
 import { operators } from '#http/core/routes/page.ts'
 import { problemKinds } from '#http/core/routes/problems.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { table, textLink } from '#http/core/ui/components.ts'
+import { paragraph, table, textLink, titledView } from '#http/core/ui/components.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { manualPath } from '#http/core/ui/manual-links.ts'
 import { notFound } from '#util/errors.ts'
@@ -21,9 +21,7 @@ function problemsView(): View {
     textLink(`/problems/${name}`, name),
     meaning,
   ])
-  const body = html`<h1>Problems</h1>
-    ${table('striped', ['Status', 'Name', 'Meaning'], rows)}`
-  return { title: 'Problems', body }
+  return titledView('Problems', table('striped', ['Status', 'Name', 'Meaning'], rows))
 }
 
 function problemView(name: string): View {
@@ -35,10 +33,10 @@ function problemView(name: string): View {
       <p><code>${name}</code> · HTTP status ${status}</p>
     </hgroup>
     <h2>What it means</h2>
-    <p>${meaning}</p>
+    ${paragraph(meaning)}
     <h2>What to do</h2>
-    <p>${remedy}</p>
-    <p><a href="/problems">All problems</a> · <a href="/docs">API</a></p>
+    ${paragraph(remedy)}
+    <p>${textLink('/problems', 'All problems')} · ${textLink('/docs', 'API')}</p>
   </article>`
   return { title, body }
 }

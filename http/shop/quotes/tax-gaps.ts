@@ -13,7 +13,7 @@ import { getHome, type CheckoutSettings } from '#node/shop/quotes/checkout-setti
 import { otherCountries, type Destination } from '#node/shop/quotes/places.ts'
 import { findOtherMemberState, findTax, listCountryRates } from '#node/shop/quotes/tax.ts'
 import { countryCodes } from '#util/countries.ts'
-import { pluck } from '#util/lists.ts'
+import { compact, pluck } from '#util/lists.ts'
 import { describeCountries } from './admin/places.ts'
 
 /** The places for which the merchant has yet to set the tax. */
@@ -53,20 +53,18 @@ function listServedRegions(
   if (isWorldwide || settings.shippingRates.length === 0) return regions
   const deliveries = settings.shippingRates.filter(({ pickup }) => pickup === undefined)
   const named = deliveries.filter(({ countries }) => countries.includes(country))
-  const isNamedWhole = named.some(({ only = [] }) => only.every((place) => place.country !== country))
-  const rates = isNamedWhole
+  const isHere = (place: { country: string }): boolean => place.country === country
+  const rates = named.some(({ only = [] }) => !only.some(isHere))
     ? named
     : [...named, ...deliveries.filter(({ countries }) => countries.includes(otherCountries))]
   return regions.filter((region) =>
     rates.some(({ only = [], except = [] }) => {
-      const [within, outside] = [only, except].map((places) =>
-        places.filter((place) => place.country === country),
-      )
-      const isLeftOut = outside!.some(
-        (place) => place.postalCodes === null && (place.region ?? region) === region,
-      )
-      const isWithin = within!.some((place) => region === undefined || (place.region ?? region) === region)
-      return !isLeftOut && (within!.length === 0 || isWithin)
+      const within = only.filter(isHere)
+      const isLeftOut = except
+        .filter(isHere)
+        .some((place) => place.postalCodes === null && (place.region ?? region) === region)
+      const isWithin = within.some((place) => region === undefined || (place.region ?? region) === region)
+      return !isLeftOut && (within.length === 0 || isWithin)
     }),
   )
 }
@@ -74,7 +72,8 @@ function listServedRegions(
 function findGaps(settings: CheckoutSettings, isWorldwide: boolean): Gaps {
   // Look up rates without the imported table of rates by postal code. That table lacks any postal codes that
   // were introduced after the import, so it never counts as covering a whole country.
-  const findStandard = (place: Destination) => findTax({ settings, postalRates: '' }, place).rates.get(null)
+  const rules = { settings, postalRates: '' }
+  const findStandard = (place: Destination) => findTax(rules, place).rates.get(null)
   const isDecided = (place: Destination): boolean => {
     const standard = findStandard(place)
     return standard !== undefined && (standard.rate !== '0' || standard.exemption !== undefined)
@@ -86,8 +85,7 @@ function findGaps(settings: CheckoutSettings, isWorldwide: boolean): Gaps {
   for (const country of countryCodes) {
     const places = listServedRegions(settings, country, isWorldwide).map((region) => ({ country, region }))
     const member = findOtherMemberState(settings, country)
-    const lacksOwnRate =
-      member !== null && findTax({ settings, postalRates: '' }, { country }).country !== member
+    const lacksOwnRate = member !== null && findTax(rules, { country }).country !== member
     if (places.length > 0 && lacksOwnRate) {
       if (settings.euVat === 'destination') open.add(member)
       isEuOpen ||= settings.euVat === null && !isHomeExempt
@@ -142,10 +140,10 @@ export function describeTaxGaps(shop: AppContext): string | null {
       t('Your rates for {countries} don’t cover the whole country.', {
         countries: describeCountries(partial, settings.country),
       }),
-    isEuOpen ? t('Choose which VAT your customers in other EU countries pay.') : '',
+    isEuOpen && t('Choose which VAT your customers in other EU countries pay.'),
     describeLocationGap(settings),
   ]
-  return texts.filter(Boolean).join(' ') || null
+  return compact(texts).join(' ') || null
 }
 
 /**

@@ -24,6 +24,7 @@ export function listTotals(
   const code = quote.discountCode ?? quote.inheritedCode
   const { translate = (name: string) => name } = i18n
   const money = (amount: number): string => i18n.money(amount, currency)
+  const minus = (amount: number): string => `−${money(amount)}`
   const taxes = listNamedTaxes(quote.taxes)
     .filter(({ rate, net }) => rate !== '0' && (net !== 0 || quote.total === 0))
     .map(({ name, rate, tax }) => {
@@ -38,17 +39,17 @@ export function listTotals(
   const added = promotions.map(({ code: name, title, type, amount }): Amount => {
     const free = i18n.t(type === 'gift' ? 'totals.gift' : 'totals.freeShipping')
     const label = title === name ? i18n.t('totals.discount', { code: name }) : title
-    return { label, value: amount === 0 ? free : `−${money(amount)}` }
+    return { label, value: amount === 0 ? free : minus(amount) }
   })
   const reduction = code ? sumBy(quote.lines, (line) => line.reduction ?? 0) : quote.discount
   const given = quote.discount - reduction
   if (code && (given > 0 || (code.value.type === 'free-shipping' && quote.lines.length > 0))) {
     const withoutAmount = shippingMethod?.price === 0 ? 'totals.freeShipping' : 'totals.noEffect'
-    const value = given === 0 ? i18n.t(withoutAmount) : `−${money(given)}`
+    const value = given === 0 ? i18n.t(withoutAmount) : minus(given)
     added.push({ label: i18n.t('totals.discount', { code: code.code }), value })
   }
   const byStaff = reduction - sumOf(promotions, 'amount')
-  if (byStaff > 0) added.push({ label: i18n.t('sheet.reduction'), value: `−${money(byStaff)}` })
+  if (byStaff > 0) added.push({ label: i18n.t('sheet.reduction'), value: minus(byStaff) })
   if (shippingMethod !== null) {
     const name = translate(shippingMethod.name, 'shipping')
     const price = sumOf(quote.shipping, 'amount')
@@ -56,7 +57,7 @@ export function listTotals(
     added.push({ label: i18n.t('totals.shipping', { name }), value })
   }
   const adjustment = getAdjustment(quote)
-  if (adjustment < 0) added.push({ label: i18n.t('pay.credited'), value: `−${money(-adjustment)}` })
+  if (adjustment < 0) added.push({ label: i18n.t('pay.credited'), value: minus(-adjustment) })
   if (adjustment > 0) added.push({ label: i18n.t('sheet.fee'), value: money(adjustment) })
   if (!pricesIncludeTax) added.push(...taxes)
   const subtotal = { label: i18n.t('totals.subtotal'), value: money(quote.subtotal) }

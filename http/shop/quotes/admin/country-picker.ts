@@ -41,9 +41,7 @@ function countryPicker(state: FormState, home: string | null): Html {
   const chosen = new Set(readCountries(state.typed, home))
   const form = { ...state, typed: toChecked([...chosen], prefix) }
   const abroad = listCountryChoices().filter(([code]) => code !== home)
-  const [eu = [], rest = []] = [true, false].map((isEu) =>
-    abroad.filter(([code]) => euCountries.has(code) === isEu),
-  )
+  const { eu = [], rest = [] } = Object.groupBy(abroad, ([code]) => (euCountries.has(code) ? 'eu' : 'rest'))
   const group = (name: string, legend: string, choices: readonly Choice[]): Html =>
     html`<fieldset class="countries ${name}">
       <legend class="muted">${legend}</legend>

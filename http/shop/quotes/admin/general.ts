@@ -124,6 +124,8 @@ function transferDeadlineInput(input: InputTypes) {
 }
 
 function sellerInput(input: InputTypes) {
+  const optionalLine = (label: string, name: string, lengthMax: number) =>
+    input.text(label, { name, lengthMax }).default(undefined)
   const missing = t('Enter the name that invoices show.')
   const hint = t('Printed at the foot of each invoice, such as your register entry.')
   const vatIdOptions = {
@@ -137,20 +139,16 @@ function sellerInput(input: InputTypes) {
     address: input
       .text(t('Street and number'), { name: 'sellerAddress', lengthMax: 1_000, rows: 2 })
       .default(''),
-    postalCode: input
-      .text(t('Business postal code'), { name: 'sellerPostalCode', lengthMax: 20 })
-      .default(undefined),
-    city: input.text(t('Business city'), { name: 'sellerCity', lengthMax: 100 }).default(undefined),
-    region: input
-      .text(t('Business state or province'), { name: 'sellerRegion', lengthMax: 100 })
-      .default(undefined),
+    postalCode: optionalLine(t('Business postal code'), 'sellerPostalCode', 20),
+    city: optionalLine(t('Business city'), 'sellerCity', 100),
+    region: optionalLine(t('Business state or province'), 'sellerRegion', 100),
     vatId: input
       .text(t('VAT ID'), vatIdOptions)
       .convert<string>((text) => sellerVatIdField.safeParse(text).data ?? wrongVatId, String)
       .default(undefined),
     taxId: input.text(t('Tax number'), { name: 'sellerTaxId', lengthMax: 100 }).default(''),
     email: input.email(t('Email'), { name: 'sellerEmail' }).default(undefined),
-    phone: input.text(t('Phone'), { name: 'sellerPhone', lengthMax: 40 }).default(undefined),
+    phone: optionalLine(t('Phone'), 'sellerPhone', 40),
     note: input.text(t('invoice|Note'), { name: 'sellerNote', lengthMax: 2_000, rows: 3, hint }).default(''),
     paymentTermDays: input
       .integer(t('Payment term in days'), 0, paymentTermDaysMax, {
@@ -168,7 +166,7 @@ function sellerInput(input: InputTypes) {
  * Renders the link to the invoice numbering, and a note on the countries in which Souk's e-invoices alone
  * don't meet the law.
  */
-function invoicingHtml({ node }: AppContext): Html {
+function invoicingHtml({ node }: AppContext): Html[] {
   const { country } = node.quotes.checkoutSettings
   const isAffected = ['BE', 'ES', 'FR', 'IT'].includes(country ?? '')
   const eInvoicing = t(
@@ -178,8 +176,10 @@ function invoicingHtml({ node }: AppContext): Html {
     country === 'FR'
       ? t('Your SIREN is read from your VAT ID. Without one, enter your SIREN or SIRET as the tax number.')
       : ''
-  return html`${paragraph(textLink(`${path}/invoice-numbers`, t('Invoice numbers')))}
-    <p class="${isAffected ? 'notice warning' : 'muted'}">${eInvoicing} ${siren}</p>`
+  return [
+    paragraph(textLink(`${path}/invoice-numbers`, t('Invoice numbers'))),
+    paragraph(`${eInvoicing} ${siren}`, isAffected ? 'notice warning' : 'muted'),
+  ]
 }
 
 /**

@@ -8,9 +8,9 @@ import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { findRegion } from '#http/shop/addresses/regions.ts'
 import { getAddressRules } from '#http/shop/addresses/rules.ts'
-import { otherCountries, rangeMark, type Place } from '#node/shop/quotes/places.ts'
+import { type Place, rangeMark } from '#node/shop/quotes/places.ts'
 import { isCountry } from '#util/countries.ts'
-import { countryName, listCountryChoices, regionName } from './places.ts'
+import { countryName, findOnlyCountry, listCountryChoices, regionName } from './places.ts'
 
 const textLengthMax = 10_000
 
@@ -44,8 +44,7 @@ function parsePlace(entry: string, countries: readonly string[]): Place | null {
       ? name.toUpperCase()
       : listCountryChoices().find(([, label]) => label.toLowerCase() === name.toLowerCase())?.[0]
   const [, prefix, rest = ''] = /^([^:]+):(.+)$/.exec(entry) ?? []
-  const implied = countries.length === 1 && countries[0] !== otherCountries ? countries[0] : undefined
-  const country = prefix === undefined ? implied : findCountry(prefix.trim())
+  const country = prefix === undefined ? findOnlyCountry(countries) : findCountry(prefix.trim())
   const part = country === undefined ? null : parsePart(country, prefix === undefined ? entry : rest.trim())
   const whole = part === null && prefix === undefined ? findCountry(entry) : undefined
   return whole === undefined ? part : { country: whole, region: null, postalCodes: null }
@@ -77,10 +76,7 @@ export function placeListInput(
     const places = entries.map((entry) => parsePlace(entry, countries))
     const unknown = entries[places.indexOf(null)]
     if (unknown === undefined) return places as Place[]
-    const advice =
-      countries.length === 1 && countries[0] !== otherCountries
-        ? ''
-        : ` ${t('Begin with its country, as in “US: Alaska”.')}`
+    const advice = findOnlyCountry(countries) ? '' : ` ${t('Begin with its country, as in “US: Alaska”.')}`
     return new Invalid(t('“{text}” is no region, postal code or country.', { text: unknown }) + advice)
   }
   const format = (places: Place[]): string => places.map((place) => formatPlace(place)).join('\n')

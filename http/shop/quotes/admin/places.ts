@@ -9,6 +9,7 @@ import { getAddressRules } from '#http/shop/addresses/rules.ts'
 import { otherCountries } from '#node/shop/quotes/places.ts'
 import { countryCodes } from '#util/countries.ts'
 import { memberStates } from '#util/european-union.ts'
+import { compact } from '#util/lists.ts'
 
 /** The member states of the European Union. */
 export const euCountries: ReadonlySet<string> = new Set(memberStates)
@@ -52,6 +53,16 @@ export function regionLabel(country: string): string {
   return getBuiltInMessages(getAdminLanguage())[`address.${label === 'do_si' ? 'province' : label}`]
 }
 
+/** Joins the phrases that are present with commas, and capitalizes the result. */
+export function formatPhrases(phrases: readonly (string | false | null | undefined)[]): string {
+  return capitalize(compact(phrases).join(', '))
+}
+
+/** Returns the country if the list stands for exactly one. */
+export function findOnlyCountry([first, ...others]: readonly string[]): string | undefined {
+  return others.length === 0 && first !== otherCountries ? first : undefined
+}
+
 /**
  * Summarizes a list of countries, such as "European Union, Norway, Switzerland". `home` is the shop's own
  * country. If it is the only EU member state missing, the summary says "Rest of the EU".
@@ -63,11 +74,10 @@ export function describeCountries(countries: readonly string[], home: string | n
   const isEu = missing.every((country) => country === home)
   const single = listCountryChoices(isEu ? chosen.difference(euCountries) : chosen).map(([, name]) => name)
   const named = single.length > namedMax + 1 ? single.slice(0, namedMax) : single
-  const parts = [
+  return formatPhrases([
     isEu && (missing.length === 0 ? t('European Union') : t('Rest of the EU')),
     ...named,
     named !== single && t('{count} more', { count: single.length - namedMax }),
     hasOthers && t('all other countries'),
-  ]
-  return capitalize(parts.filter(Boolean).join(', '))
+  ])
 }

@@ -4,7 +4,6 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { seeOther, readForm } from '#http/core/routes/page.ts'
-import { capitalize } from '#http/core/ui/admin-components.ts'
 import { addLink } from '#http/core/ui/admin-lists.ts'
 import {
   type Cells,
@@ -25,17 +24,18 @@ import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { taxGapsNotice } from '#http/shop/quotes/tax-gaps.ts'
 import { weightGramsMax } from '#node/shop/catalog/variant.ts'
-import { otherCountries, type Place } from '#node/shop/quotes/places.ts'
+import type { Place } from '#node/shop/quotes/places.ts'
 import {
   listMethodNames,
   pickupInstructionsLengthMax,
   type ShippingRate,
   shippingMethodLengthMax,
 } from '#node/shop/quotes/shipping.ts'
+import { compact } from '#util/lists.ts'
 import { countriesInput, countryPickerScript, readCountries } from './country-picker.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { formatPlace, placeListInput } from './place-list.ts'
-import { describeCountries } from './places.ts'
+import { describeCountries, findOnlyCountry, formatPhrases } from './places.ts'
 import { findShippingWarnings, formatWeight } from './warnings.ts'
 
 const path = '/admin/shipping'
@@ -63,7 +63,7 @@ function describeConditions(shop: AppContext, rate: ShippingRate): string {
     min !== null && t('from {amount}', { amount: formatMoney(shop, min) }),
     below !== null && t('below {amount}', { amount: formatMoney(shop, below) }),
   ]
-  return capitalize(parts.filter(Boolean).join(', ')) || t('Any order')
+  return formatPhrases(parts) || t('Any order')
 }
 
 function describeDelivery({ deliveryDays }: ShippingRate): string {
@@ -82,7 +82,7 @@ function rateRow(shop: AppContext, rate: ShippingRate): Cells {
   return [
     withDetail(
       textLink(`${path}/${fingerprint(rate)}`, name),
-      [rate.pickup && t('Pickup'), describeDelivery(rate)].filter(Boolean).join(' · '),
+      compact([rate.pickup && t('Pickup'), describeDelivery(rate)]).join(' · '),
     ),
     describeConditions(shop, rate),
     html`${price === 0 ? t('price|Free') : formatMoney(shop, price)} ${freeNote}`,
@@ -92,7 +92,7 @@ function rateRow(shop: AppContext, rate: ShippingRate): Cells {
 /** Renders a table for a group of shipping rates that all cover the same countries. */
 function zoneHtml(shop: AppContext, rates: readonly ShippingRate[], home: string | null): Html {
   const first = rates[0]!
-  const isOneCountry = first.countries.length === 1 && first.countries[0] !== otherCountries
+  const isOneCountry = findOnlyCountry(first.countries) !== undefined
   const rows = rates.map((rate) => rateRow(shop, rate))
   return html`<section class="box">
     <header class="page-head">

@@ -36,18 +36,19 @@ export function formatReason(reason: ReturnType<typeof getReason>): string {
 /** Returns the inputs for an additional tax within one rate, such as Canada's PST on top of GST. */
 function furtherTaxInput(input: InputTypes, position: number): Input<TaxPart | null> {
   const parts = {
-    name: input.text(t('Name'), {
-      name: `name${position}`,
-      lengthMax: taxNameLengthMax,
-      placeholder: 'PST',
-      marker: '',
-    }),
-    rate: input.percent(t('tax|Rate'), { name: `rate${position}`, marker: '' }),
+    name: input
+      .text(t('Name'), {
+        name: `name${position}`,
+        lengthMax: taxNameLengthMax,
+        placeholder: 'PST',
+        marker: '',
+      })
+      .optional(),
+    rate: input.percent(t('tax|Rate'), { name: `rate${position}`, marker: '' }).optional(),
     skipsShipping: input.checkbox(t('Not charged on shipping'), { name: `skipsShipping${position}` }),
   }
-  const optionalParts = { ...parts, name: parts.name.optional(), rate: parts.rate.optional() }
   return input
-    .group(optionalParts, ({ name, rate, skipsShipping }) => [pair(rate, name), skipsShipping])
+    .group(parts, ({ name, rate, skipsShipping }) => [pair(rate, name), skipsShipping])
     .convert<TaxPart | null>(
       ({ name, rate, skipsShipping }) => {
         if (name === null && rate === null) return null
@@ -182,8 +183,7 @@ export function taxRateInput(
       if (isExempt && reason === null) return new Invalid({ reason: t('Choose why you charge no tax.') })
       if (!isExempt && reason !== null)
         return new Invalid({ reason: t('Only a standard rate of 0% has a reason.') })
-      const exemption =
-        reason === null ? {} : { exemption: { reason: reason as keyof typeof exemptionLabels, note } }
+      const exemption = reason && { exemption: { reason: reason as keyof typeof exemptionLabels, note } }
       return { ...rate, country, rate: total, ...(name !== null && { parts: named }), ...exemption }
     },
     ({

@@ -1,12 +1,11 @@
 /** Describes a tax rate in lists. */
 
 import type { AppContext } from '#http/core/context.ts'
-import { capitalize } from '#http/core/ui/admin-components.ts'
 import { smallText, withDetail } from '#http/core/ui/components.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { TaxRate } from '#node/shop/quotes/tax-rate.ts'
-import { regionName } from './places.ts'
+import { formatPhrases, regionName } from './places.ts'
 import { exemptionLabels } from './tax-form.ts'
 
 /** The labels of the ways in which shipping is taxed. */
@@ -27,12 +26,11 @@ export function rateHtml({ i18n }: AppContext, { rate, parts = [], exemption }: 
 
 /** Returns a rate's place within its country, which is empty for the whole country. */
 export function describePlace({ country, region, postalPrefix, city }: TaxRate): string {
-  const parts = [
-    region === null ? [] : regionName(country, region),
-    postalPrefix === null ? [] : t('postal codes {prefix}…', { prefix: postalPrefix }),
-    city ?? [],
-  ]
-  return capitalize(parts.flat().join(', '))
+  return formatPhrases([
+    region && regionName(country, region),
+    postalPrefix && t('postal codes {prefix}…', { prefix: postalPrefix }),
+    city,
+  ])
 }
 
 /** Renders the day on which a scheduled rate begins, and nothing for any other rate. */

@@ -35,7 +35,7 @@ import { listCountryRates } from '#node/shop/quotes/tax.ts'
 import { isCountry } from '#util/countries.ts'
 import { notFound } from '#util/errors.ts'
 import { isInEuropeanUnion } from '#util/european-union.ts'
-import { ascending, pluck } from '#util/lists.ts'
+import { ascending, compact, pluck } from '#util/lists.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { euVatPages, euVatPath } from './eu-vat.ts'
 import { describeCountries, listCountryChoices } from './places.ts'
@@ -84,7 +84,7 @@ function countryRow(shop: AppContext, settings: CheckoutSettings, country: strin
   ]
   return [
     textLink(countryPath(country), nameCountry(country)),
-    others.filter(Boolean).join(', '),
+    compact(others).join(', '),
     standard === undefined ? t('rate|None') : rateHtml(shop, standard),
   ]
 }

@@ -2,15 +2,15 @@
 
 import type { AppContext } from '#http/core/context.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
-import { t } from '#http/core/ui/i18n/admin.ts'
+import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { describeLocationGap } from '#http/shop/quotes/tax-gaps.ts'
-import { type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import { otherCountries } from '#node/shop/quotes/places.ts'
 import { findShippingRates, type ShippingRate } from '#node/shop/quotes/shipping.ts'
 import { foldCase, isCurrent, isLocal, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { findOtherMemberState } from '#node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '#node/shop/quotes/validation.ts'
-import { ascending, pluck } from '#util/lists.ts'
+import { ascending, compact } from '#util/lists.ts'
 import { countryName, describeCountries } from './places.ts'
 
 /**
@@ -72,39 +72,32 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
   const members = whole.filter(
     ({ country, taxClass }) => taxClass === null && findOtherMemberState(settings, country),
   )
-  const name = (rates: readonly TaxRate[]): string => describeCountries(pluck(rates, 'country'), home)
-  const warnings = [describeLocationGap(settings)].filter(Boolean)
-  if (euVat === 'home' && members.length > 0)
-    warnings.push(
-      t('{countries}: these rates are not used, because you charge your own VAT in the EU.', {
-        countries: name(members),
-      }),
-    )
-  const exports = euVat === 'home' ? [] : members.filter(({ exemption }) => exemption?.reason === 'export')
-  if (exports.length > 0)
-    warnings.push(
-      t('{countries}: a sale to a consumer in the EU is no export, and owes VAT.', {
-        countries: name(exports),
-      }),
-    )
-  const byClass = Map.groupBy(whole, ({ taxClass }) => taxClass && foldCase(taxClass))
-  for (const { country, taxClass } of euVat === 'home' ? [] : whole) {
-    if (country !== home || taxClass === null) continue
-    const reduced = new Set(byClass.get(foldCase(taxClass))!.map((rate) => rate.country))
-    const lacking = members.filter((rate) => !reduced.has(rate.country))
-    if (lacking.length > 0)
-      warnings.push(
-        t('{countries}: the class {taxClass} has no rate, so it is taxed at the standard rate.', {
-          countries: name(lacking),
-          taxClass,
-        }),
+  const warnings = compact([describeLocationGap(settings)])
+  const warn = (rates: readonly TaxRate[], text: string, taxClass = ''): void => {
+    const codes = rates.map(({ country }) => country)
+    if (codes.length > 0) warnings.push(t(text, { countries: describeCountries(codes, home), taxClass }))
+  }
+  if (euVat === 'home')
+    warn(members, msg('{countries}: these rates are not used, because you charge your own VAT in the EU.'))
+  else {
+    const exports = members.filter(({ exemption }) => exemption?.reason === 'export')
+    warn(exports, msg('{countries}: a sale to a consumer in the EU is no export, and owes VAT.'))
+    const byClass = Map.groupBy(whole, ({ taxClass }) => taxClass && foldCase(taxClass))
+    for (const { country, taxClass } of whole) {
+      if (country !== home || taxClass === null) continue
+      const reduced = new Set(byClass.get(foldCase(taxClass))!.map((rate) => rate.country))
+      warn(
+        members.filter((rate) => !reduced.has(rate.country)),
+        msg('{countries}: the class {taxClass} has no rate, so it is taxed at the standard rate.'),
+        taxClass,
       )
+    }
   }
   const fraction = taxRates.find(({ rate }) => /^0\.[0-2]/.test(rate))
   if (fraction !== undefined)
     warnings.push(
       t('{country} has a rate of only {rate}. Rates are percentages: enter 19 for 19%.', {
-        country: name([fraction]),
+        country: describeCountries([fraction.country], home),
         rate: i18n.percent(fraction.rate),
       }),
     )

@@ -21,8 +21,8 @@ import {
   taxFields,
   type Line,
 } from './columns.ts'
-import { heads } from './lines.ts'
-import { forEachInTurns, readRates, rowsMax, type TaxTable } from './read.ts'
+import { heads, type Readers } from './lines.ts'
+import { forEachInTurns, readRates, requireFewRows, rowsMax, type TaxTable } from './read.ts'
 
 /** The size limit of a tax table. */
 export const tableSizeBytesMax = 8 * 1024 * 1024
@@ -65,7 +65,7 @@ async function splitBlocks(first: Header | null, rows: readonly Row[]): Promise<
 
 async function readBlocks(
   blocks: readonly Block[],
-  readers: Pick<Table, 'numbers' | 'dates'>,
+  readers: Readers,
   field: string,
 ): Promise<TaxTable & { ignored: string[] }> {
   const lines: Line[] = []
@@ -142,8 +142,7 @@ export async function readTaxText(text: string, field: string): Promise<TaxTable
   const rows: Row[] = []
   let line = 0
   await forEachInTurns(text.matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g), ([, content = '']) => {
-    if (++line > rowsMax)
-      throw invalidField(field, t('a table has at most {max} rates and lines', { max: rowsMax }))
+    requireFewRows(++line, field)
     const cells = /^(?:[\s,;]*|sep=.)$/.test(content) ? [] : splitLine(content)
     if (!cells.every((cell, column) => cell.trim() === heads[column])) rows.push(new Row(line, cells))
   })

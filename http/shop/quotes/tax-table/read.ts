@@ -33,6 +33,12 @@ export async function forEachInTurns<Item>(
   }
 }
 
+/** @throws `invalid-request` for `field` if a table with `count` rates or lines is too long */
+export function requireFewRows(count: number, field: string): void {
+  if (count > rowsMax)
+    throw invalidField(field, t('a table has at most {max} rates and lines', { max: rowsMax }))
+}
+
 function describeError(line: number, { path, message }: FieldError): string {
   const [name = ''] = path.split('.')
   const column = (columnTitles[name as keyof typeof columnTitles] ?? name).toLowerCase()
@@ -84,17 +90,13 @@ export async function readRates(lines: readonly Line[], readers: Readers, field:
   const errors = new Set<string>()
   const rates = new Map<string, TaxRate>()
   const index = new PriorityIndex()
-  const prioritized = [] as Row[]
+  const prioritized: Row[] = []
   let count = 0
   let repeated = 0
   const requireValid = (errorCountMin = 1): void => {
     if (errors.size < errorCountMin) return
     const message = [...errors].join('. ')
     throw invalidField(field, message, message)
-  }
-  const requireFew = (length: number): void => {
-    if (length > rowsMax)
-      throw invalidField(field, t('a table has at most {max} rates and lines', { max: rowsMax }))
   }
   const report = (messages: readonly string[]): boolean => {
     for (const message of messages) errors.add(message)
@@ -109,7 +111,7 @@ export async function readRates(lines: readonly Line[], readers: Readers, field:
   }
   await forEachInTurns(lines, ({ row, columns }) => readers.dates.observe(row, [columns?.firstDay]))
   await forEachInTurns(readRows(lines, readers), (read) => {
-    requireFew(++count)
+    requireFewRows(++count, field)
     if (typeof read === 'string') return void report([read])
     const row = { ...read, rate: withRegionCode(normalizeTaxRate(read.rate)) }
     if (report(findErrors(row))) return
@@ -125,7 +127,7 @@ export async function readRates(lines: readonly Line[], readers: Readers, field:
   })
   requireValid()
   await forEachInTurns(index.combine(), (row) => {
-    requireFew(rates.size + 1)
+    requireFewRows(rates.size + 1, field)
     if ((row.rate.parts?.length ?? 0) < 2 || !report(findErrors(row))) keep(row)
   })
   requireValid()

@@ -314,8 +314,8 @@ export function addressLines(i18n: I18n, address: Address, from = i18n.shopCount
 }
 
 /** Renders `addressLines` as an `<address>` element. */
-export function addressHtml(i18n: I18n, address: Address, from = i18n.shopCountry()): Html {
-  return addressBlock(addressLines(i18n, address, from))
+export function addressHtml(i18n: I18n, address: Address): Html {
+  return addressBlock(addressLines(i18n, address))
 }
 
 /** The script of the address form. */

@@ -6,6 +6,7 @@
 
 import { readFileSync } from 'node:fs'
 import { isCountry } from '#util/countries.ts'
+import type { ByName } from '#util/objects.ts'
 
 /** The fields whose presence and order depend on the country. */
 export type PlaceField = 'address' | 'city' | 'region' | 'postalCode'
@@ -104,7 +105,7 @@ type CountryData = {
  * Maps each placeholder letter of an address format (`%A`, `%C`, …) to its field. The remaining placeholders
  * (organization, neighborhood, sorting code) have no field: shoppers type those parts into `address`.
  */
-export const placeholders: { readonly [letter: string]: PlaceField } = {
+export const placeholders: ByName<PlaceField> = {
   A: 'address',
   C: 'city',
   S: 'region',
@@ -112,7 +113,7 @@ export const placeholders: { readonly [letter: string]: PlaceField } = {
 }
 
 /** Patterns for postal codes that are in use, but that the patterns in Google's address data reject. */
-const newerPostalCodes: { readonly [country: string]: string } = {
+const newerPostalCodes: ByName<string> = {
   EG: String.raw`\d{7}`,
   KZ: String.raw`[A-Z]\d{2}[A-Z]\d[A-Z]\d`,
   MM: String.raw`\d{7}`,
@@ -122,7 +123,7 @@ const newerPostalCodes: { readonly [country: string]: string } = {
   VE: String.raw`\d{4}-[A-Z]`,
 }
 /** Common names and newer ISO codes of regions, which the data lacks. */
-const otherRegionNames: { readonly [isoCode: string]: readonly string[] } = {
+const otherRegionNames: ByName<readonly string[]> = {
   'CA-NL': ['Newfoundland'],
   'CA-PE': ['PEI'],
   'IN-CT': ['CG'],
@@ -141,7 +142,7 @@ const otherRegionNames: { readonly [isoCode: string]: readonly string[] } = {
 /**
  * Regions that were created after Google's address data was compiled. Maps country to region code to name.
  */
-const newerRegions: { readonly [country: string]: { readonly [code: string]: string } } = {
+const newerRegions: ByName<ByName<string>> = {
   IT: { CI: 'Sulcis Iglesiente', OG: 'Ogliastra', OT: 'Gallura Nord-Est Sardegna', VS: 'Medio Campidano' },
 }
 /** City-states. Their address format spells out the only city, so they need no city field. */

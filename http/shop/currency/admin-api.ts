@@ -2,8 +2,9 @@
 
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
-import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
+import { administrator, JsonResult } from '#http/core/routes/endpoint.ts'
 import { boundedString } from '#http/core/routes/field-schemas.ts'
+import { pathParameter } from '#http/core/routes/input.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, pickFields, responseObject } from '#http/core/routes/response-schemas.ts'
 import { readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
@@ -44,8 +45,6 @@ const currencyResponse = responseObject('FurtherCurrency', {
   isUsed: optionalTrue.describe('Set if it can’t be deleted'),
 })
 
-const readCode = ({ context }: Pick<AdminRequest, 'context'>): string => context.req.param('code')!
-
 function respond({ node }: AppContext, code: string): JsonResult {
   const found = requireFound(node.currency.findFurther(code), 'the shop has no such currency')
   return new JsonResult(pickFields(currencyResponse, found), toEtagHeader(found.revision))
@@ -64,7 +63,7 @@ export const currencyRoutes = [
   administrator('settings:read').get(`${path}/{code}`, {
     summary: 'Get a further currency',
     response: currencyResponse,
-    handler: (request) => respond(request.shop, readCode(request)),
+    handler: ({ shop, context }) => respond(shop, pathParameter(context, 'code')),
   }),
   administrator('settings:write').patch(`${path}/{code}`, {
     ...replaceSpec,
@@ -72,7 +71,7 @@ export const currencyRoutes = [
     body: currencyBody,
     response: currencyResponse,
     async handler({ shop, context, body: { confirm: isConfirmed = false, ...change } }) {
-      const code = readCode({ context })
+      const code = pathParameter(context, 'code')
       await shop.node.currency.put(
         { ...change, code },
         { revision: readIfMatch(context) ?? undefined, isConfirmed },
@@ -83,6 +82,6 @@ export const currencyRoutes = [
   administrator('settings:write').delete(`${path}/{code}`, {
     summary: 'Delete a currency that has never been used',
     response: 'Deleted',
-    handler: (request) => request.shop.node.currency.delete(readCode(request)),
+    handler: ({ shop, context }) => shop.node.currency.delete(pathParameter(context, 'code')),
   }),
 ]

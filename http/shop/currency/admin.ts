@@ -52,14 +52,13 @@ function listView(visit: AdminVisit): View {
       formatDecimal(one.bookRate, i18n.locale),
     ]
   })
-  const title = t('Currencies')
   const intro = t(
     'You enter prices and keep your books in {code}. Shoppers can also pay in these currencies.',
     node.currency.get(),
   )
   const heads = [t('Currency'), t('Rate for prices'), t('Rate for the books')]
   return headedView(
-    title,
+    t('Currencies'),
     [doneNotice(visit, 'Currency'), paragraph(intro), listTable('list', heads, rows, t('Nothing here yet.'))],
     addLink(`${path}/new`, t('Add {noun}', { noun: t('currency') })),
   )
@@ -169,8 +168,8 @@ export const currencyTasks = dashboardTasks.fill({
   render({ shop: { node } }) {
     const limitMs = node.clusterTime.calendarMs() - rateAgeDaysMax * dayMs
     const all = node.currency.listFurther()
-    const { length: old } = all.filter((one) => one.isEnabled && Date.parse(getRatesSetAt(one)) < limitMs)
-    const { length: owed } = all.filter(({ isOwed }) => isOwed)
+    const old = all.filter((one) => one.isEnabled && Date.parse(getRatesSetAt(one)) < limitMs).length
+    const owed = all.filter(({ isOwed }) => isOwed).length
     const oldText = t(
       '{count, plural, one {currency has} other {currencies have}} a rate older than {days} days',
       { count: old, days: rateAgeDaysMax },
@@ -179,6 +178,6 @@ export const currencyTasks = dashboardTasks.fill({
       '{count, plural, one {currency is} other {currencies are}} switched off, but needed for gift cards',
       { count: owed },
     )
-    return html`${taskLink(path, old, oldText)}${taskLink(path, owed, owedText)}`
+    return [taskLink(path, old, oldText), taskLink(path, owed, owedText)]
   },
 })

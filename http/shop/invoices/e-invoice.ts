@@ -14,7 +14,7 @@ import { getTaxIds, hasVatIdForm } from '#http/shop/addresses/seller.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
-import { pluck, sum, sumOf } from '#util/lists.ts'
+import { compact, pluck, sum, sumOf } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import type { Address } from '#util/postal-address.ts'
 import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
@@ -44,6 +44,9 @@ type Item = {
 }
 /** The seller or the buyer. `vatId` is empty for a seller who has only a tax number. */
 type Party = Address & { name: string; vatId: string; taxId?: string }
+/** The fields of a line that stands for no goods, such as shipping. */
+const singleItem = { sku: null, quantity: 1, discount: 0 }
+
 type Source = Invoice & { readonly i18n: I18n; readonly digits: number }
 
 /**
@@ -82,7 +85,7 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
     quantity: Math.max(1, line.quantity),
     discount: toNet(Math.max(0, getListAmount(line) - line.amount)),
   }))
-  const single = { sku: null, quantity: 1, discount: 0, rate }
+  const single = { ...singleItem, rate }
   const shares = (shipping?.shares ?? [])
     .filter(({ amount }) => amount !== 0)
     .map((share) => ({ ...single, ...share, name: i18n.t('sheet.shippingCost', { name: shipping!.name }) }))
@@ -95,10 +98,10 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
   // If the lines account for the whole net amount, no extra line is needed. The exception is a rate with some
   // tax (a rounded cent) but no lines, because every rate needs at least one line (rule BR-S-01 of EN 16931).
   if (rest === 0 && (items.length > 0 || tax === 0)) return items
-  const labels = [
-    ...(fee === undefined ? [] : [i18n.t('sheet.fee')]),
-    ...(fee !== undefined && adjustment === 0 ? [] : [formatAdjustmentLabel(i18n, source, rest)]),
-  ]
+  const labels = compact([
+    fee !== undefined && i18n.t('sheet.fee'),
+    (fee === undefined || adjustment !== 0) && formatAdjustmentLabel(i18n, source, rest),
+  ])
   // Put the remainder on an extra line. A negative remainder gets the quantity -1, because a price can't be
   // negative (rule BR-27 of EN 16931).
   return [...items, { ...single, name: labels.join(', '), quantity: rest < 0 ? -1 : 1, net: rest }]
@@ -123,7 +126,7 @@ function findCategory({ exemption, seller }: Source, rate: string): string {
  * The codes of the list VATEX, by category. `G` has no code here, because the XML of issued documents must
  * not change.
  */
-const exemptionCodes: { readonly [category: string]: string } = { K: 'VATEX-EU-IC', AE: 'VATEX-EU-AE' }
+const exemptionCodes: ByName<string> = { K: 'VATEX-EU-IC', AE: 'VATEX-EU-AE' }
 
 /** Returns the day of the time `at` in the document's time zone, in the format 102 (`YYYYMMDD`). */
 function toDate({ timeZone }: Source, at: string | null | undefined, name = 'udt:DateTimeString') {
@@ -402,14 +405,7 @@ export function toEInvoice(i18n: I18n, invoice: Invoice, sheet: Sheet, digits: n
   const found = invoice.taxes.flatMap((line) => listItems(source, line))
   // Every e-invoice needs at least one line (rule BR-16 of EN 16931), so a document with a total of zero and
   // no items gets this placeholder.
-  const empty = {
-    name: sheet.title,
-    sku: null,
-    quantity: 1,
-    rate: invoice.taxes[0]!.rate,
-    net: 0,
-    discount: 0,
-  }
+  const empty = { ...singleItem, name: sheet.title, rate: invoice.taxes[0]!.rate, net: 0 }
   const items = found.length > 0 ? found : [empty]
   const taxes = invoice.taxes.filter((line) => items.some(({ rate }) => rate === line.rate))
   const billingMode = isFrench(source) ? toBillingMode(source) : undefined

@@ -10,7 +10,7 @@ import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { replaceSpec } from '#http/core/routes/versions.ts'
 import { introText } from '#http/core/ui/components.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
-import { pair, section } from '#http/core/ui/forms/fields.ts'
+import { asPair, section } from '#http/core/ui/forms/fields.ts'
 import { Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -74,7 +74,7 @@ function seriesInput(input: InputTypes, kind: string) {
       errorPath: new RegExp(`^${kind}\\.`),
     }),
   }
-  return input.group(parts, ({ prefix, firstNumber }) => pair(prefix, firstNumber))
+  return input.group(parts, asPair)
 }
 
 /**
@@ -96,23 +96,21 @@ export const numberingPages = editPages({
     creditNotes: seriesInput(input, 'creditNotes'),
   }),
   save: (numbering, { shop, revision }) => shop.node.invoices.setNumbering(numbering, revision),
-  layout: (fields, { stored: { next } }) => {
-    return {
-      title: t('Invoice numbers'),
-      listLabel: t('Checkout'),
-      intro: introText(
-        t(
-          'If you move in from another system, enter its prefix and the number after its last one. You can correct both until a document has that prefix. From then on, its numbers continue without gaps.',
-        ),
+  layout: (fields, { stored: { next } }) => ({
+    title: t('Invoice numbers'),
+    listLabel: t('Checkout'),
+    intro: introText(
+      t(
+        'If you move in from another system, enter its prefix and the number after its last one. You can correct both until a document has that prefix. From then on, its numbers continue without gaps.',
       ),
-      fields: [
-        section(t('Invoices'), fields.invoices, t('The next number is {number}.', { number: next.invoices })),
-        section(
-          t('Credit notes'),
-          fields.creditNotes,
-          t('The next number is {number}.', { number: next.creditNotes }),
-        ),
-      ],
-    }
-  },
+    ),
+    fields: [
+      section(t('Invoices'), fields.invoices, t('The next number is {number}.', { number: next.invoices })),
+      section(
+        t('Credit notes'),
+        fields.creditNotes,
+        t('The next number is {number}.', { number: next.creditNotes }),
+      ),
+    ],
+  }),
 })

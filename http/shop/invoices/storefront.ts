@@ -118,9 +118,7 @@ export async function downloadOrShow(
 }
 
 function backLink({ i18n }: AppContext, invoice: Invoice, access: OrderAccess): Html {
-  return html`<a href="${orderPath(access)}"
-    >← ${i18n.t('order.titleNumber', { number: invoice.orderNumber })}</a
-  >`
+  return textLink(orderPath(access), `← ${i18n.t('order.titleNumber', { number: invoice.orderNumber })}`)
 }
 
 /**

@@ -21,14 +21,13 @@ import {
   getChargedBack,
   nodeGatewaysSchema,
   turnSchema,
-  type Backlog,
-  type PaymentRecord,
 } from '#node/shop/payments/payment.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
 import { countryCodes } from '#util/countries.ts'
 import { optionalBoolean } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { sumOf } from '#util/lists.ts'
+import { mapValues } from '#util/objects.ts'
 import { preparePaymentSettings } from './settings.ts'
 
 const source = { gateway: z.string(), provider: z.string().describe('The name of the gateway’s provider') }
@@ -132,26 +131,25 @@ const recordFields = {
 }
 const recordResponse = responseObject('OrderPayments', recordFields)
 
+function filterByGateway<Item extends { gateway: string }>(items: readonly Item[], only?: string): Item[] {
+  return items.filter(({ gateway }) => gateway === (only ?? gateway))
+}
+
 /**
  * Returns each node's gateway connections, and the payments, refunds and disputes that need attention. `only`
  * limits the latter to one gateway.
  */
 async function readStatus({ node }: AppContext, only?: string) {
   const { nodes, backlog: all } = await node.gateways.status()
-  const keep = <Item extends { gateway: string }>(items: Item[]): Item[] =>
-    items.filter(({ gateway }) => gateway === (only ?? gateway))
+  if (all === null) return { nodes, backlog: null }
+  const { openOrders, unmatchedPayments, refundedSoon: _refundedSoon, ...orderLists } = all
   const resolve = (code = node.currency.own().code) => node.currency.resolve(code)
-  const toOrders = (items: Backlog['openDisputes']) =>
-    keep(items).map((item) => encode(orderField, item, resolve(item.currency)))
-  const backlog = all && {
-    openOrders: sumOf(keep(all.openOrders), 'count'),
-    pendingRefunds: toOrders(all.pendingRefunds),
-    failedRefunds: toOrders(all.failedRefunds),
-    openDisputes: toOrders(all.openDisputes),
-    unclearPayments: toOrders(all.unclearPayments),
-    waitingPayments: toOrders(all.waitingPayments),
-    testPayments: toOrders(all.testPayments),
-    unmatchedPayments: keep(all.unmatchedPayments).map((item) =>
+  const backlog = {
+    openOrders: sumOf(filterByGateway(openOrders, only), 'count'),
+    ...mapValues(orderLists, (items) =>
+      filterByGateway(items, only).map((item) => encode(orderField, item, resolve(item.currency))),
+    ),
+    unmatchedPayments: filterByGateway(unmatchedPayments, only).map((item) =>
       encode(unmatchedField, item, resolve(item.currency)),
     ),
   }
@@ -161,12 +159,14 @@ async function readStatus({ node }: AppContext, only?: string) {
 /** Returns an order's payment sessions, refunds and disputes. `only` limits them to one gateway. */
 async function readRecord({ node }: AppContext, id: OrderId, only?: string) {
   const { order } = await node.orders.get(id)
-  const record: Partial<PaymentRecord> = (await node.gateways.find(order.id)) ?? {}
-  const sessions = record.sessions?.filter(({ gateway }) => gateway === (only ?? gateway)) ?? []
+  const record = (await node.gateways.find(order.id)) ?? { sessions: [], refunds: [], disputes: [] }
+  const sessions = filterByGateway(record.sessions, only)
   const isOwn = ({ payment }: { payment: string }): boolean => sessions.some((one) => one.payment === payment)
-  const refunds = record.refunds?.filter(isOwn).map((one) => ({ ...one, isRecorded: one.recorded !== null }))
-  const disputes = record.disputes?.filter(isOwn).map((one) => ({ ...one, chargedBack: getChargedBack(one) }))
-  const body = { sessions, refunds: refunds ?? [], disputes: disputes ?? [] }
+  const body = {
+    sessions,
+    refunds: record.refunds.filter(isOwn).map((one) => ({ ...one, isRecorded: one.recorded !== null })),
+    disputes: record.disputes.filter(isOwn).map((one) => ({ ...one, chargedBack: getChargedBack(one) })),
+  }
   return encode(recordResponse, body, node.currency.resolve(order.currency))
 }
 

@@ -13,10 +13,11 @@ import {
   finePrint,
   narrowView,
   paragraph,
+  postForm,
   secondaryButton,
   smallText,
   table,
-  postForm,
+  textLink,
 } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -43,6 +44,7 @@ import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import { SoukError } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
+import { compact } from '#util/lists.ts'
 import { reissueForm } from './reissue.ts'
 
 const kindLabels = { invoice: msg('Invoice'), 'credit-note': msg('Credit note') } as const
@@ -102,11 +104,12 @@ function explainNoInvoice({ node }: AppContext, order: OrderRecord): Html | stri
 async function issueForm(shop: AppContext, order: OrderRecord) {
   if (!isSale(order.status) || (await isErased(shop, order)))
     return paragraph(t('This order has no invoice.'))
+  const controls = [
+    finePrint(t('An invoice can’t be changed or deleted, so check the address first.')),
+    secondaryButton(t('Issue invoice')),
+  ]
   return html`<p>${t('No invoice yet.')} ${explainNoInvoice(shop, order)}</p>
-    <form method="post" action="${orderHref(order.id)}/invoice" class="needs-write">
-      ${finePrint(t('An invoice can’t be changed or deleted, so check the address first.'))}
-      ${secondaryButton(t('Issue invoice'))}
-    </form>`
+    ${postForm(`${orderHref(order.id)}/invoice`, controls, 'needs-write')}`
 }
 
 /** Renders the card with an order's documents, or with the button that issues its invoice. */
@@ -137,24 +140,23 @@ async function loadInvoices(shop: AppContext, order: OrderId, cursor?: string): 
   return next === null ? items : [...items, ...(await loadInvoices(shop, order, next))]
 }
 
-function retentionNotice(shop: AppContext, invoice: Invoice): Html | '' {
+/** Renders what staff should know about a document. These notices are not printed. */
+function documentNotices(shop: AppContext, invoice: Invoice): Html[] {
+  const { number, buyer } = invoice
   const until = findBuyerRetainedUntil(shop, invoice)
-  if (until === null) return ''
-  const text = t(
-    'This customer was erased. Their name and address stay on {number} through December 31, {year}.',
-    { number: invoice.number, year: until.slice(0, 4) },
-  )
-  return paragraph(text, 'notice invoice-notice no-print')
-}
-
-function eInvoiceNotice({ node }: AppContext, invoice: Invoice): Html | '' {
-  const problem = invoice.buyer?.vatId ? findEInvoiceProblem(invoice, node.catalog.currency().digits) : null
-  if (problem === null) return ''
-  const text = t('The buyer has a VAT ID, but the PDF of {number} is not an e-invoice, because {problem}.', {
-    number: invoice.number,
-    problem: t(problem),
-  })
-  return paragraph(text, 'notice invoice-notice no-print')
+  const problem = buyer?.vatId && findEInvoiceProblem(invoice, shop.node.catalog.currency().digits)
+  return compact([
+    until &&
+      t('This customer was erased. Their name and address stay on {number} through December 31, {year}.', {
+        number,
+        year: until.slice(0, 4),
+      }),
+    problem &&
+      t('The buyer has a VAT ID, but the PDF of {number} is not an e-invoice, because {problem}.', {
+        number,
+        problem: t(problem),
+      }),
+  ]).map((text) => paragraph(text, 'notice invoice-notice no-print'))
 }
 
 function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: Html): View {
@@ -165,8 +167,7 @@ function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: 
     trySheet(
       shop,
       invoice.number,
-      () =>
-        html`${[retentionNotice(shop, invoice), eInvoiceNotice(shop, invoice), invoiceHtml(shop, invoice)]}`,
+      () => html`${documentNotices(shop, invoice)}${invoiceHtml(shop, invoice)}`,
     ),
   )
   const download =
@@ -177,7 +178,7 @@ function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: 
 }
 
 function backToOrder(id: OrderId, number: string): Html {
-  return html`<a href="${orderHref(id)}">← ${t('Order {number}', { number })}</a>`
+  return textLink(orderHref(id), `← ${t('Order {number}', { number })}`)
 }
 
 /**
@@ -210,7 +211,7 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
       : t('{count, plural, one {# document} other {# documents}}.', { count: invoices.length })
   const missing =
     without.length === 0 ? '' : `${t('No invoice for {orders}.', { orders: without.join(', ') })} ${reason}`
-  return documentsView(shop, invoices, html`<p>${count} ${missing}</p>`)
+  return documentsView(shop, invoices, paragraph(`${count} ${missing}`))
 }
 
 /**

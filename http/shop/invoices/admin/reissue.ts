@@ -36,13 +36,12 @@ export async function reissueForm(shop: AppContext, order: OrderRecord, number: 
     'A credit note withdraws {number}, and a new invoice names the current buyer and seller. The customer gets both. No money and no stock move. This can’t be undone.',
     { number },
   )
-  const form = postForm(
-    `/admin/invoices/${number}/reissue`,
-    html`${finePrint(explanation)} ${secondaryButton(t('Withdraw and issue anew'))}`,
-  )
+  const form = postForm(`/admin/invoices/${number}/reissue`, [
+    finePrint(explanation),
+    secondaryButton(t('Withdraw and issue anew')),
+  ])
   const content = (await isOutdated(shop, order, number))
-    ? html`${quietNotice(t('{number} has the name and address from before your correction.', { number }))}
-      ${form}`
+    ? [quietNotice(t('{number} has the name and address from before your correction.', { number })), form]
     : disclosure(t('Is the invoice wrong?'), form)
   return html`<div class="needs-write">${content}</div>`
 }

@@ -41,14 +41,12 @@ async function readLogo(shop: AppContext, hash: string): Promise<PdfLogo | null>
 async function loadLogo(shop: AppContext, { logoHash }: Invoice): Promise<PdfLogo | null> {
   if (logoHash === undefined) return null
   const logos = getLogos(shop)
-  const logo =
-    logos.get(logoHash) ??
+  return await logos.getOrInsertComputed(logoHash, () =>
     readLogo(shop, logoHash).catch((error: unknown) => {
       logos.delete(logoHash)
       throw error
-    })
-  logos.set(logoHash, logo)
-  return await logo
+    }),
+  )
 }
 
 /** Returns the texts of a document in a locale. */

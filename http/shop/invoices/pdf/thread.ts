@@ -85,8 +85,7 @@ export class PdfThread {
   render(request: PdfRequest, caller: PdfCaller, owners: readonly string[] = []): Promise<Uint8Array> {
     const [owner, ...others] = owners
     if (owner === undefined) return this.#queues[caller].run(() => this.#turns.run(() => this.#call(request)))
-    const queue = this.#ownerQueues.get(owner) ?? createQueue(32)
-    this.#ownerQueues.set(owner, queue)
+    const queue = this.#ownerQueues.getOrInsertComputed(owner, () => createQueue(32))
     return queue.run(() => this.render(request, caller, others))
   }
 

@@ -11,7 +11,7 @@ import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { reviewPath } from '#http/shop/orders/admin/holds.ts'
 import type { Connection, Failure, GatewayStatus } from '#node/shop/payments/payment.ts'
-import { pluck, unique } from '#util/lists.ts'
+import { compact, pluck, unique } from '#util/lists.ts'
 
 const ordersShown = 5
 
@@ -108,11 +108,11 @@ function listGatewayProblems(
       ? t('{provider} is in test mode on {nodes}', { provider, nodes: listNames(testing) })
       : t('{provider} is in test mode', { provider })
   const noKey = t('{provider} is not connected on {nodes}', { provider, nodes: listNames(lacking) })
-  return [
+  return compact([
     ...listFailures(provider, connections),
-    ...(lacking.length > 0 ? [problemHtml(noKey, t(remedies.noKey))] : []),
-    ...(testing.length > 0 ? [problemHtml(testMode, t(remedies.testMode))] : []),
-  ]
+    lacking.length > 0 && problemHtml(noKey, t(remedies.noKey)),
+    testing.length > 0 && problemHtml(testMode, t(remedies.testMode)),
+  ])
 }
 
 function listUnmatched({ backlog }: GatewayStatus): Html[] {

@@ -75,10 +75,8 @@ function deadlineHtml({ node }: AppContext): Html {
       transfer: describeDeadline(hours === null ? null : hours * 60),
     },
   )
-  const text = html`<p>
-    ${deadlines} ${textLink('/admin/checkout', t('Change the deadlines and the limits on unpaid orders'))}
-  </p>`
-  return section(t('Payment deadlines'), text)
+  const link = textLink('/admin/checkout', t('Change the deadlines and the limits on unpaid orders'))
+  return section(t('Payment deadlines'), paragraph([deadlines, ' ', link]))
 }
 
 function noMethodWarning({ node }: AppContext): Html | '' {
@@ -185,8 +183,8 @@ export const paymentPages = editPages({
       currenciesHtml(visit.shop),
       deadlineHtml(visit.shop),
     ],
-    ...(hasPermission(visit.staff, 'system')
-      ? {}
-      : { buttons: t('Only an owner can change the payment methods.') }),
+    ...(!hasPermission(visit.staff, 'system') && {
+      buttons: t('Only an owner can change the payment methods.'),
+    }),
   }),
 })

@@ -195,11 +195,12 @@ export function gatewayCard({ shop }: AdminVisit, { order, paymentRecord: record
       describeReason(reason),
     )
   })
-  const action = `${orderHref(order.id)}/refunds/withdraw`
   const withdrawal = postForm(
-    action,
-    html`${finePrint(t('If you withdraw a queued refund, its credit stays, and the money is due again.'))}
-    ${secondaryButton(t('Withdraw queued refund'))}`,
+    `${orderHref(order.id)}/refunds/withdraw`,
+    [
+      finePrint(t('If you withdraw a queued refund, its credit stays, and the money is due again.')),
+      secondaryButton(t('Withdraw queued refund')),
+    ],
     'needs-write',
   )
   if (sessions.length === 0) return ''

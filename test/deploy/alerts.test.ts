@@ -160,9 +160,9 @@ const causes: { readonly [alert: string]: Cause } = {
   SoukTrouble: ({ cluster }) => cluster.host('n3').kill(),
   SoukSlowRecovery: leaveAlone,
   SoukErrorLogged: async ({ app }) => {
-    app.node.search.categories = () => {
+    vi.spyOn(app.node.search, 'categories').mockImplementation(() => {
       throw new TypeError('a bug')
-    }
+    })
     await fetchFrom(app, '/api/categories')
   },
   SoukOverloaded: async ({ app }) => {

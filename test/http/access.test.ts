@@ -99,9 +99,9 @@ describe('problems', () => {
 
   test('an unexpected error is logged with a request id and reveals no detail', async () => {
     const { app, logged } = await stockedShop()
-    app.node.search.products = () => {
+    vi.spyOn(app.node.search, 'products').mockImplementation(() => {
       throw new TypeError('a secret detail')
-    }
+    })
     const { status, json, text: body } = await fetchFrom(app, '/api/products?q=hidden')
     expect(status).toBe(500)
     expect(json['type']).toBe('/problems/internal')

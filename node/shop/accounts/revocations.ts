@@ -107,9 +107,6 @@ export function createRevocations(context: AccountContext) {
   }
 }
 
-/** The object that `createRevocations` returns. */
-export type Revocations = ReturnType<typeof createRevocations>
-
 async function store(
   { local }: AccountContext['stores'],
   tokens: readonly RevokedToken[],

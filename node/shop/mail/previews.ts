@@ -97,6 +97,3 @@ export function createMailPreviews(context: MailContext) {
     },
   }
 }
-
-/** The service that `createMailPreviews` returns. */
-export type MailPreviews = ReturnType<typeof createMailPreviews>

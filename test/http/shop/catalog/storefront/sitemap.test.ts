@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { fetchFrom, stockedShop } from '#test/fixtures/shop.ts'
 
 const browser = { accept: 'text/html' }
@@ -55,7 +55,8 @@ test('robots.txt blocks searches and filtered lists, but allows products and eve
 test('a large catalog gets one sitemap page per 10,000 products', async () => {
   const { app } = await stockedShop()
   const { search } = app.node
-  search.products = () => ({ items: [], next: null, nearest: null, matchingVariants: {}, total: 25_000 })
+  const result = { items: [], next: null, nearest: null, matchingVariants: {}, total: 25_000 }
+  vi.spyOn(search, 'products').mockReturnValue(result)
   search.activeHandles = (first, count) => Array.from({ length: count }, (_, index) => `p${first + index}`)
   const { text } = await fetchFrom(app, '/sitemap.xml')
   const pages = [...text.matchAll(/<loc>([^<]+)<\/loc>/g)].map(([, address]) => address ?? '')

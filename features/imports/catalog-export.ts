@@ -11,10 +11,10 @@ import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import type { Audience } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { batches } from '#util/batches.ts'
-import { hasErrorCode, conflict } from '#util/errors.ts'
+import { conflict, rethrowUnless } from '#util/errors.ts'
 import type { VariantId } from '#util/ids.ts'
 import { pluck } from '#util/lists.ts'
-import { formatCsvHeader, formatCsvProduct, type AttributeColumns } from './csv/export.ts'
+import { formatCsvHeader, formatCsvProduct, type CsvLayout } from './csv/export.ts'
 import { formatExportedStock, type ExportedStock } from './exported-stock.ts'
 import { optionColumnsMin } from './formats/shopify-columns.ts'
 import { attributeCellsMax, attributeColumnsMax } from './limits.ts'
@@ -40,8 +40,8 @@ async function readTracking(node: NodeApi): Promise<Tracking> {
     const found = await node.stock.listTracked('tracked', '', 1, { timeoutMs: stockTimeoutMs })
     return found.length === 0 ? 'none' : 'some'
   } catch (error) {
-    if (hasErrorCode(error, 'no-primary')) return 'unknown'
-    throw error
+    rethrowUnless(error, 'no-primary')
+    return 'unknown'
   }
 }
 
@@ -77,11 +77,8 @@ function formatJsonLine(shop: AppContext, product: Product, levels: Levels, audi
   return `${JSON.stringify(shown)}\n`
 }
 
-/** The columns of a CSV export that depend on the catalog: the number of options, and the attributes. */
-type CsvColumns = { readonly options: number; readonly attributes: AttributeColumns }
-
 /**
- * Returns the columns of a CSV export, or null for JSON Lines. `isSmall` says that an import certainly takes the
+ * Returns the number of options and, for CSV, the attributes. `isSmall` says that an import certainly takes the
  * file.
  * @throws `conflict` if the attributes need more columns or cells than an import can read
  */
@@ -107,19 +104,19 @@ async function survey(node: NodeApi, format: FileFormat) {
   }
   const isSmall =
     sizeBytes + attributes.size * rowsCount <= importSizeBytesMax && rowsCount <= importProductsMax
-  return { columns: format === 'csv' ? { options, attributes } : null, isSmall }
+  return { options, attributes, isSmall }
 }
 
-/** Yields a CSV file with these `columns`, or JSON Lines if they are null. */
+/** Yields the parts of the file. JSON Lines needs only the audience of the `layout`. */
 async function* exportChunks(
   shop: AppContext,
-  columns: CsvColumns | null,
+  format: FileFormat,
+  layout: CsvLayout,
   tracking: Tracking,
-  audience: Audience,
 ): AsyncGenerator<ExportPart> {
   const { node } = shop
   const { digits } = node.catalog.currency()
-  if (columns !== null) yield formatCsvHeader(columns.options, audience, columns.attributes)
+  if (format === 'csv') yield formatCsvHeader(layout)
   for await (const texts of readBatches(node)) {
     const products = texts.map((text) => parseProduct(text))
     const levels = await readLevels(node, products, tracking)
@@ -127,9 +124,9 @@ async function* exportChunks(
       yield {
         id: product.handle,
         format: () =>
-          columns
-            ? formatCsvProduct(product, columns.options, digits, levels, audience, columns.attributes)
-            : formatJsonLine(shop, product, levels, audience),
+          format === 'csv'
+            ? formatCsvProduct(product, layout, digits, levels)
+            : formatJsonLine(shop, product, levels, layout.audience),
       }
   }
 }
@@ -143,7 +140,8 @@ export async function exportCatalog(visit: AdminVisit, format: FileFormat): Prom
   const { node } = visit.shop
   const tracking = await readTracking(node)
   const headers = staleHeaders({ stale: tracking === 'unknown' })
-  const { columns, isSmall } = await survey(node, format)
-  const read = () => exportChunks(visit.shop, columns, tracking, toAudience(visit.staff))
+  const { isSmall, ...columns } = await survey(node, format)
+  const read = () =>
+    exportChunks(visit.shop, format, { ...columns, audience: toAudience(visit.staff) }, tracking)
   return await sendImportable(visit, { stem: 'catalog', format, read, isSmall, headers })
 }

@@ -42,6 +42,8 @@ function ignoreRejection(work: () => unknown): void {
   }
 }
 
+const layout = { audience: 'staff', options: 1, attributes: new Map<string, number>() } as const
+
 function rowsInMemory(): RowSpool {
   const lines: string[] = []
   return {
@@ -118,7 +120,7 @@ describe('linear time', () => {
     Status: 'active',
   }
   test.each([
-    ['Shopify', formatCsvHeader(1).trim(), []],
+    ['Shopify', formatCsvHeader(layout).trim(), []],
     ['WooCommerce', wooHeader, ['\\n', '<p\n', '[a ', '[:en]', '[:en]a, [:', '<!--:']],
   ])('importing each column of a file from %s takes linear time', async (_format, head, morePieces) => {
     const titles = head.split(',')
@@ -160,7 +162,9 @@ describe('linear time', () => {
       ignoreRejection(() => check(productLine, parseJson(body, 'the line'), 'line'))
       ignoreRejection(() => check(productPatchBody, parseJson(body, 'the line'), 'line'))
     })
-    await expectLinear((text) => formatCsvProduct(product('lamp', 1, { description: text } as Product), 1, 2))
+    await expectLinear((text) =>
+      formatCsvProduct(product('lamp', 1, { description: text } as Product), layout, 2, new Map()),
+    )
   })
 
   test('validating shopper and staff input takes linear time', async () => {

@@ -33,12 +33,19 @@ const attributesAt = allFields.indexOf('currentSaleEnd') - allFields.length
  * Returns the fields that an audience gets. A hidden cost has no column at all, because importing its empty
  * cells would remove the costs.
  */
-function listFields(audience: Audience): ShopifyField[] {
+function listFields({ audience }: CsvLayout): ShopifyField[] {
   return allFields.filter((field) => field !== 'cost' || audience === 'cost-readers')
 }
 
 /** The 0-based position of each name among the attribute columns. The map is in the order of the columns. */
-export type AttributeColumns = ReadonlyMap<string, number>
+type AttributeColumns = ReadonlyMap<string, number>
+
+/** The columns of an export. They depend on the audience, the number of options and the attributes. */
+export type CsvLayout = {
+  readonly audience: Audience
+  readonly options: number
+  readonly attributes: AttributeColumns
+}
 
 /**
  * Puts a cell in quotes if it needs them. That includes a cell with a semicolon or a tab, because spreadsheet
@@ -55,19 +62,14 @@ function formatLine(fields: readonly string[], options: readonly string[], attri
 }
 
 /**
- * Returns the header row for `optionColumns` options, and for `attributeColumns`. Without the
- * byte order mark, Excel would not read UTF-8.
+ * Returns the header row. Without the byte order mark, Excel would not read UTF-8.
  */
-export function formatCsvHeader(
-  optionColumns: number,
-  audience: Audience = 'staff',
-  attributeColumns: AttributeColumns = new Map(),
-): string {
-  const options = times(optionColumns, (index) => getOptionTitles(index))
-  const titles = listFields(audience).map((field): string => shopifyTitles[field][0])
+export function formatCsvHeader(layout: CsvLayout): string {
+  const options = times(layout.options, (index) => getOptionTitles(index))
+  const titles = listFields(layout).map((field): string => shopifyTitles[field][0])
   // Number a repeated key, because an import chooses columns by key. A slug never has an underscore.
   const keys = new Set<string>()
-  const attributes = [...attributeColumns].map(([name, at]) => {
+  const attributes = [...layout.attributes].map(([name, at]) => {
     const slug = slugify(name, 'en') || 'attribute'
     const key = keys.has(slug) ? `${slug}_${at + 1}` : slug
     keys.add(key)
@@ -207,16 +209,14 @@ function formatAttributes({ handle, attributes }: Product, columns: AttributeCol
 /** Returns a product's CSV rows: one per variant or image, with the product-level fields in the first. */
 export function formatCsvProduct(
   product: Product,
-  optionColumns: number,
+  layout: CsvLayout,
   digits: number,
-  levels?: ReadonlyMap<VariantId, ExportedStock>,
-  audience: Audience = 'staff',
-  attributeColumns: AttributeColumns = new Map(),
+  levels: ReadonlyMap<VariantId, ExportedStock>,
 ): string {
-  if (product.options.length > optionColumns)
+  if (product.options.length > layout.options)
     throw new InvariantError(`${product.handle} gained options during the export`)
-  const attributes = formatAttributes(product, attributeColumns)
-  const fields = listFields(audience)
+  const attributes = formatAttributes(product, layout.attributes)
+  const fields = listFields(layout)
   const lines = times(Math.max(product.variants.length, product.images.length), (row) => {
     const variant = product.variants[row]
     const image = product.images[row]
@@ -224,7 +224,7 @@ export function formatCsvProduct(
       handle: escapeText(product.handle),
       ...(row === 0 && { ...formatProduct(product), attributeOrder: attributes.order }),
       ...(variant && formatVariant(variant, digits)),
-      ...(variant && formatStock(levels?.get(variant.id))),
+      ...(variant && formatStock(levels.get(variant.id))),
       ...(image && {
         imageSrc: escapeText(image.src),
         imagePosition: String(row + 1),
@@ -234,8 +234,8 @@ export function formatCsvProduct(
     }
     return formatLine(
       fields.map((field) => cells[field] ?? ''),
-      formatOptions(product, row, optionColumns),
-      row === 0 ? attributes.text : ','.repeat(attributeColumns.size),
+      formatOptions(product, row, layout.options),
+      row === 0 ? attributes.text : ','.repeat(layout.attributes.size),
     )
   })
   return lines.join('')

@@ -15,14 +15,9 @@ import { dryRunQuery } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { factList, introText, paragraph, submitButton } from '#http/core/ui/components.ts'
+import { factList, paragraph, submitButton } from '#http/core/ui/components.ts'
 import { untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
-import {
-  handleTableUpload,
-  tableFileInput,
-  toUploadLimits,
-  type TablePreview,
-} from '#http/core/ui/forms/table-upload.ts'
+import { type TablePreview, tableUpload, tableUploadForm } from '#http/core/ui/forms/table-upload.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { sumOf } from '#util/lists.ts'
@@ -43,14 +38,11 @@ function toView(...content: Content[]): View {
   return { title, body: html`${breadcrumb(listPath, t('Gift cards'))} ${pageHead(title)} ${content}` }
 }
 
-function uploadView(message: Content = ''): View {
+function uploadView(_visit: AdminVisit, message: Content = ''): View {
   const instructions = t(
     'Choose a table with each card’s code and remaining balance. A row with an email address and without a whole code, as Shopify exports it, gets a new code by email. Switch the cards off in your old shop first.',
   )
-  const form = html`<form class="box" method="post" action="${path}" enctype="multipart/form-data">
-    ${introText(instructions)} ${tableFileInput()} ${submitButton(t('Preview import'))}
-  </form>`
-  return toView(message, form)
+  return toView(message, tableUploadForm(path, instructions, submitButton(t('Preview import'))))
 }
 
 async function respond(visit: AdminVisit, table: Table, preview: TablePreview): Promise<View | Response> {
@@ -77,13 +69,14 @@ async function respond(visit: AdminVisit, table: Table, preview: TablePreview): 
 
 /** The routes that import gift cards. */
 export const importRoutes = [
-  adminPage('gift-cards:write').get(path, () => uploadView()),
-  adminPage('gift-cards:write').post(path, toUploadLimits(fileSizeBytesMax), (visit) =>
-    handleTableUpload(visit.context, {
+  adminPage('gift-cards:write').get(path, uploadView),
+  adminPage('gift-cards:write').post(
+    path,
+    ...tableUpload({
       sizeBytesMax: fileSizeBytesMax,
       fields: cardFields,
       open: openCardFile,
-      respond: (table, preview) => respond(visit, table, preview),
+      respond,
       fail: uploadView,
     }),
   ),

@@ -15,14 +15,9 @@ import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb, toSentence } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { introText, secondaryButton, table, submitButton } from '#http/core/ui/components.ts'
+import { secondaryButton, table, submitButton } from '#http/core/ui/components.ts'
 import { type Content, section } from '#http/core/ui/forms/fields.ts'
-import {
-  handleTableUpload,
-  tableFileInput,
-  toUploadLimits,
-  type TablePreview,
-} from '#http/core/ui/forms/table-upload.ts'
+import { type TablePreview, tableUpload, tableUploadForm } from '#http/core/ui/forms/table-upload.ts'
 import { nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { listPath, toTextsHref } from './languages.ts'
@@ -34,11 +29,10 @@ const listedMax = 200
 function importView(visit: AdminVisit, content: Content = ''): View {
   const title = t('Import translations')
   const hint = t('An export with the column Translation filled in. Empty cells change nothing.')
-  const body = html`${breadcrumb(toTextsHref(requireLocale(visit), { state: 'open' }), nameLanguage(requireLocale(visit)))}
-    ${pageHead(title)} ${content}
-    <form class="box" method="post" action="${visit.context.req.path}" enctype="multipart/form-data">
-      ${introText(hint)} ${tableFileInput()} ${secondaryButton(t('Preview'))}
-    </form>`
+  const locale = requireLocale(visit)
+  const body = html`${breadcrumb(toTextsHref(locale, { state: 'open' }), nameLanguage(locale))}
+  ${pageHead(title)} ${content}
+  ${tableUploadForm(visit.context.req.path, hint, secondaryButton(t('Preview')))}`
   return { title, body }
 }
 
@@ -88,13 +82,14 @@ const route = `${listPath}/:locale/import`
 /** The form, the preview and the confirmation of an import. */
 export const importPages = [
   adminPage('catalog:write').get(route, importView),
-  adminPage('catalog:write').post(route, toUploadLimits(fileSizeBytesMax), (visit) =>
-    handleTableUpload(visit.context, {
+  adminPage('catalog:write').post(
+    route,
+    ...tableUpload({
       sizeBytesMax: fileSizeBytesMax,
       fields: translationFields,
       open: openTranslations,
-      respond: (file, preview) => respond(visit, file, preview),
-      fail: (message) => importView(visit, message),
+      respond,
+      fail: importView,
     }),
   ),
 ]

@@ -5,14 +5,14 @@
 
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
-import type { Context } from 'hono'
 import { html } from 'hono/html'
 import { quote } from '#http/core/csv/cells.ts'
 import { mapColumns, type ColumnFields } from '#http/core/csv/columns.ts'
 import { listNotices, listOfferedSheets, type Table } from '#http/core/csv/open.ts'
 import type { FileChoice } from '#http/core/csv/small-table.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import type { RouteOptions } from '#http/core/routes/options.ts'
-import { hidden, secondaryButton, warningNotice } from '#http/core/ui/components.ts'
+import { hidden, secondaryButton, warningNotice, introText } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -30,9 +30,9 @@ export function tableFileInput(): Html {
   /></label>`
 }
 
-/** Returns the limits of the route for a file of `sizeBytesMax`, which Base64 makes a third larger. */
-export function toUploadLimits(sizeBytesMax: number): RouteOptions {
-  return { uploadSizeBytesMax: 1.5 * sizeBytesMax }
+/** Renders the form that uploads a table, with its instructions and its submit `button`. */
+export function tableUploadForm(action: string, instructions: string, button: Html): Html {
+  return uploadForm(action, [introText(instructions), tableFileInput(), button], 'box')
 }
 
 /** The submitted form, and the parts of which an importer makes its preview. */
@@ -57,9 +57,9 @@ type Importer<Opened extends Table> = {
   readonly hasDates?: boolean
   /** Opens the file, and applies the chosen columns to its header. */
   readonly open: (bytes: Buffer, choice: FileChoice) => Promise<Opened>
-  readonly respond: (table: Opened, preview: TablePreview) => Promise<View | Response>
+  readonly respond: (visit: AdminVisit, table: Opened, preview: TablePreview) => Promise<View | Response>
   /** Renders the upload form below an error, and below the choices that may resolve the error. */
-  readonly fail: (content: Content, typed: FormValues) => View | Promise<View>
+  readonly fail: (visit: AdminVisit, content: Content, typed: FormValues) => View | Promise<View>
 }
 
 async function readBytes(upload: File | undefined, { packed }: FormValues, sizeBytesMax: number) {
@@ -89,20 +89,21 @@ function readColumns(typed: FormValues): string {
   return (typed['sheet'] ?? '') === (typed['shownSheet'] ?? '') ? readColumnSelects(typed) : ''
 }
 
-/** Handles the upload of a table, a changed choice, or a confirmation. */
-export async function handleTableUpload<Opened extends Table>(
-  context: Context,
+async function handleUpload<Opened extends Table>(
+  visit: AdminVisit,
   { sizeBytesMax, fields, kept = [], hasDates = false, open, respond, fail }: Importer<Opened>,
 ): Promise<View | Response> {
-  const { typed, files } = await readFormWithFiles(context)
+  const { typed, files } = await readFormWithFiles(visit.context)
   const tableChoice = readTableChoice(typed)
   const columns = typed['columns'] ?? readColumns(typed)
   let packed: string | undefined
   let table: Opened | undefined
   const form = (name: string, content: Content): Html =>
-    html`<form method="post" action="${context.req.path}" enctype="multipart/form-data" class="${name}">
-      ${hidden({ ...fromKeys(kept, (key) => typed[key]), packed })} ${content}
-    </form>`
+    uploadForm(
+      visit.context.req.path,
+      html`${hidden({ ...fromKeys(kept, (key) => typed[key]), packed })} ${content}`,
+      name,
+    )
   const choicesForm = (isOpen: boolean, sheets = table?.sheets): Html => {
     const selects = html`${hidden({ shownSheet: tableChoice.sheet })}
     ${tableChoiceSelects(tableChoice, sheets, hasDates ? ['decimalMark'] : ['decimalMark', 'dateOrder'])}
@@ -116,7 +117,7 @@ export async function handleTableUpload<Opened extends Table>(
     const bytes = await readBytes(files[0]?.file, typed, sizeBytesMax)
     packed = (await promisify(gzip)(bytes)).toString('base64url')
     const opened = (table = await open(bytes, { ...tableChoice, columns }))
-    return await respond(opened, {
+    return await respond(visit, opened, {
       typed,
       isConfirmed: typed['confirm'] === 'true',
       notices: (ignored) => noticesHtml(opened, ignored),
@@ -128,6 +129,24 @@ export async function handleTableUpload<Opened extends Table>(
   return await attempt(read, (message, error) => {
     const sheets = table?.sheets ?? listOfferedSheets(error)
     const hasChoices = table !== undefined || sheets.length > 0
-    return fail(html`${message} ${hasChoices && choicesForm(true, sheets)}`, typed)
+    return fail(visit, html`${message} ${hasChoices && choicesForm(true, sheets)}`, typed)
   })
+}
+
+/** Like `postForm`, for a form that can send files. */
+export function uploadForm(action: string, content: Content, style = ''): Html {
+  const classes = style && html`class="${style}"`
+  return html`<form method="post" action="${action}" enctype="multipart/form-data" ${classes}>
+    ${content}
+  </form>`
+}
+
+/**
+ * Returns the limits and the handler of the route that takes a table's upload, a changed choice, or a
+ * confirmation. Base64 makes the file a third larger.
+ */
+export function tableUpload<Opened extends Table>(
+  importer: Importer<Opened>,
+): [RouteOptions, (visit: AdminVisit) => Promise<View | Response>] {
+  return [{ uploadSizeBytesMax: 1.5 * importer.sizeBytesMax }, (visit) => handleUpload(visit, importer)]
 }

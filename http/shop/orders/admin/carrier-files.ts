@@ -26,10 +26,10 @@ import {
 import { type Content, flagBox, section, toChecked } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import {
-  handleTableUpload,
   tableFileInput,
-  toUploadLimits,
   type TablePreview,
+  tableUpload,
+  uploadForm,
 } from '#http/core/ui/forms/table-upload.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -104,10 +104,11 @@ async function carrierView(shop: AppContext, message: Content = '', carrier = ''
   const hasLeftLabel = t(
     'These parcels have left. Also record those of orders that are unpaid, on hold or canceled.',
   )
-  const form = html`<form method="post" action="${carrierPath}" enctype="multipart/form-data">
-    <div class="pair">${tableFileInput()} ${carrierField(carrier)} ${carrierList()}</div>
-    ${flagBox('hasLeft', hasLeftLabel)} ${paragraph(submitButton(t('Show preview')))}
-  </form>`
+  const form = uploadForm(
+    carrierPath,
+    html`<div class="pair">${tableFileInput()} ${carrierField(carrier)} ${carrierList()}</div>
+      ${flagBox('hasLeft', hasLeftLabel)} ${paragraph(submitButton(t('Show preview')))}`,
+  )
   return ordersSubpage(
     t('Carrier files'),
     message,
@@ -187,17 +188,6 @@ async function previewView({ shop, staff }: AdminVisit, file: Table, preview: Ta
   )
 }
 
-function upload(visit: AdminVisit): Promise<View | Response> {
-  return handleTableUpload(visit.context, {
-    sizeBytesMax: trackingFileLimits.sizeBytes,
-    fields: trackingFileFields,
-    kept: ['carrier', 'hasLeft'],
-    open: openTrackingFile,
-    respond: (file, preview) => previewView(visit, file, preview),
-    fail: (message, typed) => carrierView(visit.shop, message, typed['carrier']),
-  })
-}
-
 const rowsSchema = z.array(trackingRowSchema).max(trackingFileLimits.rows)
 
 async function confirm({ shop, context, staff }: AdminVisit): Promise<View> {
@@ -219,7 +209,17 @@ const packer = adminPage('shipments:write')
 /** The page for carrier files, the download of addresses, and the import of tracking numbers. */
 export const carrierPages = [
   packer.get(carrierPath, ({ shop }) => carrierView(shop)),
-  packer.post(carrierPath, toUploadLimits(trackingFileLimits.sizeBytes), upload),
+  packer.post(
+    carrierPath,
+    ...tableUpload({
+      sizeBytesMax: trackingFileLimits.sizeBytes,
+      fields: trackingFileFields,
+      kept: ['carrier', 'hasLeft'],
+      open: openTrackingFile,
+      respond: previewView,
+      fail: ({ shop }, message, { carrier }) => carrierView(shop, message, carrier),
+    }),
+  ),
   packer.post(`${carrierPath}/confirm`, selectionLimits, confirm),
   packer.get(addressesPath, (visit) =>
     exportAddresses(visit, checkQuery(nonEmptyQuery(visit.context), markQuery)),

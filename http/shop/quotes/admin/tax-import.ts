@@ -10,7 +10,6 @@ import {
   alert,
   type Cells,
   hidden,
-  introText,
   paragraph,
   smallText,
   submitButton,
@@ -20,12 +19,7 @@ import {
   withDetail,
 } from '#http/core/ui/components.ts'
 import { untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
-import {
-  handleTableUpload,
-  tableFileInput,
-  toUploadLimits,
-  type TablePreview,
-} from '#http/core/ui/forms/table-upload.ts'
+import { type TablePreview, tableUpload, tableUploadForm } from '#http/core/ui/forms/table-upload.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { listChanges, listedMax, type Changes, type RateChange } from '#http/shop/quotes/tax-table/changes.ts'
@@ -51,14 +45,12 @@ function toView(title: string, ...content: Content[]): View {
   return { title, body: html`${breadcrumb(listPath, t('settings|Tax'))} ${pageHead(title)} ${content}` }
 }
 
-function uploadView(shop: AppContext, message: Content = ''): View {
+function uploadView({ shop }: AdminVisit, message: Content = ''): View {
   const instructions = t(
     'Choose a table with columns for the country and the rate, such as an export of WooCommerce. It replaces your rates for the countries and tax classes that it has. More than {max, number} rates by postal code are kept as one table: you can search it, and overrule a code with a rate of your own.',
     { max: editableRatesMax },
   )
-  const form = html`<form class="box" method="post" action="${path}" enctype="multipart/form-data">
-    ${introText(instructions)} ${tableFileInput()} ${submitButton(t('Preview import'))}
-  </form>`
+  const form = tableUploadForm(path, instructions, submitButton(t('Preview import')))
   return toView(t('Import tax rates'), message, countryReminder(shop.node.quotes.checkoutSettings), form)
 }
 
@@ -90,7 +82,7 @@ function changesHtml(shop: AppContext, { created, updated, deleted, listed }: Ch
 }
 
 /** Previews a file, or imports it if the shop's rates are still those that its preview has shown. */
-async function respond(shop: AppContext, file: TaxFile, preview: TablePreview): Promise<View | Response> {
+async function respond({ shop }: AdminVisit, file: TaxFile, preview: TablePreview): Promise<View | Response> {
   const { ignored, ...read } = await readTaxFile(shop, file, 'file')
   const plan = await planTable(shop, read, 'file')
   const changes = await listChanges(shop, plan)
@@ -126,21 +118,20 @@ async function respond(shop: AppContext, file: TaxFile, preview: TablePreview): 
   return preview.isConfirmed ? { ...view, status: 412 } : view
 }
 
-function submit({ shop, context }: AdminVisit): Promise<View | Response> {
-  return handleTableUpload(context, {
-    sizeBytesMax: tableSizeBytesMax,
-    fields: taxFields,
-    hasDates: true,
-    open: openTaxFile,
-    respond: (file, preview) => respond(shop, file, preview),
-    fail: (message) => uploadView(shop, message),
-  })
-}
-
 /** The admin pages that import tax rates, and delete the imported rates by postal code. */
 export const taxImportPages = [
-  adminPage('settings:write').get(path, ({ shop }) => uploadView(shop)),
-  adminPage('settings:write').post(path, toUploadLimits(tableSizeBytesMax), submit),
+  adminPage('settings:write').get(path, uploadView),
+  adminPage('settings:write').post(
+    path,
+    ...tableUpload({
+      sizeBytesMax: tableSizeBytesMax,
+      fields: taxFields,
+      hasDates: true,
+      open: openTaxFile,
+      respond,
+      fail: uploadView,
+    }),
+  ),
   adminPage('settings:write').post(`${path}/delete`, async ({ shop }) => {
     await shop.node.quotes.update((settings) => ({ ...settings, postalRates: null }), '')
     return seeOther(shop, `${listPath}?done=deleted`)

@@ -71,10 +71,7 @@ export const importRoutes = [
     problems: ['not-found', 'outcome-unknown', 'overloaded'],
     handler: async ({ shop, context, staff }) => {
       const jobs = getImportJobs(shop)
-      const id = await jobs.importPreviewed(pathParameter(context, 'id'), {
-        by: staff.name,
-        role: staff.role,
-      })
+      const id = await jobs.importPreviewed(pathParameter(context, 'id'), staff)
       const headers = { Location: `/api/admin/imports/${id}` }
       return shop.responses.json(formatJob(await jobs.get(id), staff), 202, headers)
     },

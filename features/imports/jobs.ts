@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { EventEmitter } from 'node:events'
-import { roles, type Role } from '#http/core/auth/roles.ts'
+import { roles, type Role, type Staff } from '#http/core/auth/roles.ts'
 import { defineService, type Services } from '#http/core/context.ts'
 import { toProblemOrInternal } from '#http/core/routes/problems.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
@@ -90,9 +90,9 @@ class ImportJobs {
    * different file kind or column mapping) is given, the new job is another preview instead of a real import.
    * @throws `not-found` if no node has the file anymore
    */
-  async importPreviewed(preview: string, importer: Importer, choice?: ColumnChoice): Promise<string> {
+  async importPreviewed(preview: string, { name: by, role }: Staff, choice?: ColumnChoice): Promise<string> {
     return requireFound(
-      await this.#clusterImports.importPreviewed(preview, { ...importer, ...(choice && { choice }) }),
+      await this.#clusterImports.importPreviewed(preview, { by, role, ...(choice && { choice }) }),
       'the previewed file has expired',
     )
   }

@@ -94,7 +94,7 @@ function readBalance(shop: AppContext, { numbers }: Table, row: Row, columns: Co
   if (number !== null && 'ambiguity' in number) throw row.toError(number.ambiguity)
   // Take the sign from the text, because a workbook's number has it only in its format.
   const sign = row.text(columns.balance)?.replaceAll(/[\d\s.,'’–-]/g, '') ?? ''
-  const [currency, other] = listCurrencies(shop, compact([row.text(columns.currency) ?? '', sign]))
+  const [currency, other] = listCurrencies(shop, compact([row.textOrEmpty(columns.currency), sign]))
   const { digits } = shop.node.currency.resolve(currency ?? shop.node.currency.own().code)
   const amount = number?.isNegative === false && parsePrice(`${number.whole}.${number.fraction}`, digits)
   if (typeof amount !== 'number' || amount > priceAmountMax)
@@ -107,7 +107,7 @@ function readBalance(shop: AppContext, { numbers }: Table, row: Row, columns: Co
 /** Returns a row's card, or null if it is spent, disabled or expired. */
 function readCard(shop: AppContext, table: Table, row: Row, columns: Columns): FileCard | null {
   const { line } = row
-  const read = (name: keyof Columns): string => row.text(columns[name]) ?? ''
+  const read = (name: keyof Columns): string => row.textOrEmpty(columns[name])
   const malformed = checkRow(table, row)
   if (malformed !== null) throw row.toError(malformed)
   checkErrorValues(table.header, row)
@@ -137,7 +137,7 @@ function readCard(shop: AppContext, table: Table, row: Row, columns: Columns): F
  */
 export async function readCardFile(shop: AppContext, table: Table) {
   const { header } = table
-  const columns = mapValues(cardFields, ({ titles }) => header.keep(...titles)) as Columns
+  const columns = mapValues(cardFields, ({ titles }) => header.keep(titles)) as Columns
   if (columns.balance === undefined) throw unreadable('choose the column of the balance')
   const rows = await readAllRows(table, rowsMax)
   for (const row of rows) table.numbers.observe(row, [columns.balance])

@@ -14,7 +14,7 @@ import { check, pathParameter, readQuery } from '#http/core/routes/input.ts'
 import { readForm, readMultipart, seeOther } from '#http/core/routes/page.ts'
 import { exportQuery, keyField } from '#http/core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime, toSentence } from '#http/core/ui/admin-components.ts'
-import { pageHead } from '#http/core/ui/admin-lists.ts'
+import { pageHead, headedView } from '#http/core/ui/admin-lists.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
 import {
   alert,
@@ -29,8 +29,9 @@ import { readColumnSelects } from '#http/core/ui/forms/columns.ts'
 import { listChecked, type Content } from '#http/core/ui/forms/fields.ts'
 import { attempt } from '#http/core/ui/forms/submission.ts'
 import { readTableChoice } from '#http/core/ui/forms/table-choices.ts'
-import { linkTo, msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
+import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { compact } from '#util/lists.ts'
 import { choiceForms, consentFields } from './choices.ts'
 import { reportHtml, titledTable } from './report.ts'
 
@@ -116,39 +117,45 @@ function getHeadline(job: ImportJob): string {
   return asksForSheet(job) ? t('Choose a sheet') : t(headlines[job.state][job.dryRun ? 1 : 0])
 }
 
-const previewCounts = {
-  created: msg('{count, plural, one {# product} other {# products}} to create'),
-  updated: msg('{count, number} to update'),
-  stock: msg('stock of {count, plural, one {# variant} other {# variants}} to set'),
-  deleted: msg('{count, plural, one {# variant} other {# variants}} to delete'),
-}
-const importCounts = {
-  created: msg('{count, plural, one {# product} other {# products}} created'),
-  updated: msg('{count, number} updated'),
-  stock: msg('stock of {count, plural, one {# variant} other {# variants}} set'),
-  deleted: msg('{count, plural, one {# variant} other {# variants}} deleted'),
-}
+/** The texts of a count, as a pair: for a real import, and for a preview. */
+const countTexts = {
+  products: [
+    msg('{count, plural, one {# product} other {# products}} created'),
+    msg('{count, plural, one {# product} other {# products}} to create'),
+  ],
+  customers: [
+    msg('{count, plural, one {# customer} other {# customers}} created'),
+    msg('{count, plural, one {# customer} other {# customers}} to create'),
+  ],
+  redirects: [
+    msg('{count, plural, one {# redirect} other {# redirects}} created'),
+    msg('{count, plural, one {# redirect} other {# redirects}} to create'),
+  ],
+  subscribers: [msg('{count, number} subscribed'), msg('{count, number} to subscribe')],
+  unsubscribed: [msg('{count, number} unsubscribed'), msg('{count, number} to unsubscribe')],
+  updated: [msg('{count, number} updated'), msg('{count, number} to update')],
+  stock: [
+    msg('stock of {count, plural, one {# variant} other {# variants}} set'),
+    msg('stock of {count, plural, one {# variant} other {# variants}} to set'),
+  ],
+  deleted: [
+    msg('{count, plural, one {# variant} other {# variants}} deleted'),
+    msg('{count, plural, one {# variant} other {# variants}} to delete'),
+  ],
+} as const
 
 /** The page's texts for imports of customers, redirects and subscribers. */
 const listTexts = {
   customers: {
-    toCreate: msg('{count, plural, one {# customer} other {# customers}} to create'),
-    created: msg('{count, plural, one {# customer} other {# customers}} created'),
     confirm: msg('Import {count, plural, one {# customer} other {# customers}}'),
     list: msg('Customers'),
     caution: msg('Nobody gets an email. An import can’t be undone, except by erasing each customer.'),
   },
   redirects: {
-    toCreate: msg('{count, plural, one {# redirect} other {# redirects}} to create'),
-    created: msg('{count, plural, one {# redirect} other {# redirects}} created'),
     confirm: msg('Import {count, plural, one {# redirect} other {# redirects}}'),
     list: msg('Redirects'),
   },
   subscribers: {
-    toCreate: msg('{count, number} to subscribe'),
-    created: msg('{count, number} subscribed'),
-    toUpdate: msg('{count, number} to unsubscribe'),
-    updated: msg('{count, number} unsubscribed'),
     confirm: msg('Import this file'),
     list: msg('Mailing list'),
     caution: msg('You can’t undo unsubscribing. Only the people themselves can subscribe again.'),
@@ -156,37 +163,30 @@ const listTexts = {
 }
 
 function countsHtml({ kind, created, updated, unchanged, rejectedLines, dryRun, answer }: ImportJob): Html {
-  const texts = dryRun ? previewCounts : importCounts
-  const createdKey = dryRun ? 'toCreate' : 'created'
+  const describe = (name: keyof typeof countTexts, count: number | undefined) =>
+    count !== undefined && t(countTexts[name][dryRun ? 1 : 0], { count })
+  const { variantsKept, variantsDeleted, stockUpdated, redirectsCreated, translations = [] } = answer ?? {}
   const parts = [
-    t(kind ? listTexts[kind][createdKey] : texts.created, { count: created }),
-    t(kind === 'subscribers' ? listTexts[kind][dryRun ? 'toUpdate' : 'updated'] : texts.updated, {
-      count: updated,
-    }),
+    describe(kind ?? 'products', created),
+    describe(kind === 'subscribers' ? 'unsubscribed' : 'updated', updated),
     t('{count, number} unchanged', { count: unchanged }),
-  ]
-  const { variantsKept, variantsDeleted, stockUpdated, redirectsCreated } = answer ?? {}
-  if (redirectsCreated !== undefined)
-    parts.push(t(listTexts.redirects[createdKey], { count: redirectsCreated }))
-  for (const one of answer?.translations ?? [])
-    parts.push(t('{count, plural, one {# translation} other {# translations}} into {locale}', one))
-  if (stockUpdated !== undefined) parts.push(t(texts.stock, { count: stockUpdated }))
-  if (variantsKept !== undefined)
-    parts.push(
+    describe('redirects', redirectsCreated),
+    ...translations.map((one) =>
+      t('{count, plural, one {# translation} other {# translations}} into {locale}', one),
+    ),
+    describe('stock', stockUpdated),
+    variantsKept &&
       t('{count, plural, one {# variant} other {# variants}} not in the file kept', { count: variantsKept }),
-    )
-  if (variantsDeleted !== undefined) parts.push(t(texts.deleted, { count: variantsDeleted }))
-  if (rejectedLines > 0)
-    parts.push(t('{count, plural, one {# line} other {# lines}} skipped', { count: rejectedLines }))
-  return paragraph(parts.join(' · '), 'counts')
+    describe('deleted', variantsDeleted),
+    rejectedLines > 0 && t('{count, plural, one {# line} other {# lines}} skipped', { count: rejectedLines }),
+  ]
+  return paragraph(compact(parts).join(' · '), 'counts')
 }
 
 function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {
   const { id, kind, dryRun, state, created, updated, rejectedLines, importedAs, previewedAs } = job
-  if (previewedAs !== undefined) {
-    const values = { a: linkTo(importHref(previewedAs)) }
-    return paragraph(tHtml('This file has a <a>newer preview</a>.', values))
-  }
+  if (previewedAs !== undefined)
+    return paragraph(tLink('This file has a <a>newer preview</a>.', importHref(previewedAs)))
   if (state !== 'done') return ''
   if (!dryRun && kind) return paragraph(buttonLink(`/admin/${kind}`, t(listTexts[kind].list)))
   if (!dryRun) return paragraph(buttonLink(shop.hosts.homeHref, t('View shop')))
@@ -247,9 +247,8 @@ async function importsView(shop: AppContext, message: Content = ''): Promise<Vie
       <small>${job.by}, ${relativeTime(shop, job.startedAt)}</small>`,
     countsHtml(job),
   ])
-  const body = html`${pageHead(t('Import'))} ${message} ${fileForm()}
-  ${titledTable(t('Recent imports'), 'list', [], rows)}`
-  return { title: t('Import'), body, scripts: [importScript] }
+  const parts = [message, fileForm(), titledTable(t('Recent imports'), 'list', [], rows)]
+  return { ...headedView(t('Import'), parts), scripts: [importScript] }
 }
 
 /**
@@ -293,9 +292,8 @@ export const importPages = [
     const columns = kind === undefined ? undefined : readColumnSelects(form)
     const chosen = { kind, columns, language, metafields, consent, wording, ...readTableChoice(form) }
     const choice = (kind ?? sheet) === undefined ? undefined : check(columnChoiceSchema, chosen, 'form')
-    const importer = { by: staff.name, role: staff.role }
-    const start = async () =>
-      seeOther(shop, importHref(await jobs.importPreviewed(preview, importer, choice)))
+
+    const start = async () => seeOther(shop, importHref(await jobs.importPreviewed(preview, staff, choice)))
     const expired = alert(t('This preview has expired. No changes were made. Upload the file again.'))
     return await attempt(start, async (message, { code }) => {
       if (code === 'not-found') return await importsView(shop, expired)

@@ -153,7 +153,7 @@ export type ShopifyColumns = ReturnType<typeof findShopifyColumns>
  * reported as ignored.
  */
 export function findShopifyColumns(header: Header, chosenMetafields?: string) {
-  const kept = mapValues(shopifyTitles, (titles) => header.keep(...titles)) as Record<ShopifyField, Column>
+  const kept = mapValues(shopifyTitles, (titles) => header.keep(titles)) as Record<ShopifyField, Column>
   const options = times(optionColumnsMax, (index) => {
     const [name, value] = getOptionTitles(index)
     if (!header.has(value)) return []
@@ -171,7 +171,7 @@ export function findShopifyColumns(header: Header, chosenMetafields?: string) {
     options: options.flat(),
     weight,
     weightUnit: weight === undefined ? undefined : header.keep('Variant Weight Unit'),
-    category: header.keep(...categoryTitles),
+    category: header.keep(categoryTitles),
     gender: header.keep('Google Shopping / Gender'),
     age_group: header.keep('Google Shopping / Age Group'),
     hasSeveralBarcodes: !header.has('Variant Barcode', 'Barcode'),

@@ -152,7 +152,7 @@ function translateByOrder(header: Header): string[] {
   const own = titles.slice(0, weight + afterWeight.position + 1)
   const isComplete = own.length > weight + afterWeight.position && !/[\d:]/.test(own.at(-1) ?? '')
   const url = own.findIndex((title) => /URL/i.test(title))
-  const isAt = (field: Field, at: number): boolean => (header.find(...titlesByField[field]) ?? at) === at
+  const isAt = (field: Field, at: number): boolean => (header.find(titlesByField[field]) ?? at) === at
   const isInOrder =
     url === -1
       ? isAt('regularPrice', weight + afterWeight.regularPrice) && isAt('position', own.length - 1)
@@ -222,7 +222,7 @@ export function translateWooHeader(given: Header): Header {
 
 /** Returns whether a translated header is WooCommerce's, whatever columns have been added to it. */
 export function isWooCommerce(header: Header): boolean {
-  const has = (field: Field): boolean => header.has(...titlesByField[field])
+  const has = (field: Field): boolean => header.has(titlesByField[field])
   const hasPrice = has('regularPrice') || has('salePrice')
   if (!hasPrice && !(has('type') && has('name') && has('published'))) return false
   if (header.has('Title') && !has('name')) return false
@@ -243,13 +243,13 @@ export function findWooColumns(header: Header) {
   // WooCommerce's own.
   // Report the column of positions as ignored. It sorts the variations, but the order of the products is lost.
   const columns = mapValues(titlesByField, (titles, field) =>
-    field === 'position' ? header.find(...titles) : header.keepFirst(...titles),
+    field === 'position' ? header.find(titles) : header.keepFirst(titles),
   )
   const attributes = times(attributesMax, (index) => {
     const list = (part: keyof typeof attributeTranslations): string[] => listAttributeTitles(index, part)
-    if (!header.has(...list('name')) || !header.has(...list('value'))) return []
-    const visible = header.keepFirst(...list('visible'))
-    return [{ name: header.keep(...list('name')), value: header.keep(...list('value')), visible }]
+    if (!header.has(list('name')) || !header.has(list('value'))) return []
+    const visible = header.keepFirst(list('visible'))
+    return [{ name: header.keep(list('name')), value: header.keep(list('value')), visible }]
   })
   const weightTitle = header.names.find((title) => /^(weight|gewicht|poids|peso|вес)\s?\(/i.test(title))
   return {

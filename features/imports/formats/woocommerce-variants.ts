@@ -36,12 +36,12 @@ export type Attribute = {
  */
 export function readAttributes({ columns, values }: WooReading, row: Row, parent?: Row): Attribute[] {
   return columns.attributes.flatMap(({ name: nameColumn, value, visible }) => {
-    const text = decodeName(row.text(value) ?? '')
+    const text = decodeName(row.textOrEmpty(value))
     const name = decodeName(row.text(nameColumn) || (text && parent?.text(nameColumn)) || '')
     if (name === '') values.ignore(row, value)
     if (name === '') return []
     const list = parent === undefined ? splitList(text) : compact([text.replaceAll('\\,', ',')])
-    return [{ name, values: list, isVisible: parseBoolean(row.text(visible) ?? '') !== false }]
+    return [{ name, values: list, isVisible: parseBoolean(row.textOrEmpty(visible)) !== false }]
   })
 }
 
@@ -116,7 +116,7 @@ function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch[
 export function readVariant(reading: WooReading, row: Row, parent = row): VariantPatch {
   const { columns, values } = reading
   const taxStatus = row.text(columns.taxStatus) || parent.text(columns.taxStatus)
-  const weighed = /[^0.,]/.test(row.text(columns.weight) ?? '') ? row : parent
+  const weighed = /[^0.,]/.test(row.textOrEmpty(columns.weight)) ? row : parent
   const inherited = new Row(
     row.line,
     row.cells.map((cell, at) => cell || (parent.cell(at) ?? '')),
@@ -148,7 +148,7 @@ export function readVariant(reading: WooReading, row: Row, parent = row): Varian
 function readVariation(reading: WooReading, row: Row, parent: Row): VariantPatch | null {
   const { columns, values } = reading
   const patch = readVariant(reading, row, parent)
-  const isDisabled = (one: Row): boolean => parseBoolean(one.text(columns.published) ?? '') === false
+  const isDisabled = (one: Row): boolean => parseBoolean(one.textOrEmpty(columns.published)) === false
   const isUnpriced = patch.price === undefined && columns.regularPrice !== undefined
   if (isUnpriced || (isDisabled(row) && !isDisabled(parent))) {
     values.warn('unsupported', 'Variations that are disabled or have no price were left out.')
@@ -158,7 +158,7 @@ function readVariation(reading: WooReading, row: Row, parent: Row): VariantPatch
   for (const column of [description, shortDescription, categories, tags, brands])
     if (row.text(column) !== parent.text(column)) values.ignore(row, column)
   if (columns.images === undefined) return patch
-  const [image = null, second] = splitList(row.text(columns.images) ?? '')
+  const [image = null, second] = splitList(row.textOrEmpty(columns.images))
   if (second !== undefined) values.warn('shortened', 'A variant has one image in Souk. The first was kept.')
   return { ...patch, image }
 }

@@ -68,7 +68,7 @@ function createParents(columns: WooColumns, context: FormatContext) {
       const [handle, other] = listSkuOwners(context, row, columns.sku)
       return { parent: readKey(row, columns.parent), fallback: other === undefined ? handle : undefined }
     }
-    const id = /^\d{1,20}$/.exec(row.text(columns.id) ?? '')?.[0]
+    const id = /^\d{1,20}$/.exec(row.textOrEmpty(columns.id))?.[0]
     const keys = listCopyKeys(columns, row)
     const references = id === undefined ? keys : [...keys, `id:${id}`]
     // If each cell holds all languages, a translation has the same line as its original.
@@ -78,7 +78,7 @@ function createParents(columns: WooColumns, context: FormatContext) {
       return { parent: key }
     }
     if (columns.name === undefined) return identifyBySku(context, row, columns.sku)
-    const name = decodeName(row.text(columns.name) ?? '')
+    const name = decodeName(row.textOrEmpty(columns.name))
     const plain = deriveHandle(name)
     // If an earlier product in the file has the same name, append the WooCommerce ID to the handle: the
     // second "Mug" becomes `mug-42`. Also use `mug-42` if the catalog already has a "Mug" under that handle.
@@ -135,8 +135,8 @@ function readDescription(
   row: Row,
   before: ProductFields | null,
 ): string | undefined {
-  const short = unescapeLines(row.text(columns.shortDescription) ?? '')
-  const long = unescapeLines(row.text(columns.description) ?? '')
+  const short = unescapeLines(row.textOrEmpty(columns.shortDescription))
+  const long = unescapeLines(row.textOrEmpty(columns.description))
   const isKept = columns.description === undefined && before !== null
   if (isKept) values.ignore(row, columns.shortDescription)
   if (isKept) return undefined
@@ -152,7 +152,7 @@ function readDescription(
 
 /** Returns the paths of a row's categories, without those that are only the parent of another. */
 function listCategoryPaths(columns: WooColumns, row: Row): string[] {
-  const paths = splitList(row.text(columns.categories) ?? '')
+  const paths = splitList(row.textOrEmpty(columns.categories))
   const ancestors = new Set(paths.map((path) => path.slice(0, Math.max(0, path.lastIndexOf('>'))).trim()))
   return paths.filter((path) => !ancestors.has(path))
 }
@@ -187,7 +187,7 @@ function readFields(reading: WooReading, row: Row, before: ProductFields | null)
   if (otherBrand !== undefined)
     values.warn('shortened', 'A product has one vendor in Souk. The first brand was kept.')
   return {
-    title: decodeName(row.text(columns.name) ?? ''),
+    title: decodeName(row.textOrEmpty(columns.name)),
     vendor: brands === undefined ? undefined : vendor,
     ...readCategoryAndTags(reading, row, before),
     seoTitle: readSeoText(columns.seoTitle),
@@ -246,7 +246,7 @@ function readVariants(
  * that match Souk's handle need no redirect and are left out.
  */
 function listOldPaths(columns: WooColumns, row: FileRow): string[] {
-  const [id = '', name] = [row.text(columns.id), decodeName(row.text(columns.name) ?? '')]
+  const [id = '', name] = [row.text(columns.id), decodeName(row.textOrEmpty(columns.name))]
   // A translation does not give the product its handle.
   const handle = row.language ? '' : deriveHandle(name)
   const slugs = listWordPressSlugs(name).filter((slug) => !listSpellings(slug).includes(handle))
@@ -297,7 +297,7 @@ function readProduct(
     status: readStatus(reading, row, type),
   }
   // Image URLs may contain commas, so only a comma before a space or another URL separates them.
-  const sources = (row.text(columns.images) ?? '').split(/(?<!\\),(?=\s|https?:|$)/)
+  const sources = row.textOrEmpty(columns.images).split(/(?<!\\),(?=\s|https?:|$)/)
   const images = sources.map((src) => ({ src: src.trim().replaceAll('\\,', ','), alt: '' }))
   const product = {
     fields,

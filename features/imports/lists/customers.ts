@@ -162,7 +162,7 @@ function readCustomer(
   // apostrophe, so that spreadsheets treat them as text.
   const isCode = (field: string): boolean => /phone|postalCode/i.test(field)
   const cells = mapValues(columns, (column, field) => {
-    const text = row.text(column) ?? ''
+    const text = row.textOrEmpty(column)
     return isCode(field) ? dropZeroDecimals(parseCode(text) ?? text) : text
   }) as Cells
   const email = toStoredEmail(cells.email)
@@ -190,7 +190,7 @@ function readCustomer(
 export function isOfCustomers(header: Header): boolean {
   const isOfOrders = header.has('Lineitem name', 'Order ID', 'Order Number', 'Line SKU', 'Handle')
   const telling = [...titles.firstName, ...consentTitles, 'Total Spent', 'Total Spend', 'user_login']
-  return header.has(...titles.email) && header.has(...telling) && !isOfOrders
+  return header.has(titles.email) && header.has(telling) && !isOfOrders
 }
 
 /**
@@ -204,14 +204,14 @@ export function openCustomers(
 ): ListReader<ImportedCustomer> {
   if (!hasPermission({ role }, 'customers:write'))
     throw forbidden('only an owner or a manager can import customers')
-  if (!header.has(...titles.email)) throw unreadable('choose the column of the email address')
-  const columns = mapValues(titles, (names) => header.keepFirst(...names)) as Record<Field, Column>
+  if (!header.has(titles.email)) throw unreadable('choose the column of the email address')
+  const columns = mapValues(titles, (names) => header.keepFirst(names)) as Record<Field, Column>
   const consents = consentTitles.map((title) => header.find(title))
   const taxExempt = header.find('Tax Exempt')
   return {
     batchLength: customersPerCommandMax,
     read: (row, notes) => {
-      const isSet = (column: Column): boolean => parseBoolean(row.text(column) ?? '') === true
+      const isSet = (column: Column): boolean => parseBoolean(row.textOrEmpty(column)) === true
       if (consents.some(isSet))
         notes.warn(
           'unsupported',

@@ -119,7 +119,7 @@ export class DateReader {
   /** Learns from a row's dates. Call it for all rows of the file before reading any. */
   observe(row: Row, columns: readonly Column[]): void {
     for (const column of columns) {
-      const [reading, other] = parseReadings(row.text(column) ?? '')
+      const [reading, other] = parseReadings(row.textOrEmpty(column))
       if (reading?.order && other === undefined) this.#seen.add(reading.order)
     }
   }
@@ -129,7 +129,7 @@ export class DateReader {
    * settles them.
    */
   read(row: Row, column: Column): FileDate | { ambiguity: Message; readings: FileDate[] } | null {
-    const text = row.text(column) ?? ''
+    const text = row.textOrEmpty(column)
     const readings = parseReadings(text)
     const [first = null, second] = readings
     if (first === null || second === undefined || first.day === second.day) return first

@@ -262,8 +262,8 @@ function describeCounts({ updated, unchanged, rejected }: BulkReport, isPreview:
     isPreview
       ? t('{count, plural, one {# product} other {# products}} to update', { count: updated })
       : t('{count, plural, one {# product} other {# products}} updated', { count: updated }),
-    unchanged === 0 ? '' : t('{count} unchanged', { count: unchanged }),
-    rejected.length === 0 ? '' : t('{count} skipped', { count: rejected.length }),
+    unchanged > 0 && t('{count} unchanged', { count: unchanged }),
+    rejected.length > 0 && t('{count} skipped', { count: rejected.length }),
   ]
   return compact(counted).join(', ')
 }

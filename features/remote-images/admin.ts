@@ -4,7 +4,7 @@ import { html, raw } from 'hono/html'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { readQuery } from '#http/core/routes/input.ts'
 import { seeOther, type PageResult } from '#http/core/routes/page.ts'
-import { pageHead } from '#http/core/ui/admin-lists.ts'
+import { headedView } from '#http/core/ui/admin-lists.ts'
 import { badge, paragraph, table, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
@@ -100,14 +100,20 @@ function imagesView(status: CopyStatus, cursor?: string, message: Content = ''):
   const intro = t(
     'Images at another host, such as your former shop, disappear when that host closes. Souk copies them from products, variants and descriptions into this shop. An import does that automatically.',
   )
-  const body = html`${pageHead(t('Images'), buttonForm(`${path}/copy`, t('Copy all images')))}
-    <p>${intro}</p>
-    ${message}
-    <section class="box" id="copies" data-state="${status.state}" ${isRunning(status) && polling}>
-      ${paragraph(describeProgress(status) || t('No images are waiting to be copied.'), 'counts')}
-      ${progressBar(status)} ${isRunning(status) && refreshLink(href)} ${failuresHtml(status)}
-    </section>`
-  return { title: t('Images'), body }
+  const box = html`<section
+    class="box"
+    id="copies"
+    data-state="${status.state}"
+    ${isRunning(status) && polling}
+  >
+    ${paragraph(describeProgress(status) || t('No images are waiting to be copied.'), 'counts')}
+    ${progressBar(status)} ${isRunning(status) && refreshLink(href)} ${failuresHtml(status)}
+  </section>`
+  return headedView(
+    t('Images'),
+    [paragraph(intro), message, box],
+    buttonForm(`${path}/copy`, t('Copy all images')),
+  )
 }
 
 function start({ shop }: AdminVisit, scope: 'catalog' | 'failures'): PageResult {

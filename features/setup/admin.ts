@@ -61,25 +61,23 @@ function actionsHtml({ id, status, title }: Step, { sample }: Checklist, from: s
     </button>`
   const aboutRates = id === 'tax' ? t('sample tax rates') : t('sample shipping rates')
   const buttons = [
-    id === 'sample' ? button('remove-sample', t('Remove'), '', t('sample content')) : '',
-    ...(rates !== null && sample[rates] > 0
-      ? [
-          button('keep-rates', t('Keep'), 'secondary', aboutRates),
-          button('delete-rates', t('Delete'), 'secondary', aboutRates),
-        ]
-      : []),
-    id === 'recovery'
-      ? html`<input
-            name="code"
-            size="10"
-            required
-            autocomplete="off"
-            placeholder="0000-0000"
-            aria-label="${t('Code')}"
-          />
-          ${button('recovery-file', t('Confirm'), '')}`
-      : '',
-    isSkippable(id) ? button('skip', t('Skip'), 'link') : '',
+    id === 'sample' && button('remove-sample', t('Remove'), '', t('sample content')),
+    rates !== null &&
+      sample[rates] > 0 && [
+        button('keep-rates', t('Keep'), 'secondary', aboutRates),
+        button('delete-rates', t('Delete'), 'secondary', aboutRates),
+      ],
+    id === 'recovery' &&
+      html`<input
+          name="code"
+          size="10"
+          required
+          autocomplete="off"
+          placeholder="0000-0000"
+          aria-label="${t('Code')}"
+        />
+        ${button('recovery-file', t('Confirm'), '')}`,
+    isSkippable(id) && button('skip', t('Skip'), 'link'),
   ]
   return html`<form class="inline" method="post" action="${path}/skip">
     ${hidden({ step: id, from, rates: rates ?? '' })}

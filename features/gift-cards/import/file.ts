@@ -26,6 +26,7 @@ import {
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { parsePrice } from '#http/core/ui/i18n/price.ts'
+import { chunks } from '#util/batches.ts'
 import { compact } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { nested, withValues } from '#util/message.ts'
@@ -165,8 +166,7 @@ export async function readCardFile(shop: AppContext, table: Table) {
  */
 export async function importCards(shop: AppContext, by: string, cards: FileCard[], isDryRun: boolean) {
   const created: FileCard[] = []
-  for (let start = 0; start < cards.length; start += batchMax) {
-    const batch = cards.slice(start, start + batchMax)
+  for (const batch of chunks(cards, batchMax)) {
     // Hash one code at a time, so that logins don't wait for the thread pool.
     const hashed = await Array.fromAsync(batch, async ({ line: _line, code, ...card }) => ({
       ...card,

@@ -3,6 +3,7 @@
  * export writes, followed by the titles in other versions of the format.
  */
 
+import type { ValueReader } from '#features/imports/csv/values.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import type { Column, Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -144,6 +145,9 @@ export const shopifyFields: ColumnFields = {
   ),
   ...listOptionFields((index, part) => [getOptionTitles(index)[part === 'name' ? 0 : 1]]),
 }
+
+/** The context for reading one product. */
+export type Reading = { readonly columns: ShopifyColumns; readonly values: ValueReader }
 
 /** The position of each known column in a file. */
 export type ShopifyColumns = ReturnType<typeof findShopifyColumns>

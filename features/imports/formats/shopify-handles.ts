@@ -1,6 +1,5 @@
 /** Finds the product of each row of a Shopify file or a list: by its handle, its SKU or its title. */
 
-import type { ValueReader } from '#features/imports/csv/values.ts'
 import { quote } from '#http/core/csv/cells.ts'
 import { LineError, type Header, type Row } from '#http/core/csv/table.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
@@ -10,7 +9,7 @@ import type { Handle } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
 import type { FileProduct, FormatContext, Rows } from './format.ts'
 import { UniqueHandles, deriveHandle, identifyBySku, keepSkuSpellings, listSkuOwners } from './names.ts'
-import { shopifyTitles, type ShopifyColumns } from './shopify-columns.ts'
+import { shopifyTitles, type ShopifyColumns, type Reading } from './shopify-columns.ts'
 
 /** Returns whether a file has SKUs, and a column that Souk can import for them. */
 export function isListBySku(header: Header): boolean {
@@ -122,7 +121,7 @@ function checkUnknownSkus({ variants }: FileProduct, before: ProductFields): voi
  * keeps its title, because a list's titles describe variants in a supplier's words, as in "Shirt, size M".
  */
 export function fitToList(
-  { columns, values }: { readonly columns: ShopifyColumns; readonly values: ValueReader },
+  { columns, values }: Reading,
   rows: Rows,
   product: FileProduct,
   before: ProductFields | null,

@@ -4,7 +4,7 @@
  */
 
 import type { z } from 'zod'
-import { findGramsPerUnit, type ValueReader } from '#features/imports/csv/values.ts'
+import { findGramsPerUnit } from '#features/imports/csv/values.ts'
 import { parseExportedStock, type ExportedStock } from '#features/imports/exported-stock.ts'
 import { parseBoolean, quote } from '#http/core/csv/cells.ts'
 import type { Row } from '#http/core/csv/table.ts'
@@ -22,10 +22,8 @@ import { hasFields } from '#util/objects.ts'
 import type { CsvFormat, FileProduct, Rows } from './format.ts'
 import { readMetafields, toFeedMetadata, toWords } from './metafields.ts'
 import { checkOptionNames, readCategoryPath } from './names.ts'
-import { findShopifyColumns, shopifyTitles, type ShopifyColumns } from './shopify-columns.ts'
+import { findShopifyColumns, shopifyTitles, type ShopifyColumns, type Reading } from './shopify-columns.ts'
 import { createIdentifier, fitToList, isListBySku } from './shopify-handles.ts'
-
-type Reading = { readonly columns: ShopifyColumns; readonly values: ValueReader }
 
 /** The columns of Shopify's app for Google, named as in the product feed. */
 const audienceColumns = ['gender', 'age_group'] as const
@@ -140,7 +138,7 @@ function readMetadata(reading: Reading, head: Row): FileProduct['fields']['metad
     if (value) meanings[toPropertyKey(field)] = value
   }
   const metadata = readJson(reading, head, 'metadata', metadataPatchSchema)
-  return !hasFields(meanings) ? metadata : { ...meanings, ...metadata }
+  return hasFields(meanings) ? { ...meanings, ...metadata } : metadata
 }
 
 function readFields(reading: Reading, head: Row, before: ProductFields | null): FileProduct['fields'] {

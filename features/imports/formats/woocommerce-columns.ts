@@ -3,7 +3,7 @@
  * values are not.
  */
 
-import { findGramsPerUnit } from '#features/imports/csv/values.ts'
+import { findGramsPerUnit, type ValueReader } from '#features/imports/csv/values.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { Header, type Column } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
@@ -231,6 +231,12 @@ export function isWooCommerce(header: Header): boolean {
   return !header.has('Handle', 'URL handle') || (hasOwnKey && !hasShopifyValues)
 }
 
+/** The context for reading one WooCommerce product. */
+export type WooReading = {
+  readonly columns: WooColumns
+  readonly values: ValueReader
+  readonly nowMs: number
+}
 /** The position of each known column in a file. */
 export type WooColumns = ReturnType<typeof findWooColumns>
 

@@ -1,13 +1,10 @@
 /** Reads the stock in a WooCommerce export. */
 
-import type { ValueReader } from '#features/imports/csv/values.ts'
 import type { Row } from '#http/core/csv/table.ts'
 import type { VariantPatch } from '#node/shop/catalog/variant.ts'
 import type { ImportedStock } from '#node/shop/stock/stock.ts'
 import type { FileVariant } from './format.ts'
-import type { WooColumns } from './woocommerce-columns.ts'
-
-type Reading = { readonly columns: WooColumns; readonly values: ValueReader }
+import type { WooReading } from './woocommerce-columns.ts'
 
 const statuses = { instock: true, outofstock: false, backorder: true, onbackorder: true }
 const soldOut = { quantity: 0, allowsOversell: false }
@@ -16,17 +13,17 @@ const soldOut = { quantity: 0, allowsOversell: false }
  * Reads the `In stock?` column. For a product whose quantity WooCommerce does not track, this column is the
  * only stock information.
  */
-function readStatus({ columns, values }: Reading, row: Row): ImportedStock | null {
+function readStatus({ columns, values }: WooReading, row: Row): ImportedStock | null {
   const isInStock = values.boolean(row, columns.inStock, statuses)
   if (isInStock === undefined) return null
   return isInStock ? 'available' : soldOut
 }
 
-function usesParent({ columns }: Reading, row: Row): boolean {
+function usesParent({ columns }: WooReading, row: Row): boolean {
   return row.text(columns.stock)?.toLowerCase() === 'parent'
 }
 
-function warnOfSharing({ values }: Reading): void {
+function warnOfSharing({ values }: WooReading): void {
   values.warn(
     'unsupported',
     'Souk counts stock for each variant, so a quantity that several variants share was not kept. They sell without a limit until you enter their stock.',
@@ -38,7 +35,7 @@ function warnOfSharing({ values }: Reading): void {
  * can't represent. Those variants are then imported as sold out if the quantity is used up, and otherwise as
  * available, with a warning.
  */
-export function readStock(reading: Reading, row: Row, isShared = false): ImportedStock | null {
+export function readStock(reading: WooReading, row: Row, isShared = false): ImportedStock | null {
   const { columns, values } = reading
   if (usesParent(reading, row)) {
     const status = readStatus(reading, row)
@@ -61,7 +58,7 @@ export type Variation = { readonly row: Row; readonly patch: VariantPatch }
  * Returns a product's variants with their stock. A variation without a quantity of its own uses the quantity
  * in the `parent` row, if that row has one.
  */
-export function withStock(reading: Reading, parent: Row, variants: readonly Variation[]): FileVariant[] {
+export function withStock(reading: WooReading, parent: Row, variants: readonly Variation[]): FileVariant[] {
   const { columns, values } = reading
   const isManaged = parent.isFilled(columns.stock)
   const findSource = (row: Row): Row =>

@@ -1,6 +1,5 @@
 /** Reads the variants of a WooCommerce product from its own row, or from the rows of its variations. */
 
-import type { ValueReader } from '#features/imports/csv/values.ts'
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import { LineError, Row, type Column } from '#http/core/csv/table.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
@@ -10,16 +9,10 @@ import { withValues } from '#util/message.ts'
 import { filterKeys } from '#util/objects.ts'
 import type { FileProduct, FileVariant } from './format.ts'
 import { checkOptionNames } from './names.ts'
-import type { WooColumns } from './woocommerce-columns.ts'
+import type { WooReading } from './woocommerce-columns.ts'
 import { readStock, type Variation, withStock } from './woocommerce-stock.ts'
 import { decodeName, splitList } from './woocommerce-text.ts'
 
-/** The context for reading one WooCommerce product. */
-export type WooReading = {
-  readonly columns: WooColumns
-  readonly values: ValueReader
-  readonly nowMs: number
-}
 /**
  * An attribute, such as size, in one row. In a variation's row, an empty `values` means "any of the parent
  * product's values".
@@ -38,8 +31,10 @@ export function readAttributes({ columns, values }: WooReading, row: Row, parent
   return columns.attributes.flatMap(({ name: nameColumn, value, visible }) => {
     const text = decodeName(row.textOrEmpty(value))
     const name = decodeName(row.text(nameColumn) || (text && parent?.text(nameColumn)) || '')
-    if (name === '') values.ignore(row, value)
-    if (name === '') return []
+    if (name === '') {
+      values.ignore(row, value)
+      return []
+    }
     const list = parent === undefined ? splitList(text) : compact([text.replaceAll('\\,', ',')])
     return [{ name, values: list, isVisible: parseBoolean(row.textOrEmpty(visible)) !== false }]
   })

@@ -18,7 +18,7 @@ import {
   readCategoryPath,
   readKey,
 } from './names.ts'
-import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'
+import { findWooColumns, type WooColumns, type WooReading } from './woocommerce-columns.ts'
 import { listCopyKeys, selectLanguage } from './woocommerce-languages.ts'
 import { readStock } from './woocommerce-stock.ts'
 import { addParagraphs, decodeName, splitList, unescapeLines } from './woocommerce-text.ts'
@@ -29,7 +29,6 @@ import {
   readVariant,
   readVariations,
   type Attribute,
-  type WooReading,
 } from './woocommerce-variants.ts'
 
 /** Returns a row's type without `virtual` and `downloadable`. */
@@ -137,9 +136,10 @@ function readDescription(
 ): string | undefined {
   const short = unescapeLines(row.textOrEmpty(columns.shortDescription))
   const long = unescapeLines(row.textOrEmpty(columns.description))
-  const isKept = columns.description === undefined && before !== null
-  if (isKept) values.ignore(row, columns.shortDescription)
-  if (isKept) return undefined
+  if (columns.description === undefined && before !== null) {
+    values.ignore(row, columns.shortDescription)
+    return undefined
+  }
   const parts = compact([long.startsWith(short) ? '' : short, long])
   const text = parts.join('\n\n')
   if (/\[\/[a-z][\w-]{1,40}\]|\[[a-z][\w-]{1,40} [\w-]{1,40}=/.test(text))
@@ -206,7 +206,7 @@ function draftIfUnpriced(
   before: ProductFields | null,
 ): FileProduct {
   const [variant] = product.variants
-  const hadPrice = before?.variants.some(({ price }) => price.amount > 0) === true
+  const hadPrice = before?.variants.some(({ price }) => price.amount > 0)
   if (variant === undefined || variant.patch.price !== undefined) return product
   if (columns.regularPrice === undefined || hadPrice) return product
   values.warn(

@@ -33,6 +33,7 @@ import {
   nextPageLink,
   select,
   toolbar,
+  postForm,
 } from '#http/core/ui/components.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -188,14 +189,12 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
   const forward = hasPermission(page.staff, 'catalog:write')
     ? html`<button class="secondary" name="cursor" value="${next}">${t('Save and go to next page')}</button>`
     : nextPageLink(path, filter, next)
-  const form = html`<form
-    class="translations"
-    method="post"
-    action="${path}${toQueryString({ ...filter, cursor })}"
-  >
-    ${texts.map((text) => textHtml(page, submitted ?? blankForm, text))}
-    <div class="toolbar"><button class="needs-write">${t('Save')}</button> ${next && forward}</div>
-  </form>`
+  const form = postForm(
+    path + toQueryString({ ...filter, cursor }),
+    html`${texts.map((text) => textHtml(page, submitted ?? blankForm, text))}
+      <div class="toolbar"><button class="needs-write">${t('Save')}</button> ${next && forward}</div>`,
+    'translations',
+  )
   const title = nameLanguage(locale)
   const product = filter.product && shop.node.catalog.product(filter.product as Handle)
   const back = product

@@ -1,4 +1,5 @@
 import { findUnknownVariables, type FlagTable } from '#server/flags/command-line.ts'
+import { pluck } from '#util/lists.ts'
 import type { CliCommand } from './command.ts'
 
 type CommandModule = { readonly command: CliCommand }
@@ -62,7 +63,7 @@ export async function listVariableWarnings(
   own: FlagTable,
 ): Promise<string[]> {
   if (findUnknownVariables(environment, [own]).length === 0) return []
-  const tables = [...(await loadCommands()).values()].map(({ flags }) => flags)
+  const tables = pluck([...(await loadCommands()).values()], 'flags')
   return findUnknownVariables(environment, tables).map((name) => `${name} is ignored: it matches no flag`)
 }
 

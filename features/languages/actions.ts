@@ -13,6 +13,7 @@ import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { legalPageKinds } from '#node/shop/content/legal.ts'
 import { requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
+import { findBy } from '#util/lists.ts'
 import { type Message, withValues } from '#util/message.ts'
 import { listLocales } from './language.ts'
 import { isMessageContext } from './node/entry-ids.ts'
@@ -91,7 +92,7 @@ export async function saveLanguages(shop: AppContext, value: Languages, revision
     const path = `languages.${index}`
     if (value.languages.findIndex((other) => other.locale === locale) < index)
       throw invalidField(path, withValues('the shop already has the language {locale}', { locale }))
-    const old = before.find((other) => other.locale === locale)
+    const old = findBy(before, 'locale', locale)
     const reason = (!old || (isPublished && !old.isPublished)) && checkLanguage(shop, locale, isPublished)
     if (reason) throw invalidField(path, reason)
   }

@@ -159,7 +159,7 @@ export function currenciesTable(shop: AppContext, { currencies = [], total }: Mo
 /** Renders each currency's unconverted open balances. */
 export function owedTable(shop: AppContext, { currencies = [] }: Balances): Html {
   const body = currencies.map(({ currency, shippedUnpaid, unpaid, cancelledUnpaid, refundsDue }) => {
-    const amounts = [shippedUnpaid, unpaid, cancelledUnpaid, refundsDue].map(({ amount }) => amount)
+    const amounts = pluck([shippedUnpaid, unpaid, cancelledUnpaid, refundsDue], 'amount')
     return toCurrencyCells(shop, currency, amounts)
   })
   const heads = [

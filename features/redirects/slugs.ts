@@ -4,7 +4,7 @@
  */
 
 import { getSlugSpellings } from '#http/core/ui/format.ts'
-import { unique } from '#util/lists.ts'
+import { unique, pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { normalizeUnicode, plainSpellings } from '#util/unicode.ts'
 
@@ -50,7 +50,7 @@ export function listWordPressSlugs(title: string): string[] {
  * WordPress turns "Blaue Mütze" into `blaue-muetze`, while Souk's handle is `blaue-mutze`.
  */
 export function listSpellings(slug: string): string[] {
-  const positions = [...slug.matchAll(digraph).take(digraphsMax)].map(({ index }) => index)
+  const positions = pluck([...slug.matchAll(digraph).take(digraphsMax)], 'index')
   return positions.reduceRight(
     (spellings, at) => spellings.flatMap((one) => [one, one.slice(0, at) + one.slice(at + 1)]),
     [slug],

@@ -14,7 +14,7 @@ import { parseProducts } from '#http/shop/catalog/actions.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import type { LegalPageKind } from '#node/shop/content/legal.ts'
-import { compact, unique } from '#util/lists.ts'
+import { compact, unique, pluck } from '#util/lists.ts'
 import { findLivePage, listSegments, toLocalUrl } from './live-pages.ts'
 import { toCanonicalPath } from './node/redirect.ts'
 import { redirectsOf } from './service.ts'
@@ -170,7 +170,7 @@ async function* listFiltered(
   const all = { status: 'active', sort: 'title', limit: 1 } as const
   for (const facet of facets) {
     const counts = facet === 'category' ? search.categories().slice(0, namesMax) : search.facets(all)[facet]
-    const names = counts.map(({ name }) => name)
+    const names = pluck(counts, 'name')
     // The tag facet lists only the most frequent tags. To find a rarer tag, search for a product that has it.
     const listRare = (): string[] =>
       unique([slug, listSpellings(slug).at(-1)!])

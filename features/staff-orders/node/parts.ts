@@ -16,7 +16,7 @@ import { sumByLine } from '#node/shop/orders/shipments/shipments.ts'
 import { valueKept } from '#node/shop/quotes/credits.ts'
 import { allocate, scale } from '#node/shop/quotes/rounding.ts'
 import type { VariantId } from '#util/ids.ts'
-import { findBy, sum, sumBy, sumOf } from '#util/lists.ts'
+import { findBy, sum, sumBy, sumOf, pluck } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
 import { isSameProduct, priceOtherVariant } from './variants.ts'
 
@@ -212,7 +212,7 @@ function join(parts: readonly Part[]): Part[] {
  */
 function listRemoved(order: OrderRecord): Line[] {
   const last = findLatest(order, 'edited')
-  const kept = new Set(getCurrent(order).lines.map(({ variant }) => variant))
+  const kept = new Set(pluck(getCurrent(order).lines, 'variant'))
   return last === undefined
     ? []
     : getCurrent(getOrderAtRevision(order, last.index)).lines.filter(({ variant }) => !kept.has(variant))

@@ -206,7 +206,7 @@ function checkExport(exported: unknown, earlier: readonly InstalledExtension[]):
   const { name, gateways = [] } = parse('its default export', extensionSchema, exported)
   if (earlier.some((other) => other.name === name)) throw new Error(`another extension has the name ${name}`)
   if (earlier.length === extensionsMax) throw new Error(`a node can have at most ${extensionsMax} extensions`)
-  const ids = [...earlier.flatMap((other) => other.gateways), ...gateways].map(({ id }) => id)
+  const ids = pluck([...earlier.flatMap((other) => other.gateways), ...gateways], 'id')
   const repeated = ids.find((id, index) => ids.indexOf(id) !== index)
   if (repeated !== undefined) throw new Error(`the gateway ${repeated} is declared twice`)
   return exported as Extension

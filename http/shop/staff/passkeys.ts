@@ -87,7 +87,7 @@ function getExpectations(request: AppRequest) {
     // Also accept the shop's host name as the RP ID, because passkeys created before `--admin-url` was set
     // are bound to it. That is safe: the origin check still rejects a request made by a third-party script in
     // the storefront.
-    expectedRPID: [...origins, new URL(request.shop.shopUrl)].map(({ hostname }) => hostname),
+    expectedRPID: pluck([...origins, new URL(request.shop.shopUrl)], 'hostname'),
     // Skip the library's check of the challenge, because `readChallenge` verifies it.
     expectedChallenge: () => true,
   }

@@ -25,6 +25,7 @@ import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined, optionalBoolean, nullableInt } from '#util/id-schemas.ts'
 import { parseSku, type Sku, type VariantId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
 
@@ -122,7 +123,7 @@ export function findBySku({ node }: AppContext, sku: Sku, path: string): Variant
   if (only === undefined)
     throw fieldError('not-found', path, withValues('no variant has the SKU {sku}', { sku }))
   if (others.length === 0) return only
-  const variants = [only, ...others].map(({ id }) => id)
+  const variants = pluck([only, ...others], 'id')
   throw fieldError('conflict', path, `several variants have the SKU ${sku}; name one by its id`, { variants })
 }
 

@@ -65,10 +65,7 @@ export function createAlertService(context: AlertContext) {
     hasTrouble(): boolean {
       const keys = failureDetector.livePeers().flatMap((id) => readReport(context, id)?.troubles ?? [])
       // A trouble's key begins with its kind.
-      const kinds = [
-        ...cluster.health().troubles.map(({ kind }) => kind),
-        ...keys.map((key) => key.split(' ')[0]!),
-      ]
+      const kinds = [...pluck(cluster.health().troubles, 'kind'), ...keys.map((key) => key.split(' ')[0]!)]
       return kinds.some((kind) => !isTroubleKind(kind) || !troubleKinds[kind].isMerchantTask)
     },
 

@@ -29,7 +29,7 @@ function requireUnambiguous(sku: Sku, candidates: readonly VariantId[]): Variant
 }
 
 function findLines({ variants, document }: Scope, sku: Sku): VariantId[] {
-  const ids = document.contents().lines.map(({ variant }) => variant)
+  const ids = pluck(document.contents().lines, 'variant')
   return unique(ids).filter((id) => variants.getLabel(id).sku === sku)
 }
 

@@ -307,7 +307,7 @@ export function addCharge(totals: Totals, credits: readonly Credit[], charge: Ch
     }
   }
   const shipping = [...totals.shipping, ...charge.shipping]
-  const rates = new Set([...totals.taxes, ...lines, ...shipping].map(({ rate }) => rate))
+  const rates = new Set(pluck([...totals.taxes, ...lines, ...shipping], 'rate'))
   const named = [...totals.taxes, ...charge.taxes]
   const taxes = [...rates].map((rate) => findBy(named, 'rate', rate) ?? { rate, net: 0, tax: 0 })
   const grown = { ...totals, lines, shipping, taxes }

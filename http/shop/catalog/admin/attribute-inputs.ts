@@ -22,7 +22,7 @@ import {
   toNameKey,
   type Attribute,
 } from '#node/shop/catalog/attributes.ts'
-import { times } from '#util/lists.ts'
+import { times, pluck } from '#util/lists.ts'
 
 /** How many empty rows follow the attributes. CSS shows each of them once the row above has a name. */
 const spareRowsCount = 10
@@ -86,10 +86,7 @@ export function attributeInputs(shop: AppContext, attributes: readonly Attribute
     </fieldset>`
   })
   const namesList = (id: string, items: readonly { name: string }[]): Html =>
-    datalist(
-      id,
-      items.map(({ name }) => name),
-    )
+    datalist(id, pluck(items, 'name'))
   return anchoredSection(
     'attributes',
     t('Attributes'),

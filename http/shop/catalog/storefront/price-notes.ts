@@ -16,7 +16,7 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { computeUnitPrice, type Measurement, type Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import { chargesTax, hasRates, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import { compact } from '#util/lists.ts'
+import { compact, findBy } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { shipsFreeAtHome } from './delivery.ts'
 
@@ -129,10 +129,7 @@ export function listNotes(shop: SharedContext, product: Product, stored: Product
   const unitPrice = unitPriceNote(i18n, price, unitPriceMeasurement)
   const terms = getTerms(shop)
   if (terms?.isInLists !== true) return html`${unitPrice}`
-  const shipping = shipsFreeAtHome(
-    shop,
-    stored.variants.find((variant) => variant.id === id)!,
-  )
+  const shipping = shipsFreeAtHome(shop, findBy(stored.variants, 'id', id)!)
     ? i18n.t('product.inCountry', {
         text: i18n.t('catalog.shippingFree'),
         country: countryName(i18n, node.quotes.checkoutSettings.country!),

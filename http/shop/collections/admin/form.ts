@@ -30,7 +30,7 @@ import {
 import type { FacetCount } from '#node/shop/search/product-query.ts'
 import { lengthsMax } from '#util/content-fields.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { compact, times, unique } from '#util/lists.ts'
+import { compact, times, unique, pluck } from '#util/lists.ts'
 import { getRevision, isStoredSince, requireRevision } from '#util/revisions.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
@@ -72,7 +72,7 @@ function readValues(typed: FormValues, name: string): string[] {
  * box for each value, and at least one empty box for another value.
  */
 function conditionInput(label: string, known: readonly FacetCount[]): Input<string[]> {
-  const suggestions = known.map(({ name }) => name)
+  const suggestions = pluck(known, 'name')
   return new Input<string[]>({
     format: (values, name) => Object.fromEntries(values.map((value, index) => [`${name}.${index}`, value])),
     parse: readValues,

@@ -12,7 +12,7 @@ import { productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { imageTypes } from '#http/shop/images/uploads.ts'
 import type { FocalPoint } from '#util/image.ts'
-import { times } from '#util/lists.ts'
+import { times, pluck } from '#util/lists.ts'
 import { focalPointPicker, readFocalPoint } from './focal-point.ts'
 
 /** Renders the inputs of one image. `remark` is an optional warning. */
@@ -139,5 +139,5 @@ export function readImages(form: FormValues, stored: readonly Image[]) {
   const address = readText(form['picture.address'], '')
   if (address !== '') images.push({ src: address, alt: '' })
   const all = new Set(ordered.map(({ image }) => image.src))
-  return { images, removed: all.difference(new Set(images.map(({ src }) => src))) }
+  return { images, removed: all.difference(new Set(pluck(images, 'src'))) }
 }

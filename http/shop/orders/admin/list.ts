@@ -45,6 +45,7 @@ import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/l
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
 import type { OrderPage, OrderPageQuery } from '#node/shop/orders/requests.ts'
+import { pluck } from '#util/lists.ts'
 import { filterKeys, hasFields } from '#util/objects.ts'
 import { carrierPath } from './carrier-files.ts'
 import {
@@ -180,7 +181,7 @@ function filterForm(filter: FormValues, rates: readonly { readonly name: string 
     ([value, label]) => [value, t(label)] as const,
   )
   const { status = '', payment, open, user, discount, from, to, shippingMethod = '', pickup } = filter
-  const names = new Set(['', ...rates.map(({ name }) => name), shippingMethod])
+  const names = new Set(['', ...pluck(rates, 'name'), shippingMethod])
   const methods = [...names].map((name) => [name, name || t('All')] as const)
   const isNarrowed =
     Boolean(from ?? to ?? shippingMethod) || (payment !== undefined && payment !== 'refund-due')

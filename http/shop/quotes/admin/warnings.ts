@@ -10,7 +10,7 @@ import { findShippingRates, type ShippingRate } from '#node/shop/quotes/shipping
 import { foldCase, isCurrent, isLocal, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { findOtherMemberState } from '#node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '#node/shop/quotes/validation.ts'
-import { ascending, compact } from '#util/lists.ts'
+import { ascending, compact, pluck } from '#util/lists.ts'
 import { countryName, describeCountries } from './places.ts'
 
 /**
@@ -74,7 +74,7 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
   )
   const warnings = compact([describeLocationGap(settings)])
   const warn = (rates: readonly TaxRate[], text: string, taxClass = ''): void => {
-    const codes = rates.map(({ country }) => country)
+    const codes = pluck(rates, 'country')
     if (codes.length > 0) warnings.push(t(text, { countries: describeCountries(codes, home), taxClass }))
   }
   if (euVat === 'home')

@@ -183,7 +183,7 @@ export function findExpired({
   // In a backup directory, keep all lists of erasures, because the directory may also hold backup files of
   // any age.
   const erasedThrough = directory ? 0 : Math.min(oldest.index, daily[0]?.index ?? Infinity)
-  const uploads = new Set([...kept, ...daily].map(({ upload }) => upload))
+  const uploads = new Set(pluck([...kept, ...daily], 'upload'))
   const superseded = own.full.filter(({ key, upload }) => key < newest.key && !uploads.has(upload))
   const supersededUploads = new Set(pluck(superseded, 'upload'))
   const mayReplace = recent.length >= keep || isOld(complete[0]!.atMs)

@@ -26,7 +26,7 @@ import {
   generationsSchema,
   type Generations,
 } from '#util/generations.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, pluck } from '#util/lists.ts'
 import { historiesMax } from './commands.ts'
 
 /**
@@ -154,7 +154,7 @@ export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): 
   // An object may come from a Raft term that no record lists, because the record was deleted. Add such an
   // object to every fork of the log. A restore finds out whether the object really fits, because it verifies
   // the log's running checksum.
-  const known = new Set(tips.flatMap((tip) => [...tip.generations, ...tip.rivals].map(({ id }) => id)))
+  const known = new Set(tips.flatMap((tip) => pluck([...tip.generations, ...tip.rivals], 'id')))
   const isOrphan = ({ generation }: Stamp): boolean => !known.has(generation)
   return tips.map((tip) => ({ ...selectHistory(timeline, tip.generations, isOrphan), ...tip, name }))
 }

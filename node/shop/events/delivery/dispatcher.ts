@@ -206,7 +206,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
 
   /** Returns the metrics: the number of pending events, and the longest current failure duration. */
   counts(): { readonly waiting: number; readonly failingMs: number } {
-    const queues = this.#term === null ? [] : [...this.#subscriptions.values()].map(({ queue }) => queue)
+    const queues = this.#term === null ? [] : pluck([...this.#subscriptions.values()], 'queue')
     const nowMs = this.#context.clusterTime.nowMs()
     const failing = queues.map(({ failingSinceMs }) => (failingSinceMs === 0 ? 0 : nowMs - failingSinceMs))
     return {

@@ -165,7 +165,7 @@ function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapsho
  * that variant a second time.
  */
 function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
-  const inCart = new Set(document.checkout().lines.map(({ variant }) => variant))
+  const inCart = new Set(pluck(document.checkout().lines, 'variant'))
   for (const { lines, tags, dots } of document.ordered()) {
     if (lines.some(({ variant }) => inCart.has(variant))) continue
     const { matchesShown, ...seen } = priceAsShown(lines, input)

@@ -12,7 +12,7 @@ import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { deliveryNames, variantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import type { VariantId } from '#util/ids.ts'
-import { compact } from '#util/lists.ts'
+import { compact, pluck } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { fromKeys } from '#util/objects.ts'
 import { formatMeasurement } from './measurement.ts'
@@ -153,7 +153,7 @@ export function toDraft(shop: AppContext, product: ProductFields | null, handle 
     return { texts: blankTexts, images: [], attributes: [], options: [], variants: [blankVariant], ...view }
   const { title, description, vendor, category, status, seoTitle, seoDescription, images } = product
   const currency = getAmountFormat(shop)
-  const names = product.options.map(({ name }) => name)
+  const names = pluck(product.options, 'name')
   return {
     texts: {
       title,

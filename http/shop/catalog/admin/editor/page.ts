@@ -48,7 +48,7 @@ import type { Product, ProductFields } from '#node/shop/catalog/product.ts'
 import { SoukError, isSoukError, requireFound, rethrowUnexpected } from '#util/errors.ts'
 import { handleSchema } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
-import { compact, sumBy, unique } from '#util/lists.ts'
+import { compact, sumBy, unique, pluck } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
 import {
   parseVersion,
@@ -231,7 +231,7 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   if (failures[0] === undefined) return seeOther(shop, savedHref(handle))
   return await show({
     source: toSource(shop, requireProduct(shop, handle)),
-    message: failures.map(({ message }) => message).join(' '),
+    message: pluck(failures, 'message').join(' '),
     status: problemKinds[failures[0].error.code].status,
   })
 }

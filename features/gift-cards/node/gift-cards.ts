@@ -104,9 +104,7 @@ export function createGiftCardService(context: Core<GiftCardRows>) {
   log.handleQuery(sumsQuery, (period) => reports.run(monthReport, period))
   log.handleQuery(previewQuery, ({ cards }) => cards.map((card) => checkNew(shop, card)))
   log.handleQuery(refundQuery, ({ order, amount }) => planRefund(shop, shop.orders.read(order), amount))
-  log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) =>
-    findHolders(giftCards, clock, emailKey, afterId),
-  )
+  log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) => findHolders(giftCards, clock, emailKey, afterId))
   return {
     start: (): void => attendCards(context),
 

@@ -12,7 +12,7 @@ import type { ImportedStock } from '#node/shop/stock/stock.ts'
 import type { Handle, Sku } from '#util/ids.ts'
 
 /** Returns a product as it is before the import. */
-export type ProductLookup = (handle: Handle) => ProductFields | null
+type ProductLookup = (handle: Handle) => ProductFields | null
 
 /**
  * A variant as an import file describes it. An empty `patch.title` means that the title is derived from the

@@ -168,9 +168,7 @@ export class CatalogReplicator {
     const action = classifyVersion({ own: this.#state, feed, record })
     switch (action) {
       case 'apply':
-        return !snapshots.holdsCatalog() && this.#apply(record, 'broadcast')
-          ? 'accept'
-          : 'ignore'
+        return !snapshots.holdsCatalog() && this.#apply(record, 'broadcast') ? 'accept' : 'ignore'
       case 'agrees':
         return 'accept'
       case 'stale':

@@ -1,7 +1,7 @@
 /** Splits the product changes of an import into batches and commits each batch as one log entry. */
 
 import { hash } from 'node:crypto'
-import { setTimeout } from 'node:timers/promises'
+import { setImmediate, setTimeout } from 'node:timers/promises'
 import type { EntryChange } from '#features/languages/write.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { type Header, LineError } from '#http/core/csv/table.ts'
@@ -29,6 +29,8 @@ import { Warnings } from './warnings.ts'
 export const importBatchProductsMax = 100
 /** The size limit of one batch of imported products, which is committed as one log entry. */
 const importBatchSizeBytesMax = 128 * 1024
+/** The size limit of the stored products that one batch changes. Even a small change rewrites its product. */
+const rewrittenSizeBytesMax = 1024 * 1024
 /**
  * How many batches of an import are in flight: one commits while another is applied. More would delay
  * shoppers' requests without speeding up the import.
@@ -273,27 +275,37 @@ export class ImportTally {
  * Groups lines, each a `LineChange` as JSON, into batches limited by count and size. Variants are limited
  * too, because each may get stock, even if the file has none for it.
  */
-async function* splitIntoBatches(lines: AsyncIterable<string>): AsyncGenerator<LineChange[]> {
+async function* splitIntoBatches(
+  { node }: AppContext,
+  lines: AsyncIterable<string>,
+): AsyncGenerator<LineChange[]> {
   let batch: LineChange[] = []
   let sizeBytes = 0
   let variantsCount = 0
+  let rewrittenSizeBytes = 0
   for await (const text of lines) {
     const item = JSON.parse(text) as LineChange
     const count = item.change.fields.variants?.length ?? 0
     const textSizeBytes = Buffer.byteLength(text)
+    const storedSizeBytes = node.catalog.productSizeBytes(item.change.handle)
     const isFull =
       batch.length >= importBatchProductsMax ||
       sizeBytes + textSizeBytes > importBatchSizeBytesMax ||
+      rewrittenSizeBytes + storedSizeBytes > rewrittenSizeBytesMax ||
       variantsCount + count > variantsMax
     if (batch.length > 0 && isFull) {
       yield batch
+      // Let other requests run, because a dry run computes its batches without waiting for anything.
+      await setImmediate()
       batch = []
       sizeBytes = 0
       variantsCount = 0
+      rewrittenSizeBytes = 0
     }
     batch.push(item)
     variantsCount += count
     sizeBytes += textSizeBytes
+    rewrittenSizeBytes += storedSizeBytes
   }
   if (batch.length > 0) yield batch
 }
@@ -394,7 +406,7 @@ export async function sendAll(
   }
   let isFirst = true
   try {
-    for await (const batch of splitIntoBatches(lines)) {
+    for await (const batch of splitIntoBatches(shop, lines)) {
       const result = send(batch, isFirst)
       // Avoids an unhandled rejection; `finish` awaits the result later.
       result.catch(() => undefined)

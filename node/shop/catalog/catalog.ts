@@ -100,6 +100,11 @@ export class CatalogService {
     return this.#products.has(handle)
   }
 
+  /** Returns the size of a product as it is stored, or 0 if there is no such product. */
+  productSizeBytes(handle: Handle): number {
+    return this.#products.sizeBytes(handle)
+  }
+
   /** Returns a product. Don't modify it, because other callers may share it. */
   product(handle: Handle): Product | null {
     return this.#readProduct(handle)?.product ?? null

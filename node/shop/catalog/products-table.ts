@@ -90,6 +90,11 @@ export class ProductTable extends Table {
     return this.connection.exists(sql)
   }
 
+  /** Returns the size of the stored JSON without reading it, or 0 if there is no such product. */
+  sizeBytes(handle: Handle): number {
+    return this.connection.oneValue('SELECT octet_length(json) FROM products WHERE handle = ?', handle) ?? 0
+  }
+
   /** Returns a product's status, without reading its JSON. */
   status(handle: Handle): Product['status'] | null {
     return this.connection.oneValue('SELECT status FROM products WHERE handle = ?', handle)

@@ -3,6 +3,7 @@ import { expandProductJson, parseStoredProduct } from '#node/shop/catalog/canoni
 import { titleKey } from '#node/shop/catalog/normalize.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
+import { batches } from '#util/batches.ts'
 import { sumBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { toProductContext } from '#util/text-contexts.ts'
@@ -349,11 +350,17 @@ export class ProductColumns implements Cacheable {
     this.#dirtyIds = new Set()
     const ids: number[] = []
     const read = () => {
-      const rows = this.#connection.all<Row>(rowsAfterSql, ids.at(-1) ?? 0, queryRows)
+      const found = this.#connection.all<Row>(rowsAfterSql, ids.at(-1) ?? 0, queryRows)
+      // Leave further rows to the next step, because each of the largest products takes 100 ms.
+      const [rows = []] = batches(
+        found,
+        { countMax: queryRows, sizeBytesMax: stepLengthMax },
+        ({ json }) => json.length,
+      )
       for (const row of rows) this.#set(row)
       ids.push(...rows.map(({ id }) => id))
       this.loadedRows += rows.length
-      return { rows, isEnd: rows.length < queryRows }
+      return { rows, isEnd: rows.length === found.length && found.length < queryRows }
     }
     while (readStep(this.#isTimeUp, read)) yield
     this.#namesMax = this.#countNames() + newNamesMax

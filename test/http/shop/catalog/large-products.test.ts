@@ -105,3 +105,40 @@ test('a menu checks its links to products without reading them, and follows thei
   await callAdmin(app, 'products/rug', { status: 'draft' }, 'PATCH')
   expect(await readPage()).not.toContain('Our rug')
 })
+
+describe('several products of 600 kB', () => {
+  const handles = ['a', 'b', 'c']
+
+  async function startWithProducts() {
+    const { app } = await startCardShop()
+    const values = Array.from({ length: 20 }, (_, index) => String(index).padEnd(2_000, 'x'))
+    const attributes = Array.from({ length: 15 }, (_, index) => ({ name: `Note ${index}`, values }))
+    for (const name of handles)
+      await callAdmin(
+        app,
+        `products/${name}`,
+        { title: name, attributes, variants: [{ price: euros(100) }] },
+        'PUT',
+      )
+    return app
+  }
+
+  test('get a log entry each in a bulk edit, however small the change is', async () => {
+    const app = await startWithProducts()
+    const before = app.node.catalog.version()
+    const { json } = await callAdmin(app, 'products/bulk', {
+      handles,
+      change: { kind: 'status', status: 'draft' },
+    })
+    expect(json['updated']).toBe(3)
+    expect(app.node.catalog.version() - before).toBe(3)
+  })
+
+  test('are all in the lists of a language, which loads them in separate steps', async () => {
+    const app = await startWithProducts()
+    await setLanguages(app, { fr: true })
+    await translate(app, 'fr', { a: 'un' })
+    const { text } = await fetchFrom(app, '/fr/products')
+    for (const name of handles) expect(text).toContain(`/fr/products/${name}"`)
+  })
+})

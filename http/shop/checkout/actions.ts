@@ -12,6 +12,7 @@ import { serializeForShopper } from '#http/shop/orders/serializers.ts'
 import { discountRefusalResponse } from '#http/shop/quotes/schemas.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
+import { boughtCardsMax } from '#node/shop/orders/placing/cart-checks.ts'
 import type { PlaceOrderResult } from '#node/shop/orders/requests.ts'
 import { shortageSchema, type Shortage } from '#node/shop/stock/stock.ts'
 import { SoukError, rethrowUnless, type ErrorData } from '#util/errors.ts'
@@ -37,7 +38,10 @@ const refusalMessages = {
   'out-of-stock': 'too few of some items are left',
   'unpaid-limit': 'the unpaid orders from this IP address would reserve more than the shop allows',
   'total-changed': 'the total has changed',
-  'too-large': withValues('the total of an order is at most {max} minor units', { max: orderTotalMax }),
+  'too-large': withValues(
+    'an order has a total of at most {max} minor units, and buys at most {count} gift cards',
+    { max: orderTotalMax, count: boughtCardsMax },
+  ),
   'discount-invalid': 'the discount code does not apply',
   'gift-card-changed': 'a gift card can’t pay its amount',
   'not-shippable': 'no shipping rate covers this order',

@@ -12,7 +12,7 @@ import { orderTotalMax } from '#util/money.ts'
 import { checkUnpaidUnits } from './unpaid-limits.ts'
 
 /** The most gift cards that one order buys. */
-const boughtCardsMax = 100
+export const boughtCardsMax = 100
 
 type VariantReference = Pick<IntentLine, 'variant' | 'sku'>
 type PriceChange = NonNullable<OrderRecord['changes']>[number]

@@ -5,7 +5,7 @@ import { collectEffects } from '#node/core/module.ts'
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { CartService } from '#node/shop/carts/carts.ts'
 import type { QuoteService } from '#node/shop/quotes/quotes.ts'
-import { chunks } from '#util/batches.ts'
+import { batches } from '#util/batches.ts'
 import { Emitter } from '#util/emitter.ts'
 import { conflict, ignoreExpected, rethrowAfterSideEffect, notFound, requireFound } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId, VariantId } from '#util/ids.ts'
@@ -342,7 +342,9 @@ export class OrderService {
   async pack(orders: readonly OrderRecord[]): Promise<OrderRecord[]> {
     const unmarked = orders.filter(({ packedAt }) => packedAt === undefined)
     const changed = new Set<OrderRecord>()
-    for (const batch of chunks(unmarked, packedOrdersMax)) {
+    // The command rewrites all its orders in one turn of the event loop, so their size is limited too.
+    const limits = { countMax: packedOrdersMax, sizeBytesMax: 512 * 1024 }
+    for (const batch of batches(unmarked, limits, (order) => JSON.stringify(order).length)) {
       const revisions = await this.#log.submit(packOrders, { orders: pluck(batch, 'id') })
       for (const [index, order] of batch.entries())
         if (revisions[index] !== getRevision(order)) changed.add(order)

@@ -33,9 +33,14 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listContents, listShipments, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
-import { pluck, findBy } from '#util/lists.ts'
+import { invalidRequest } from '#util/field-errors.ts'
+import { pluck, findBy, sumBy } from '#util/lists.ts'
+import { withValues } from '#util/message.ts'
 import { addressHtml, explainNotPacked, formatOrderNumber, releaseWarning } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
+
+/** The most lines of all orders that are printed together. Their sheets are rendered in one piece. */
+const printedLinesMax = 10_000
 
 /** A packing slip for one shipment of an order. Without `shipment`, it lists what is left to ship. */
 type Slip = { readonly order: OrderRecord; readonly shipment?: Shipment }
@@ -218,6 +223,12 @@ export const printPages = [
     const sheet = findBy(sheets, 'name', wanted)
     if (sheet !== undefined) requirePermission(staff, sheet.permission)
     const orders = await loadOrders(shop, selectedIds(form))
+    if (sumBy(orders, ({ lines }) => lines.length) > printedLinesMax)
+      throw invalidRequest(
+        withValues('select fewer orders; those printed together can have at most {count} lines', {
+          count: printedLinesMax,
+        }),
+      )
     return await (sheet?.print(shop, orders) ?? slipsView(visit, orders))
   }),
   adminPage('orders:read').get('/admin/orders/:id/slip', async (visit) => {

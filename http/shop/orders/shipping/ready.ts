@@ -130,7 +130,7 @@ export async function createPickList(shop: AppContext, selected?: OrderRecord[])
       else orders += 1
       const pickup = isPickup(order) ? order.quote!.shippingMethod!.name : undefined
       for (const { variant, sku, title, quantity, backordered = 0 } of lines) {
-        const item = items.getOrInsert(`${variant} ${pickup ?? ''}`, {
+        const item = items.getOrInsertComputed(`${variant} ${pickup ?? ''}`, () => ({
           pickup,
           releaseDate: shop.node.orders.findRelease(variant),
           variant,
@@ -139,7 +139,7 @@ export async function createPickList(shop: AppContext, selected?: OrderRecord[])
           quantity: 0,
           backordered: 0,
           orders: {},
-        })
+        }))
         item.quantity += quantity
         item.backordered += Math.min(backordered, quantity)
         item.orders[order.number!] = (item.orders[order.number!] ?? 0) + quantity

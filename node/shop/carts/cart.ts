@@ -22,6 +22,8 @@ import { currencySchema } from '#util/money.ts'
 export const quantityMax = 999
 /** Most lines in one order. */
 export const orderLinesMax = 500
+/** The most gift cards that one order buys. */
+export const boughtCardsMax = 100
 /**
  * Maximum length of the cart `hash` that clients see: 64 hex digits, a dot, in base64 up to five bytes for
  * each line's price, a dot, and the total.

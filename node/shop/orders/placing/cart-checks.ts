@@ -2,6 +2,7 @@
 
 import { sumByVariant } from '#crdt/lines.ts'
 import type { IntentLine, OrderIntent } from '#crdt/types.ts'
+import { boughtCardsMax } from '#node/shop/carts/cart.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { sumValue } from '#node/shop/quotes/promotions.ts'
@@ -10,9 +11,6 @@ import type { LogIndex, OrderId } from '#util/ids.ts'
 import { sumOf } from '#util/lists.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { checkUnpaidUnits } from './unpaid-limits.ts'
-
-/** The most gift cards that one order buys. */
-export const boughtCardsMax = 100
 
 type VariantReference = Pick<IntentLine, 'variant' | 'sku'>
 type PriceChange = NonNullable<OrderRecord['changes']>[number]

@@ -5,7 +5,6 @@
  */
 
 import type { GatewayDispute, GatewayHost, GatewayPayment, Turn } from '#node/shop/payments/gateway.ts'
-import { pluck } from '#util/lists.ts'
 import {
   findToken,
   isHeld,
@@ -181,7 +180,7 @@ function listUndecided(payment: GatewayPayment, { unit, reversals }: Shown, remo
   const decisions = (remote.adjudications ?? []).filter(({ type }) => type === 'RECOVER_FROM_SELLER')
   if (decisions.length === 0) return []
   const decidedMs = Math.min(...decisions.map(({ adjudication_time: time = '' }) => Date.parse(time)))
-  const reversed = [...payment.reversals, ...pluck(reversals, 'id')]
+  const reversed = [...payment.reversals, ...reversals.map(({ id }) => id)]
   return (unit.payments?.refunds ?? []).filter(({ id, create_time: time = '' }) => {
     return listNamed(remote).includes(id) && !reversed.includes(id) && Date.parse(time) < decidedMs
   })
@@ -205,7 +204,7 @@ function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, r
   const hasRefund = refunds.some((one) => isAgreed(remote) || !precedes(one, remote))
   const isOpen = remote.status !== 'RESOLVED'
   const outcome = isOpen ? 'open' : readOutcome(remote, taken, hasRefund)
-  const own = named.length > 0 ? named : pluck(shown.reversals, 'id')
+  const own = named.length > 0 ? named : shown.reversals.map(({ id }) => id)
   // If the merchant agreed to a settlement after PayPal had already decided, the dispute lists several
   // transactions without saying which is the agreed refund. Its status is then `unclear`.
   const isMixed = hasAgreement(remote) && named.length - refunds.length > 1
@@ -279,7 +278,7 @@ function compareHolds(holds: readonly Refund[], { unit, disputes: all }: Shown) 
 export function readStatement(host: GatewayHost, payment: GatewayPayment, shown: Shown) {
   const { refunds: listed = [] } = shown.unit.payments ?? {}
   const cases = shown.disputes.flatMap((one) => (one === null ? [] : readDispute(host, payment, shown, one)))
-  const disputes = pluck(cases, 'dispute')
+  const disputes = cases.map(({ dispute }) => dispute)
   const add = (id: string, status: 'lost' | 'unclear', money: Money, reason: string): void =>
     void disputes.push({ id, payment: payment.id, amount: readAmount(host, money), status, reason })
 
@@ -292,7 +291,7 @@ export function readStatement(host: GatewayHost, payment: GatewayPayment, shown:
     ...cases.flatMap((one) => one.refunds),
   ])
   const explained = new Set([
-    ...pluck([...refunds, ...holds], 'id'),
+    ...[...refunds, ...holds].map(({ id }) => id),
     ...disputes.flatMap(({ reversals = [] }) => reversals),
     ...payment.reversals,
     ...payment.disputes,

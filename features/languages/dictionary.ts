@@ -11,7 +11,6 @@ import { defineRecords } from '#node/shop/records/kind.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
 import { nonEmptyText, optionalTrue, text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
-import type { DictionaryTable } from './node/dictionary-table.ts'
 import { type editsKind, editSchema } from './node/entries.ts'
 import { toKindName } from './node/entry-ids.ts'
 import { languagesModule } from './node/module.ts'
@@ -62,7 +61,7 @@ export function isAboutPayment(context: string): boolean {
 }
 
 /** Returns the table that holds the dictionaries of all languages. */
-export function dictionariesOf({ node }: AppContext): DictionaryTable {
+export function dictionariesOf({ node }: AppContext) {
   return node.servicesOf(languagesModule).dictionaries
 }
 

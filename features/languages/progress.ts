@@ -12,9 +12,15 @@ import { toProductContext } from '#util/text-contexts.ts'
 import { dictionariesOf } from './dictionary.ts'
 import { productsPerSlice, readProductTexts, readRows, type ProductTexts } from './indexes.ts'
 import { getDictionary } from './language.ts'
-import { type DictionaryTable, toFallbackId } from './node/dictionary-table.ts'
 import { editsKind, type Entry } from './node/entries.ts'
-import { toEntryId, toGeneralId, toKindName, toOwnSuffix, toSharedId } from './node/entry-ids.ts'
+import {
+  toEntryId,
+  toGeneralId,
+  toKindName,
+  toOwnSuffix,
+  toSharedId,
+  toFallbackId,
+} from './node/entry-ids.ts'
 import { listProductTexts } from './node/product-texts.ts'
 import { getPermission, listShopTexts, readText, type ShopText, type State, type Text } from './texts.ts'
 
@@ -91,7 +97,7 @@ export async function readProgress(shop: AppContext, locale: string): Promise<Pr
 export class Progress {
   readonly locale: string
   readonly #shop: AppContext
-  readonly #table: DictionaryTable
+  readonly #table
   readonly #products: ProductTexts
   /** All texts except those of products. */
   readonly #others: Map<string, ShopText>

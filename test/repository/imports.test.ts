@@ -41,14 +41,14 @@ describe('a module', () => {
 
   // A command must write the same rows for the same input. It gets its tables as arguments. A class of a module
   // is a service or a table, which holds state of its own and could reach the network or the clock.
-  test('loads no file with a class from its commands.ts and apply.ts, even indirectly', () => {
+  test('loads no file with a class or a service from its commands.ts and apply.ts, even indirectly', () => {
     const loaded = new Set(files.filter((path) => findModule(path) && /\/(commands|apply)\.ts$/.test(path)))
     // The iterator of a Set also visits what is added during the iteration.
     for (const path of loaded)
       for (const { target, typeOnly } of analyzeFile(path).imports)
         if (!typeOnly && findModule(target) !== undefined) loaded.add(target)
     expect(loaded).toContain('node/shop/orders/ledger/state-machine.ts')
-    expect([...loaded].filter((path) => analyzeFile(path).hasClass)).toEqual([])
+    expect([...loaded].filter((path) => analyzeFile(path).hasService)).toEqual([])
   })
 })
 
@@ -59,12 +59,12 @@ describe('pages and endpoints', () => {
 
   /**
    * Returns whether a file has only types, schemas and plain functions. A file of a module qualifies if it has
-   * no class, and loads only zod, hashing and other files that qualify.
+   * no class or service, and loads only zod, hashing and other files that qualify.
    */
   function isValueFile(path: string): boolean {
     if (findModule(path) === undefined) return sharedValues.test(path) || /^(zod|node:crypto)$/.test(path)
-    const { hasClass, imports } = analyzeFile(path)
-    return !hasClass && imports.every(({ target, typeOnly }) => typeOnly || isValueFile(target))
+    const { hasService, imports } = analyzeFile(path)
+    return !hasService && imports.every(({ target, typeOnly }) => typeOnly || isValueFile(target))
   }
 
   test('call a node only through node/api.ts, and import nothing else from the node except schemas and plain functions', () => {

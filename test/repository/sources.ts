@@ -40,7 +40,8 @@ export type Import = {
 
 type SourceInfo = {
   readonly imports: readonly Import[]
-  readonly hasClass: boolean
+  /** Whether the file has a class, or a function that creates a service from the core or from a context. */
+  readonly hasService: boolean
 }
 
 export type SyntaxNode = { readonly type: string; readonly start: number; readonly [field: string]: unknown }
@@ -53,17 +54,17 @@ function isNode(value: unknown): value is SyntaxNode {
 function analyzeSource(path: string, source: string): SourceInfo {
   const program: unknown = parseAst(source, { lang: path.endsWith('x') ? 'tsx' : 'ts' })
   const imports: Import[] = []
-  let hasClass = false
+  let hasService = /^export function create\w+\([^)]*: (Core|\w+Context|\w+Service)\b/m.test(source)
   const lineStarts = [...source.matchAll(/^/gm)].map(({ index }) => index)
   const lineOf = (node: SyntaxNode): number => lineStarts.findLastIndex((start) => start <= node.start) + 1
   const visit = (node: SyntaxNode): void => {
-    hasClass ||= node.type === 'ClassBody'
+    hasService ||= node.type === 'ClassBody'
     const found = toImport(path, node)
     if (found !== null) imports.push({ ...found, line: lineOf(node) })
     for (const child of getChildren(node)) visit(child)
   }
   if (isNode(program)) visit(program)
-  return { imports, hasClass }
+  return { imports, hasService }
 }
 
 const analyzed = new Map<string, SourceInfo>()

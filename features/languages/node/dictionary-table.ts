@@ -16,6 +16,7 @@ import {
   toGeneralId,
   toKindName,
   toSharedId,
+  toFallbackId,
 } from './entry-ids.ts'
 import { isSameText } from './same-text.ts'
 import type { Original } from './texts.ts'
@@ -24,11 +25,6 @@ import type { Original } from './texts.ts'
 const pageLength = 1_000
 
 const everything = [0, Number.MAX_SAFE_INTEGER, null] as const
-
-/** Returns the id of the general entry that applies in place of an entry. A product's own entry has none. */
-export function toFallbackId(id: string): string {
-  return toSharedId(id) === id ? toGeneralId(id) : id
-}
 
 /** The dictionaries of all languages, and the edits. */
 export class DictionaryTable extends Table {

@@ -67,3 +67,8 @@ export function toSharedId(id: string): string {
   const start = id.indexOf(':product-')
   return start < 0 ? id : id.slice(0, start + ':product'.length)
 }
+
+/** Returns the id of the general entry that applies in place of an entry. A product's own entry has none. */
+export function toFallbackId(id: string): string {
+  return toSharedId(id) === id ? toGeneralId(id) : id
+}

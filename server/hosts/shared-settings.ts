@@ -73,7 +73,7 @@ function readContents(flags: NodeFlags) {
 }
 
 /** Returns the values of the flags whose default is not in the flag table. */
-function listDerived({ nodeConfig, backups, https }: NodeFlags): { readonly [flag: string]: unknown } {
+function listDerived({ nodeConfig, backups, https }: NodeFlags): ByName<unknown> {
   return {
     heartbeat: nodeConfig.heartbeatMs,
     'acme-url': https?.directoryUrl,

@@ -17,6 +17,7 @@ import type {
   Recipient,
   Webhook,
 } from '#node/shop/payments/gateway.ts'
+import type { ByName } from '#util/objects.ts'
 import { canChargeAtStripe, fromStripeAmount, stripeCurrencies, toStripeAmount } from './stripe-amounts.ts'
 import { toDispute } from './stripe-disputes.ts'
 
@@ -398,7 +399,7 @@ class StripeGateway implements PaymentGateway {
 
 /** Returns the gateway to Stripe Checkout. `secretFiles` maps each flag's name to the path of its file. */
 export function defineStripe(
-  secretFiles: { readonly [flag: string]: string },
+  secretFiles: ByName<string>,
   config: Stripe.StripeConfig = {},
 ): GatewayDefinition {
   return {

@@ -26,8 +26,7 @@ export class NoteTable extends Table {
 
   /** Returns the notes of an order or an account, newest first. */
   list(subject: string): Note[] {
-    const sql = 'SELECT json FROM staff_notes WHERE subject = ? ORDER BY id DESC'
-    return this.connection.allJson(sql, subject)
+    return this.connection.allJson('SELECT json FROM staff_notes WHERE subject = ? ORDER BY id DESC', subject)
   }
 
   /** Returns an unused negative id. One command imports many notes, so their ids can't be log indexes. */

@@ -6,6 +6,7 @@ import { CsvError, parse } from 'csv-parse'
 import type { SoukError } from '#util/errors.ts'
 import { pluck } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
+import type { ByName } from '#util/objects.ts'
 import type { TableChoice } from './choices.ts'
 import { decodeFile, readHead, type ByteSource, type DecodedFile } from './encoding.ts'
 import { findHeader, linesAboveMax } from './find-header.ts'
@@ -53,7 +54,7 @@ const bytesPerTick = 4_096
 const delimiters = [',', ';', '\t', '|']
 const tooManyCells: Message = 'the row has too many cells; delete some'
 const quoteAdvice = 'put the whole cell in quotes, and write each quote inside it twice'
-const parseErrors: { readonly [code: string]: Message } = {
+const parseErrors: ByName<Message> = {
   CSV_QUOTE_NOT_CLOSED: 'a quote is never closed; close it, or export the file again if it was cut off',
   CSV_INVALID_CLOSING_QUOTE: withValues('text follows a closing quote; {advice}', {
     advice: nested(quoteAdvice),

@@ -34,7 +34,7 @@ const nordicSpellings: Spellings = { ø: 'oe', å: 'aa' }
  * The languages that transliterate letters in URLs, such as `ä` to `ae` in German. Other languages, such as
  * Swedish and Turkish, just drop the accents.
  */
-const spellingsByLanguage: { readonly [language: string]: Spellings } = {
+const spellingsByLanguage: ByName<Spellings> = {
   de: { ä: 'ae', ö: 'oe', ü: 'ue' },
   da: nordicSpellings,
   nb: nordicSpellings,

@@ -19,7 +19,7 @@ const trackingPages = {
   'Royal Mail': 'https://www.royalmail.com/track-your-item#/tracking-results/',
   UPS: 'https://www.ups.com/track?tracknum=',
   USPS: 'https://tools.usps.com/go/TrackConfirmAction?tLabels=',
-} as const satisfies { readonly [carrier: string]: string }
+} as const satisfies ByName<string>
 
 /** The carriers with a known tracking URL. A merchant may also enter any other carrier. */
 export const carrierNames = Object.keys(trackingPages)

@@ -26,7 +26,7 @@ import { bankAccountSchema } from '#util/bank-account.ts'
 import { countryCodes } from '#util/countries.ts'
 import { optionalBoolean } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumOf } from '#util/lists.ts'
+import { sumOf, findBy } from '#util/lists.ts'
 import { mapValues } from '#util/objects.ts'
 import { preparePaymentSettings } from './settings.ts'
 
@@ -191,7 +191,7 @@ export const gatewayRoutes = [
       const { nodes, backlog } = await readStatus(shop, 'stripe')
       const unmatchedPayments = backlog?.unmatchedPayments.map(({ payment }) => payment) ?? []
       const connections = nodes.map(({ gateways, ...node }) => {
-        const own = gateways.find(({ gateway }) => gateway === 'stripe')
+        const own = findBy(gateways, 'gateway', 'stripe')
         const { mode = null, acceptsWebhooks = false, lastWebhookAt = null, problems = [] } = own ?? {}
         return {
           ...node,

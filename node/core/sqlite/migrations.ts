@@ -4,6 +4,7 @@
  */
 
 import type Database from 'better-sqlite3'
+import type { ByName } from '#util/objects.ts'
 import type { Connection } from './connection.ts'
 
 /**
@@ -25,7 +26,7 @@ export type TableSchema = {
   readonly columns: readonly { readonly name: string; readonly level: number; readonly defaultSql: string }[]
 }
 /** The tables of a database, by name. */
-export type TableSchemas = { readonly [table: string]: TableSchema }
+export type TableSchemas = ByName<TableSchema>
 
 /**
  * The migrations of each module, in the order of the modules. Migration `i` upgrades version `i` to `i + 1`.

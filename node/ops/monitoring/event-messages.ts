@@ -4,6 +4,7 @@ import type { Absence } from '#node/core/cluster/failure-detector.ts'
 import type { MemberRecord } from '#node/core/cluster/member.ts'
 import { formatDuration } from '#util/durations.ts'
 import { indexBy } from '#util/lists.ts'
+import type { ByName } from '#util/objects.ts'
 import type { SelfReport } from './event.ts'
 
 type EventKind =
@@ -126,7 +127,7 @@ export type FormerPrimary = {
   readonly isEligible: boolean
 }
 
-const transferReasons: { readonly [trouble: string]: string } = {
+const transferReasons: ByName<string> = {
   stopping: 'it is being stopped',
   'disk-full': 'its disk is full',
   halted: 'it has stopped applying the log',

@@ -116,8 +116,7 @@ export class AccountTable extends Table {
 
   /** Returns the client that last requested a password reset for the account, if it is known. */
   getResetClient(id: UserId): string | null {
-    const sql = 'SELECT reset_client AS client FROM accounts WHERE id = ?'
-    return this.connection.oneValue(sql, id)
+    return this.connection.oneValue('SELECT reset_client AS client FROM accounts WHERE id = ?', id)
   }
 
   /**
@@ -170,8 +169,7 @@ export class AccountTable extends Table {
 
   /** Returns the id of the account that the account `id` replaced, or null. */
   findPredecessor(id: UserId): UserId | null {
-    const sql = 'SELECT user FROM replaced_accounts WHERE successor = ?'
-    return this.connection.oneValue(sql, id)
+    return this.connection.oneValue('SELECT user FROM replaced_accounts WHERE successor = ?', id)
   }
 
   isErased(id: UserId): boolean {
@@ -183,8 +181,7 @@ export class AccountTable extends Table {
    * but a restore can record many at the same index.
    */
   listErasedAt(index: LogIndex): UserId[] {
-    const sql = 'SELECT user FROM erased_accounts WHERE erased_index = ?'
-    return this.connection.column(sql, index)
+    return this.connection.column('SELECT user FROM erased_accounts WHERE erased_index = ?', index)
   }
 
   erasedSince(afterIndex: LogIndex, limit: number): AccountChange[] {

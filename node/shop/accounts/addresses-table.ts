@@ -45,7 +45,6 @@ export class AddressTable extends Table {
 
   /** Returns the account that a guest is linked to, or else the user itself. */
   findOwner(user: UserId): UserId {
-    const sql = 'SELECT account FROM linked_guests WHERE guest = ?'
-    return this.connection.oneValue<UserId>(sql, user) ?? user
+    return this.connection.oneValue<UserId>('SELECT account FROM linked_guests WHERE guest = ?', user) ?? user
   }
 }

@@ -20,8 +20,7 @@ export class SalesTable extends Table {
 
   /** Returns the order that bought an entry of the user's cart, or null. */
   soldTo(user: UserId, tag: Tag): OrderId | null {
-    const sql = 'SELECT "order" FROM cart_sales WHERE user = ? AND tag = ?'
-    return this.connection.oneValue(sql, user, tag)
+    return this.connection.oneValue('SELECT "order" FROM cart_sales WHERE user = ? AND tag = ?', user, tag)
   }
 
   put(user: UserId, sales: readonly Sale[]): void {

@@ -75,8 +75,7 @@ export class ProductTable extends Table {
 
   /** Returns the stored JSON, which omits defaults. */
   text(handle: Handle): string | null {
-    const sql = 'SELECT json FROM products WHERE handle = ?'
-    return this.connection.oneValue<string>(sql, handle)
+    return this.connection.oneValue<string>('SELECT json FROM products WHERE handle = ?', handle)
   }
 
   has(handle: Handle): boolean {

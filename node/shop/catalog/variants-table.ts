@@ -54,8 +54,7 @@ export class VariantTable extends Table {
 
   /** Returns the handle of the product that has the variant. */
   findOwner(id: VariantId): Handle | null {
-    const sql = 'SELECT handle FROM variants WHERE id = ?'
-    return this.connection.oneValue<Handle>(sql, id)
+    return this.connection.oneValue<Handle>('SELECT handle FROM variants WHERE id = ?', id)
   }
 
   /** Returns up to `limit` variants with this SKU, those of active products first. */

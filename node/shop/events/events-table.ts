@@ -81,8 +81,7 @@ export class EventTable extends Table {
    * Returns true if `number` is a valid cursor: an event's number, or the number directly before an event.
    */
   hasCursor(number: number): boolean {
-    const sql = 'SELECT 1 FROM shop_events WHERE number IN (?, ?)'
-    return this.connection.exists(sql, number, number + 1)
+    return this.connection.exists('SELECT 1 FROM shop_events WHERE number IN (?, ?)', number, number + 1)
   }
 
   /** Returns the number of the newest event, or 0 if there is none. */

@@ -157,8 +157,7 @@ export class InvoiceTable extends Table {
 
   /** Ends the hold on an order's documents. Returns false if there is none. */
   release(order: OrderId): boolean {
-    const sql = 'DELETE FROM held_invoices WHERE "order" = ? RETURNING 1'
-    return this.connection.exists(sql, order)
+    return this.connection.exists('DELETE FROM held_invoices WHERE "order" = ? RETURNING 1', order)
   }
 
   listHeld(limit: number, skipped: readonly string[] = []): OrderId[] {

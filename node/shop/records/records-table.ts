@@ -68,8 +68,7 @@ export class RecordsTable extends Table {
 
   /** Returns a record's JSON without its details. */
   getJson(kind: string, id: string): string | null {
-    const sql = 'SELECT json FROM records WHERE kind = ? AND id = ?'
-    return this.connection.oneValue(sql, kind, id)
+    return this.connection.oneValue('SELECT json FROM records WHERE kind = ? AND id = ?', kind, id)
   }
 
   /** Returns the ids and revisions of a kind, in order. It reads only an index. */
@@ -87,8 +86,7 @@ export class RecordsTable extends Table {
   }
 
   count(kind: string): number {
-    const sql = 'SELECT count(*) FROM records WHERE kind = ? AND id IS NOT NULL'
-    return this.connection.number(sql, kind)
+    return this.connection.number('SELECT count(*) FROM records WHERE kind = ? AND id IS NOT NULL', kind)
   }
 
   /** Returns the place of a record in its list, from 1, or null. */
@@ -107,8 +105,7 @@ export class RecordsTable extends Table {
 
   /** Returns whether a record of any kind refers to a product. */
   isNamed(productId: string): boolean {
-    const sql = 'SELECT 1 FROM record_products WHERE product = ? LIMIT 1'
-    return this.connection.exists(sql, productId)
+    return this.connection.exists('SELECT 1 FROM record_products WHERE product = ? LIMIT 1', productId)
   }
 
   /** Returns the log index of a kind's last change, which may be a deletion, or 0. */

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import type { z } from 'zod'
 import type { Logger } from '#util/clock.ts'
 import { isIdenticalJson } from '#util/json.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
 import { warnOfUnknownField } from '#util/stored.ts'
@@ -101,7 +101,7 @@ export class Replica<Value> {
       summaries.set(id, known?.revision === own ? known : { value: this.#loadSummary(id), revision: own })
     }
     this.#summaries = summaries
-    const value = [...summaries.values()].map((one) => one.value).filter((one) => one !== undefined)
+    const value = pluck([...summaries.values()], 'value').filter((one) => one !== undefined)
     this.#list = { value, revision }
     return value
   }

@@ -13,12 +13,13 @@ import {
 import { logoExtensions, logoFiles, type LogoField } from '#node/shop/theme/schema/brand.ts'
 import type { Theme } from '#node/shop/theme/schema/theme.ts'
 import { unique } from '#util/lists.ts'
+import type { ByName } from '#util/objects.ts'
 import { lowerCss } from './lower.ts'
 import type { AssetSource } from './sources.ts'
 import { trimPico } from './trim-pico.ts'
 import { waitingPage } from './waiting-page.ts'
 
-const types: { readonly [extension: string]: string } = {
+const types: ByName<string> = {
   css: 'text/css; charset=utf-8',
   js: 'text/javascript; charset=utf-8',
   svg: 'image/svg+xml',

@@ -21,7 +21,7 @@ type Part = {
 const literal = 0
 const plain = 1
 const hash = 7
-const reasons: { readonly [code: string]: string } = {
+const reasons: ByName<string> = {
   EXPECT_ARGUMENT_CLOSING_BRACE: 'a “{” is not closed',
   UNCLOSED_QUOTE_IN_ARGUMENT_STYLE: 'a quote is not closed',
   EMPTY_ARGUMENT: 'a placeholder is empty',

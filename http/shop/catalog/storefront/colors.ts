@@ -5,8 +5,9 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { fold, normalize } from '#node/shop/search/text/characters.ts'
 import { unique } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
+import type { ByName } from '#util/objects.ts'
 
-function toColorsByWord(wordsByColor: { readonly [hex: string]: string }): ReadonlyMap<string, string> {
+function toColorsByWord(wordsByColor: ByName<string>): ReadonlyMap<string, string> {
   const entries = Object.entries(wordsByColor)
   return new Map(entries.flatMap(([hex, words]) => words.split(/\s+/).map((word) => [word, hex] as const)))
 }

@@ -58,7 +58,7 @@ import {
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
-import { compact, indexBy } from '#util/lists.ts'
+import { compact, indexBy, findBy } from '#util/lists.ts'
 import { shortageText, unpaidLimitText } from './explanations.ts'
 import { shipmentsHtml } from './shipments.ts'
 
@@ -286,7 +286,7 @@ function formatUnits(lines: OrderRecord['lines']): string {
  * Returns the items that were returned for an exchange by the event at `index`, as text such as `2 × Mug`.
  */
 export function formatCredited(order: OrderRecord, index: number): string {
-  const { credit } = listExchanges(order).find(({ entry }) => entry === index)!
+  const { credit } = findBy(listExchanges(order), 'entry', index)!
   const returned = omitGifts(credit.lines, listUnsentGifts(order, index))
   return formatUnits(pickLines(getOrderAtRevision(order, index + 1), returned))
 }

@@ -35,7 +35,7 @@ import { listCountryRates } from '#node/shop/quotes/tax.ts'
 import { isCountry } from '#util/countries.ts'
 import { notFound } from '#util/errors.ts'
 import { isInEuropeanUnion } from '#util/european-union.ts'
-import { ascending, compact, pluck } from '#util/lists.ts'
+import { ascending, compact, pluck, findBy } from '#util/lists.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { euVatPages, euVatPath } from './eu-vat.ts'
 import { describeCountries, listCountryChoices } from './places.ts'
@@ -70,7 +70,7 @@ function listScheduled({ taxRates }: CheckoutSettings, country: string): TaxRate
 function countryRow(shop: AppContext, settings: CheckoutSettings, country: string): Cells {
   const rates = listCountryRates(settings, country)
   const whole = rates.filter((rate) => !isLocal(rate))
-  const standard = whole.find(({ taxClass }) => taxClass === null)
+  const standard = findBy(whole, 'taxClass', null)
   const others = [
     ...whole.flatMap(({ taxClass, rate }) =>
       taxClass === null ? [] : `${taxClass} ${shop.i18n.percent(rate)}`,

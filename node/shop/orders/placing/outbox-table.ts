@@ -21,8 +21,7 @@ export class OutboxTable extends Table {
 
   /** Returns the number of rows and the creation time of the oldest (null if there are none). */
   summary(): { count: number; oldestAtMs: number | null } {
-    const sql = 'SELECT count(*) AS count, min(created_at_ms) AS oldestAtMs FROM outbox'
-    return this.connection.one(sql)!
+    return this.connection.one('SELECT count(*) AS count, min(created_at_ms) AS oldestAtMs FROM outbox')!
   }
 
   get(order: OrderId): OutboxRow | null {

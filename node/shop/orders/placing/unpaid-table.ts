@@ -48,8 +48,7 @@ export class UnpaidTable extends Table {
 
   /** Returns whether the order with this log index holds any limited stock or code. */
   hasItems(index: LogIndex): boolean {
-    const sql = `SELECT 1 FROM unpaid_orders WHERE log_index = ? AND json != '[]'`
-    return this.connection.exists(sql, index)
+    return this.connection.exists(`SELECT 1 FROM unpaid_orders WHERE log_index = ? AND json != '[]'`, index)
   }
 
   /**

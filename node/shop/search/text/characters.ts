@@ -1,3 +1,5 @@
+import type { ByName } from '#util/objects.ts'
+
 /** Normalization and folding of characters. Nothing here depends on a locale, and no result is stored. */
 
 const nonAscii = /[^\0-\x7f]/
@@ -28,7 +30,7 @@ const indicDigits = /[०-९০-৯੦-੯૦-૯୦-୯௦-௯౦-౯೦-೯�
  */
 const optionalMarks = /[\u0300-\u036f]|[\u0591-\u05c7]|[\u064b-\u065f]|\u0670|\u093c|\u09bc|\u0a3c/g
 
-type Replacements = { readonly [letter: string]: string }
+type Replacements = ByName<string>
 /** Letters that have no decomposition, but that people type as other letters. */
 // prettier-ignore
 const plainLetters: Replacements = {

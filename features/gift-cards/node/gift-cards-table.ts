@@ -1,6 +1,4 @@
-import type { Database } from '#node/core/module.ts'
-import { Table } from '#node/core/state/table.ts'
-import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import { PublishingTable } from '#node/shop/events/events-table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { normalizeEmail } from '#util/email.ts'
 import { assert } from '#util/errors.ts'
@@ -25,14 +23,7 @@ const cardPageSql = {
 }
 
 /** Tables `gift_cards`, `gift_card_codes` and `gift_card_movements`. */
-export class GiftCardTable extends Table {
-  readonly appendEvent: AppendEvent<typeof giftCardEventTypes>
-
-  constructor(database: Database, appendEvent: AppendEvent<typeof giftCardEventTypes>) {
-    super(database)
-    this.appendEvent = appendEvent
-  }
-
+export class GiftCardTable extends PublishingTable<typeof giftCardEventTypes> {
   get(id: OrderId): StoredCard | null {
     return this.connection.oneJson(`${selectCard} WHERE id = ?`, id)
   }

@@ -1,8 +1,6 @@
 import type { z } from 'zod'
-import type { Database } from '#node/core/module.ts'
-import { Table } from '#node/core/state/table.ts'
 import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
-import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import { PublishingTable } from '#node/shop/events/events-table.ts'
 import type { Subscriber, SubscriberPage, subscriberQuerySchema, subscriberEventTypes } from './subscriber.ts'
 
 type EventType = (typeof subscriberEventTypes)[number]
@@ -15,14 +13,7 @@ export type SubscriberRows = Pick<AccountRows, 'erasures' | 'supports'> & {
 type Row = { number: number; json: string }
 
 /** The `subscribers` table. `emailKey` comes from `toComparableEmail`. */
-export class SubscriberTable extends Table {
-  readonly #appendEvent: AppendEvent<typeof subscriberEventTypes>
-
-  constructor(database: Database, appendEvent: AppendEvent<typeof subscriberEventTypes>) {
-    super(database)
-    this.#appendEvent = appendEvent
-  }
-
+export class SubscriberTable extends PublishingTable<typeof subscriberEventTypes> {
   get(id: string): Subscriber | null {
     return this.connection.oneJson('SELECT json FROM subscribers WHERE id = ?', id)
   }
@@ -63,19 +54,19 @@ export class SubscriberTable extends Table {
     const { id, status, request } = subscriber
     const sql = 'INSERT INTO subscribers (id, email_key, status, requested_at, json) VALUES (?, ?, ?, ?, ?)'
     this.connection.run(sql, id, emailKey, status, request?.requestedAt ?? null, JSON.stringify(subscriber))
-    this.#appendEvent(event, id)
+    this.appendEvent(event, id)
   }
 
   update(subscriber: Subscriber, event: EventType | null): void {
     const { id, status, request } = subscriber
     const sql = 'UPDATE subscribers SET status = ?, requested_at = ?, json = ? WHERE id = ?'
     this.connection.run(sql, status, request?.requestedAt ?? null, JSON.stringify(subscriber), id)
-    if (event !== null) this.#appendEvent(event, id)
+    if (event !== null) this.appendEvent(event, id)
   }
 
   /** Deletes a subscriber, if there is one with this id. */
   delete(id: string, event: EventType | null): void {
-    if (event !== null && this.get(id) !== null) this.#appendEvent(event, id)
+    if (event !== null && this.get(id) !== null) this.appendEvent(event, id)
     this.connection.run('DELETE FROM subscribers WHERE id = ?', id)
   }
 }

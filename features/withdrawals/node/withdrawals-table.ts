@@ -1,8 +1,6 @@
 import { parseInstant, formatInstant } from '#node/core/log/outcome.ts'
-import type { Database } from '#node/core/module.ts'
 import type { Value } from '#node/core/sqlite/connection.ts'
-import { Table } from '#node/core/state/table.ts'
-import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import { PublishingTable } from '#node/shop/events/events-table.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
@@ -72,14 +70,7 @@ function listChangeable({ order, isLate, resolvedAt, statement, return: request 
  * The `withdrawals` table. When an order's contact is erased, a SQL trigger erases the statements of its
  * withdrawals too.
  */
-export class WithdrawalTable extends Table {
-  readonly #appendEvent: AppendEvent<typeof withdrawalEventTypes>
-
-  constructor(database: Database, appendEvent: AppendEvent<typeof withdrawalEventTypes>) {
-    super(database)
-    this.#appendEvent = appendEvent
-  }
-
+export class WithdrawalTable extends PublishingTable<typeof withdrawalEventTypes> {
   get(id: string): Withdrawal | null {
     const row = this.connection.one<WithdrawalRow>(`${select} WHERE id = ?`, id)
     return row === undefined ? null : toWithdrawal(row)
@@ -103,7 +94,7 @@ export class WithdrawalTable extends Table {
       account,
       ...listChangeable(withdrawal),
     )
-    this.#appendEvent('withdrawal.received', id)
+    this.appendEvent('withdrawal.received', id)
   }
 
   /** Stores a changed withdrawal, and publishes `event`. */
@@ -111,7 +102,7 @@ export class WithdrawalTable extends Table {
     const sql = `UPDATE withdrawals SET "order" = ?, order_number = ?, is_late = ?, resolved_at_ms = ?,
       statement = ?, request = ? WHERE id = ?`
     this.connection.run(sql, ...listChangeable(withdrawal), withdrawal.id)
-    this.#appendEvent(event, withdrawal.id)
+    this.appendEvent(event, withdrawal.id)
   }
 
   /** Returns all withdrawals of an order, newest first. */

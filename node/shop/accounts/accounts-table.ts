@@ -1,9 +1,8 @@
 import type { Core } from '#node/core/core.ts'
 import type { Database } from '#node/core/module.ts'
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
-import { Table } from '#node/core/state/table.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
-import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import { PublishingTable, type AppendEvent } from '#node/shop/events/events-table.ts'
 import { emptyDigest } from '#util/digest.ts'
 import { normalizeEmail } from '#util/email.ts'
 import type { Digest, LogIndex, UserId } from '#util/ids.ts'
@@ -43,8 +42,7 @@ const sessionsSince = `json_extract(json, '$.sessionsSince')`
 const purgeBatchSize = 4
 
 /** Tables `accounts`, `erased_accounts`, `replaced_accounts` and `revoked_tokens`. */
-export class AccountTable extends Table {
-  readonly #appendEvent: AppendEvent<typeof accountEventTypes>
+export class AccountTable extends PublishingTable<typeof accountEventTypes> {
   readonly #erasures: ErasureTable
   readonly #newestErased = new CachedMax(this.connection, 'SELECT max(erased_index) FROM erased_accounts')
   readonly #newestLoggedOut: CachedMax
@@ -55,8 +53,7 @@ export class AccountTable extends Table {
     erasures: ErasureTable,
     appendEvent: AppendEvent<typeof accountEventTypes>,
   ) {
-    super(database)
-    this.#appendEvent = appendEvent
+    super(database, appendEvent)
     this.#erasures = erasures
     const loggedOut = `SELECT max(
       ifnull((SELECT max(${sessionsSince}) FROM accounts WHERE ${sessionsSince} IS NOT NULL), 0),
@@ -100,9 +97,9 @@ export class AccountTable extends Table {
     // when its first password is set. Otherwise an import would make integrations send a welcome message to
     // every customer in the file.
     if (account.passwordHash === '') return
-    if (!before?.passwordHash) this.#appendEvent('account.created', account.id)
+    if (!before?.passwordHash) this.appendEvent('account.created', account.id)
     else if (before.passwordHash !== account.passwordHash)
-      this.#appendEvent('account.password-changed', account.id)
+      this.appendEvent('account.password-changed', account.id)
   }
 
   /** Returns the cluster times of the account's recent password reset requests, oldest first. */
@@ -137,7 +134,7 @@ export class AccountTable extends Table {
       client,
       id,
     )
-    this.#appendEvent(type, id, account.sessionsSince ?? 0)
+    this.appendEvent(type, id, account.sessionsSince ?? 0)
   }
 
   /** Deletes the account and leaves a permanent tombstone, because any node may still hold data of it. */
@@ -146,7 +143,7 @@ export class AccountTable extends Table {
     this.connection.run('INSERT INTO erased_accounts (user, erased_index) VALUES (?, ?)', id, index)
     this.#newestLoggedOut.invalidate()
     this.#newestErased.invalidate()
-    this.#appendEvent('account.deleted', id)
+    this.appendEvent('account.deleted', id)
   }
 
   /**
@@ -158,7 +155,7 @@ export class AccountTable extends Table {
     this.connection.run(sql, id, successor, index)
     this.connection.run('DELETE FROM accounts WHERE id = ?', id)
     this.#newestLoggedOut.invalidate()
-    this.#appendEvent('account.deleted', id)
+    this.appendEvent('account.deleted', id)
   }
 
   /** Returns the account that replaced the account `id`, or null if there is none or it was deleted too. */

@@ -1,6 +1,4 @@
-import type { Database } from '#node/core/module.ts'
-import { Table } from '#node/core/state/table.ts'
-import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import { PublishingTable } from '#node/shop/events/events-table.ts'
 import { normalizeEmail } from '#util/email.ts'
 import type { UserId } from '#util/ids.ts'
 import { previousEmailsMax, type accountEventTypes } from './account.ts'
@@ -9,14 +7,7 @@ import { previousEmailsMax, type accountEventTypes } from './account.ts'
 export type EmailChangeId = { readonly account: UserId; readonly number: number }
 
 /** Table `email_changes`: each account's most recent previous e-mail addresses. */
-export class EmailChangeTable extends Table {
-  readonly #appendEvent: AppendEvent<typeof accountEventTypes>
-
-  constructor(database: Database, appendEvent: AppendEvent<typeof accountEventTypes>) {
-    super(database)
-    this.#appendEvent = appendEvent
-  }
-
+export class EmailChangeTable extends PublishingTable<typeof accountEventTypes> {
   /** Records a change, appends its event, and deletes the account's oldest change beyond the limit. */
   append(account: UserId, previous: string, atMs: number): void {
     const connection = this.connection
@@ -25,7 +16,7 @@ export class EmailChangeTable extends Table {
     connection.run(sql, account, number, atMs, previous, normalizeEmail(previous))
     const trimSql = 'DELETE FROM email_changes WHERE account = ? AND number <= ?'
     connection.run(trimSql, account, number - previousEmailsMax)
-    this.#appendEvent('account.email-changed', account, number)
+    this.appendEvent('account.email-changed', account, number)
   }
 
   countSince(account: UserId, timeMs: number): number {

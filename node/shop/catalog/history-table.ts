@@ -1,7 +1,5 @@
-import type { Database } from '#node/core/module.ts'
 import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
-import { Table } from '#node/core/state/table.ts'
-import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import { PublishingTable } from '#node/shop/events/events-table.ts'
 import type { CatalogHistoryEntry } from './product.ts'
 import type { CatalogHistoryPage, CatalogHistoryQuery } from './queries.ts'
 
@@ -21,14 +19,8 @@ type Row = { id: number; json: string }
  * The `catalog_history` table: every product change with its time and author. Only the state machine writes
  * it.
  */
-export class HistoryTable extends Table {
-  readonly #appendEvent: AppendEvent<typeof productEventTypes>
+export class HistoryTable extends PublishingTable<typeof productEventTypes> {
   #listAppended: () => readonly CatalogHistoryEntry[] = () => []
-
-  constructor(database: Database, appendEvent: AppendEvent<typeof productEventTypes>) {
-    super(database)
-    this.#appendEvent = appendEvent
-  }
 
   /**
    * Appends the history entries of one command, and an event for each. The stored `entries` may list only
@@ -40,7 +32,7 @@ export class HistoryTable extends Table {
     const sql = 'INSERT INTO catalog_history (handle, json) VALUES (?, ?)'
     for (const entry of entries) {
       this.connection.run(sql, entry.handle, JSON.stringify(entry))
-      this.#appendEvent(`product.${entry.change}`, entry.handle)
+      this.appendEvent(`product.${entry.change}`, entry.handle)
     }
     const trimSql = 'DELETE FROM catalog_history WHERE id <= (SELECT max(id) FROM catalog_history) - ?'
     this.connection.run(trimSql, historyEntriesMax)

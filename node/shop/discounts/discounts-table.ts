@@ -1,10 +1,9 @@
 import { hash } from 'node:crypto'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { Database } from '#node/core/module.ts'
-import { Table } from '#node/core/state/table.ts'
 import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
-import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import { PublishingTable, type AppendEvent } from '#node/shop/events/events-table.ts'
 import type { SettingRows } from '#node/shop/settings/settings-table.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
@@ -56,14 +55,12 @@ function hashEmail(email: string): string {
 }
 
 /** The `discounts` table, and `discount_uses`, which records who has used each once-per-customer code. */
-export class DiscountTable extends Table {
-  readonly #appendEvent: AppendEvent<typeof discountEventTypes>
+export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
   readonly #rows: Rows
   #automatic: { readonly newestIndex: LogIndex; readonly discounts: readonly Discount[] } | null = null
 
   constructor(database: Database, rows: Rows, appendEvent: AppendEvent<typeof discountEventTypes>) {
-    super(database)
-    this.#appendEvent = appendEvent
+    super(database, appendEvent)
     this.#rows = rows
     this.connection.onReset('records', () => (this.#automatic = null))
   }
@@ -140,7 +137,7 @@ export class DiscountTable extends Table {
       ON CONFLICT (code) DO UPDATE SET revision = excluded.revision, json = excluded.json`
     this.connection.run(sql, fields.code, index, index, JSON.stringify(fields))
     this.#publish(fields.code, index)
-    this.#appendEvent(type, fields.code)
+    this.appendEvent(type, fields.code)
   }
 
   /** Returns the codes that are limited to collections. There are at most `discountsWithCollectionsMax`. */
@@ -170,7 +167,7 @@ export class DiscountTable extends Table {
   delete(code: string, index: LogIndex): void {
     this.connection.run('DELETE FROM discounts WHERE code = ?', code)
     this.#publish(code, index)
-    this.#appendEvent('discount.deleted', code)
+    this.appendEvent('discount.deleted', code)
   }
 
   /**

@@ -22,6 +22,16 @@ export type AppendEvent<Types extends readonly string[]> = (
   subjectVersion?: number,
 ) => void
 
+/** The base of a table whose changes append events of `Types`. */
+export class PublishingTable<Types extends readonly string[]> extends Table {
+  readonly appendEvent: AppendEvent<Types>
+
+  constructor(database: Database, appendEvent: AppendEvent<Types>) {
+    super(database)
+    this.appendEvent = appendEvent
+  }
+}
+
 const select =
   'SELECT number, at_ms AS atMs, type, subject, subject_version AS subjectVersion FROM shop_events'
 

@@ -1,8 +1,7 @@
 import type { Database } from '#node/core/module.ts'
 import type { DocumentLanguage, StateDefinition } from '#node/core/state/definition.ts'
 import type { CoreRows } from '#node/core/state/rows.ts'
-import { Table } from '#node/core/state/table.ts'
-import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import { PublishingTable, type AppendEvent } from '#node/shop/events/events-table.ts'
 import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
@@ -71,8 +70,7 @@ function toInvoice({ json, buyer, offered, is_erased: isErased }: Row): Invoice 
  * Tables `invoices`, whose rows never change, `invoice_buyers`, which holds their personal data, and
  * `invoice_logos`.
  */
-export class InvoiceTable extends Table {
-  readonly #appendEvent: AppendEvent<typeof invoiceEventTypes>
+export class InvoiceTable extends PublishingTable<typeof invoiceEventTypes> {
   readonly #rows: OtherRows
   /**
    * Caches the letterhead. The `brand` setting contains the logo, so it is too large to parse again for each
@@ -81,8 +79,7 @@ export class InvoiceTable extends Table {
   #cached: { readonly newestIndex: LogIndex; readonly letterhead: Letterhead } | null = null
 
   constructor(database: Database, rows: OtherRows, appendEvent: AppendEvent<typeof invoiceEventTypes>) {
-    super(database)
-    this.#appendEvent = appendEvent
+    super(database, appendEvent)
     this.#rows = rows
     this.connection.onReset('records', () => (this.#cached = null))
   }
@@ -287,7 +284,7 @@ export class InvoiceTable extends Table {
         offered === undefined ? null : JSON.stringify({ shipping, exemption }),
         number,
       )
-    this.#appendEvent('invoice.issued', number)
+    this.appendEvent('invoice.issued', number)
     return number
   }
 

@@ -1,9 +1,8 @@
 import type { Database } from '#node/core/module.ts'
 import { CachedMax } from '#node/core/sqlite/cached-max.ts'
-import { Table } from '#node/core/state/table.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
 import type { VariantTable } from '#node/shop/catalog/variants-table.ts'
-import type { AppendEvent } from '#node/shop/events/events-table.ts'
+import { PublishingTable, type AppendEvent } from '#node/shop/events/events-table.ts'
 import { dayMs } from '#util/durations.ts'
 import type { LogIndex, VariantId } from '#util/ids.ts'
 import type { AvailabilityTable } from './availability-table.ts'
@@ -43,9 +42,8 @@ const pageSql = {
  * The `stock` table, with a row for each tracked variant. A deleted variant keeps its row, so that it has its
  * stock again if it is restored. Every write also updates `availability`.
  */
-export class StockTable extends Table {
+export class StockTable extends PublishingTable<typeof stockEventTypes> {
   readonly edits: StockEditsTable
-  readonly #appendEvent: AppendEvent<typeof stockEventTypes>
   readonly #availability: AvailabilityTable
   readonly #variants: VariantTable
   /** 1 if any variant is tracked. Orders in a shop without stock then need no query. */
@@ -57,10 +55,9 @@ export class StockTable extends Table {
     rows: Pick<CatalogRows, 'variants' | 'supports'>,
     appendEvent: AppendEvent<typeof stockEventTypes>,
   ) {
-    super(database)
+    super(database, appendEvent)
     const { variants } = rows
     this.edits = new StockEditsTable(database)
-    this.#appendEvent = appendEvent
     this.#availability = availability
     this.#variants = variants
     variants.addedByCommand.on((added, earlier, index) => this.#startTracking(added, earlier, index))
@@ -146,7 +143,7 @@ export class StockTable extends Table {
     index: LogIndex,
   ): boolean {
     if (isSameLevel(before, after)) return false
-    this.#appendEvent('stock.updated', variant)
+    this.appendEvent('stock.updated', variant)
     this.#write(variant, before, after, index)
     if (after === null || this.#isUsed.get() === 0) this.#isUsed.invalidate()
     return true
@@ -183,7 +180,7 @@ export class StockTable extends Table {
     this.#store(variant, before, after, index)
     // Publish no event about a deleted variant, whose units a canceled order may give back.
     if (canSell(before) !== canSell(after) && this.#variants.findOwner(variant) !== null)
-      this.#appendEvent(canSell(after) ? 'stock.available' : 'stock.sold-out', variant)
+      this.appendEvent(canSell(after) ? 'stock.available' : 'stock.sold-out', variant)
   }
 
   #store(variant: VariantId, before: StockLevel | null, after: StockLevel | null, index: LogIndex): void {

@@ -26,6 +26,7 @@ import {
   textLink,
   toolbar,
   withDetail,
+  type Cells,
 } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
@@ -37,6 +38,7 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { addressHtml } from '#http/shop/addresses/address.ts'
 import { resultsShownMax, resultsSection, resultsHref } from '#http/shop/dashboard/search.ts'
 import { searchResults } from '#http/shop/dashboard/slots.ts'
+import { loadOrder } from '#http/shop/orders/actions.ts'
 import { numberCell, statusBadge } from '#http/shop/orders/admin/components.ts'
 import { customerPaths } from '#http/shop/orders/slots.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -71,7 +73,7 @@ export function nameCustomer({ name, email }: Customer): string {
 }
 
 /** Returns the cells that summarize a customer in a list. */
-function customerCells(shop: AppContext, customer: Customer): (Html | string)[] {
+function customerCells(shop: AppContext, customer: Customer): Cells {
   const { id, name, email, addresses, lastOrder, paid } = customer
   const place = compact([addresses[0]?.city, addresses[0]?.country]).join(', ')
   return [
@@ -135,7 +137,7 @@ async function listOrders(visit: AdminVisit, { id, email, orderIds }: Customer) 
   const { orders } = visit.shop.node
   if (orderIds !== undefined) {
     const { shown, links } = paginate(visit, customerHref(id), orderIds)
-    return { items: await Promise.all(shown.map(async (one) => (await orders.get(one)).order)), links }
+    return { items: await Promise.all(shown.map((one) => loadOrder(visit.shop, one))), links }
   }
   const query = omitUndefined(checkQuery(nonEmptyQuery(visit.context), pageQuery))
   const { items, next } = await orders.list({ email, ...query })

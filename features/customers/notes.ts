@@ -12,14 +12,16 @@ import { administrator } from '#http/core/routes/endpoint.ts'
 import { trimmedString } from '#http/core/routes/field-schemas.ts'
 import { check, computeCommandId, idempotencyKey, pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { lookupProblems } from '#http/core/routes/problems.ts'
 import { changeHeaders, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createItemsSchema, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
-import { hiddenWithKey, itemList } from '#http/core/ui/components.ts'
+import { hiddenWithKey, itemList, paragraph } from '#http/core/ui/components.ts'
 import { blankForm, disclosure, field, section } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, confirmButton } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
+import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { orderCustomerCards } from '#http/shop/orders/slots.ts'
 import { notFound } from '#util/errors.ts'
@@ -74,7 +76,7 @@ export function notesCard(
     )
   const items = notes.map(
     (note) =>
-      html`<p>${note.text}</p>
+      html`${paragraph(note.text)}
         <small>${note.by} · ${relativeTime(shop, note.at)}</small> ${mayDelete(note) && remove(note)}`,
   )
   const input = {
@@ -147,9 +149,9 @@ export const noteRoutes = [
   administrator('orders:read').get('/api/admin/orders/{id}/notes', {
     summary: 'List the notes on an order, newest first',
     response: createItemsSchema(noteResponse),
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async ({ shop, context }) => {
-      const { order } = await shop.node.orders.get(pathOrder(context))
+      const order = await loadPathOrder({ shop, context })
       return {
         items: (await customersOf(shop).listNotes(order.id)).map(serializeNote),
       }

@@ -23,7 +23,7 @@ import { hidden, narrowView, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { opening, paragraph, type MailRule } from '#http/core/ui/mail/content.ts'
+import { opening, paragraph, button, type MailRule } from '#http/core/ui/mail/content.ts'
 import { findAccountLocale } from '#http/shop/accounts/mail.ts'
 import { newAddresses } from '#http/shop/accounts/slots.ts'
 import { customers } from '#http/shop/accounts/storefront/components.ts'
@@ -159,11 +159,7 @@ export const verificationMail: MailRule = {
       customer: account?.email,
       ...opening(i18n, 'verify', { shop: branding.brand.name }),
       blocks: [
-        {
-          kind: 'button',
-          label: i18n.t('account.verify.title'),
-          url: `${shopUrl}${i18n.toPath(path)}?token=${token}`,
-        },
+        button(i18n.t('account.verify.title'), `${shopUrl}${i18n.toPath(path)}?token=${token}`),
         ...paragraph(i18n.t('mail.verify.ignore')),
       ],
     }

@@ -6,6 +6,7 @@ import { administrator, anybody, type AdminRequest } from '#http/core/routes/end
 import { optionalString, boundedString } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId, idempotencyKey, check } from '#http/core/routes/input.ts'
 import { createMoneyCodec, encode, moneyResponse, priceBody, inCurrency } from '#http/core/routes/money.ts'
+import { lookupProblems } from '#http/core/routes/problems.ts'
 import { emailField, keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import { mapPage } from '#http/core/routes/responses.ts'
@@ -16,7 +17,7 @@ import { readAuthorship } from '#http/shop/orders/api/changes.ts'
 import { orderChangeSpec, pathOrder, referenceBody } from '#http/shop/orders/schemas.ts'
 import { respondWithOrder } from '#http/shop/orders/serializers.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
-import { notFound } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
 import { priceAmountMax } from '#util/money.ts'
 import { issueCard, pathCard, requireCard, cardsQuery } from './actions.ts'
@@ -144,20 +145,20 @@ export const adminGiftCardRoutes = [
     summary: 'Find a gift card by its code. Changes nothing',
     body: codeBody,
     response: cardResponse,
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async ({ shop, body }) => serializeCard(shop, (await requireCard(shop, body.code)).card),
   }),
   administrator('finances:read').get(`${path}/{id}`, {
     summary: 'Get a gift card',
     response: cardResponse,
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async ({ shop, context }) => serializeCard(shop, await giftCardsOf(shop).get(pathCard(context))),
   }),
   administrator('finances:read').get(`${path}/{id}/movements`, {
     summary: 'List a gift card’s movements, newest first',
     query: cardsQuery,
     response: createListSchema(movementResponse),
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async ({ shop, context, query }) => {
       const card = await giftCardsOf(shop).get(pathCard(context))
       return mapPage(await giftCardsOf(shop).listMovements({ ...query, card: card.id }), (movement) =>
@@ -236,7 +237,6 @@ export const balanceRoute = anybody.post('/api/gift-cards/balance', {
   problems: ['not-found', 'too-many-requests', 'no-primary'],
   handler: async (request) => {
     const { card } = await findByCode(request, undefined, request.body.code)
-    if (card === null) throw notFound('no gift card has this code')
-    return toJson(request.shop, balanceResponse, card)
+    return toJson(request.shop, balanceResponse, requireFound(card, 'no gift card has this code'))
   },
 })

@@ -1,6 +1,6 @@
 /** The e-mail that delivers a card. */
 
-import { opening, paragraph, type MailRule } from '#http/core/ui/mail/content.ts'
+import { opening, paragraph, button, type MailRule } from '#http/core/ui/mail/content.ts'
 import type { ShopEvent } from '#node/api.ts'
 import { revealCode } from './codes.ts'
 import type { giftCardsModule } from './node/module.ts'
@@ -30,7 +30,7 @@ export const giftCardMail: MailRule<ShopEvent<typeof giftCardsModule>> = {
       blocks: [
         { kind: 'panel', blocks: [...greeting.flatMap(paragraph), { kind: 'facts', rows }] },
         ...paragraph(advice),
-        { kind: 'button', label: i18n.t('giftCard.shop'), url: shopUrl + i18n.toPath('/') },
+        button(i18n.t('giftCard.shop'), shopUrl + i18n.toPath('/')),
         { kind: 'link', label: i18n.t('giftCard.checkOrPrint'), url: shopUrl + i18n.toPath(balancePath) },
       ],
     }

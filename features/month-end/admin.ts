@@ -16,8 +16,9 @@ import {
   select,
   smallText,
   textLink,
+  withRemark,
 } from '#http/core/ui/components.ts'
-import type { Content } from '#http/core/ui/forms/fields.ts'
+import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, linkTo, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -49,15 +50,14 @@ const path = '/admin/month-end'
 const quickDocumentsMax = 2_000
 
 const formatPeriod = ({ month, year }: MonthEnd): string => year ?? formatMonth(month)
-const toPeriodQuery = ({ month, year }: MonthEnd): Record<string, string> =>
-  year === undefined ? { month } : { year }
+const toPeriodQuery = ({ month, year }: MonthEnd): FormValues => (year === undefined ? { month } : { year })
 const yearLink = (year: number | string, text: string): Html => textLink(`${path}?year=${year}`, text)
 
 function yearLinks(year: number): Html {
   return html`<p>${yearLink(year - 1, t('Previous year'))} · ${yearLink(year + 1, t('Next year'))}</p>`
 }
 
-function exportHead(title: Html | string, query: Record<string, string>): Html {
+function exportHead(title: Html | string, query: FormValues): Html {
   return html`<header class="page-head">
     <h2>${title}</h2>
     ${csvLinks(path, query)}
@@ -222,7 +222,7 @@ function balancesHtml(shop: AppContext, summary: MonthEnd): Html {
   const day = new Date(asOf).toLocaleDateString(getAdminLanguage(), { dateStyle: 'long', timeZone: 'UTC' })
   const when = isNow ? t('as of now') : t('at the end of {day}', { day })
   return html`<section id="balances">
-    ${exportHead(html`${t('Open balances')} <small>${when}</small>`, { asOf, table: 'balances' })}
+    ${exportHead(withRemark(t('Open balances'), when), { asOf, table: 'balances' })}
     <form class="filters" method="get" action="${path}#balances" aria-label="${t('Choose a day')}">
       ${hidden(toPeriodQuery(summary))}
       <input type="date" name="asOf" value="${asOf}" aria-label="${t('Day of the balances')}" required />
@@ -248,7 +248,7 @@ async function monthEndView({ shop, context }: AdminVisit): Promise<View> {
   const money = (amount: number): string => formatMoney(shop, amount)
   const bars = months.map((one) => ({ date: one.month, value: one.net, text: money(one.net) }))
   const end = year === undefined ? name : formatMonth(month)
-  const body = html`${pageHead(html`${title} <small>${name}</small>`)}
+  const body = html`${pageHead(withRemark(title, name))}
     ${year === undefined ? monthForm(month, getToday(shop).slice(0, 7)) : yearLinks(Number(year))}
     ${gapsNotice(shop, summary)} ${figuresHtml(shop, summary)}
     ${barChart(t('Net sales after refunds'), bars, money, { unit: 'month', format: formatMonth, end })}

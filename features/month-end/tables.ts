@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { textLink, type Cells } from '#http/core/ui/components.ts'
+import { textLink, withRemark, type Cells } from '#http/core/ui/components.ts'
 import { formatSignedMoney } from '#http/core/ui/format.ts'
 import { formatDecimal, formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
@@ -131,7 +131,7 @@ export function taxesTable(shop: AppContext, { taxes, total }: MonthSummary): Ht
 /** Renders a month's tax-free sales to companies in other EU countries, by VAT ID. */
 export function euSalesTable(shop: AppContext, { euSales }: MonthSummary): Html {
   const body = euSales.map(({ vatId, reason, net }) => [
-    html`${vatId ?? t('Erased customer')} <small>${formatReason(reason)}</small>`,
+    withRemark(vatId ?? t('Erased customer'), formatReason(reason)),
     formatMoney(shop, net),
   ])
   return sumsTable(t('Sales to companies in the EU'), [t('VAT ID'), t('Net')], body)

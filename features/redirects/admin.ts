@@ -14,6 +14,7 @@ import {
   smallText,
   textLink,
   toolbar,
+  outlineLink,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
@@ -31,7 +32,7 @@ const brokenPath = `${listPath}/broken-links`
 
 function head(current: string): Html {
   const actions = toolbar(
-    buttonLink(`${listPath}/export`, t('Export redirects'), 'secondary outline'),
+    outlineLink(`${listPath}/export`, t('Export redirects')),
     buttonLink('/admin/import', t('Import redirects'), 'secondary outline needs-write'),
     buttonLink(`${listPath}/new`, t('Create redirect'), 'needs-write'),
   )

@@ -5,7 +5,7 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { readQuery } from '#http/core/routes/input.ts'
 import { seeOther, type PageResult } from '#http/core/routes/page.ts'
 import { headedView } from '#http/core/ui/admin-lists.ts'
-import { badge, paragraph, table, textLink } from '#http/core/ui/components.ts'
+import { badge, paragraph, table, textLink, withRemark } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
@@ -79,7 +79,7 @@ function progressLine(status: CopyStatus): Html {
 function failureRow({ url, products, reason, willRetry }: CopyFailure): Html[] {
   const links = products.map((handle, index) => html`${index !== 0 && ', '}${productLink(handle)}`)
   const statusBadge = willRetry ? badge(t('retrying')) : badge(t('failed'), 'dead')
-  return [html`${links} <small>${url}</small>`, html`${statusBadge} ${translateMessage(reason)}`]
+  return [withRemark(links, url), html`${statusBadge} ${translateMessage(reason)}`]
 }
 
 function failuresHtml({ failures, next }: CopyStatus): Html | '' {

@@ -14,6 +14,8 @@ import {
   secondaryButton,
   smallText,
   textLink,
+  withDetail,
+  withRemark,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { section, type Content } from '#http/core/ui/forms/fields.ts'
@@ -133,7 +135,7 @@ function chartHtml(shop: AppContext, { series }: SalesPage, days: number): Html 
 
 function toView(subtitle: string, content: Content): View {
   const title = t('Reports')
-  return { title, body: html`${pageHead(html`${title} <small>${subtitle}</small>`)} ${content}` }
+  return { title, body: html`${pageHead(withRemark(title, subtitle))} ${content}` }
 }
 
 async function reportView({ shop, context }: AdminVisit): Promise<View> {
@@ -208,14 +210,11 @@ export const bestSellers = dashboardRankings.fill({
       // Name a variant as the report does: by today's catalog, or by its last order if it was deleted.
       const listed = shop.node.catalog.variant(id as VariantId)
       const name = listed ? textLink(productHref(listed.handle), fullTitle(listed)) : title
-      return [html`${name}<small>${listed ? listed.sku : sku}</small>`, units!, formatMoney(shop, netSales!)]
+      return [withDetail(name, listed ? listed.sku : sku), units!, formatMoney(shop, netSales!)]
     })
-    return section(
-      html`${t('Best sellers')} <small>${t('net sales in the last {days} days', { days })}</small>`,
-      [
-        listTable('list best-sellers', [], rows, t('No sales yet.')),
-        paragraph(textLink(`${path}?by=variant`, t('View the report'))),
-      ],
-    )
+    return section(withRemark(t('Best sellers'), t('net sales in the last {days} days', { days })), [
+      listTable('list best-sellers', [], rows, t('No sales yet.')),
+      paragraph(textLink(`${path}?by=variant`, t('View the report'))),
+    ])
   },
 })

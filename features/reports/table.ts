@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
-import { smallText, table, tableRow, textLink } from '#http/core/ui/components.ts'
+import { smallText, table, tableRow, textLink, withRemark } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
@@ -66,7 +66,7 @@ function titleHtml({ by }: Choice, { id, title, sku, handle, isDeleted }: Row): 
     by === 'discount'
       ? [!isDeleted && `/admin/discounts/${encodeURIComponent(id!)}`, title === id ? '' : id]
       : [handle && productHref(handle), sku]
-  return html`${href ? textLink(href, title) : t('{name} (deleted)', { name: title })} <small>${note}</small>`
+  return withRemark(href ? textLink(href, title) : t('{name} (deleted)', { name: title }), note)
 }
 
 /** Renders a page of rows, with headings that sort them. The totals cover the rows of all pages. */

@@ -1,6 +1,7 @@
 import type { AppContext } from '#http/core/context.ts'
 import { requireLanguage, getLocaleToStore } from '#http/core/languages.ts'
 import { checkFields, requireFields } from '#http/shop/carts/fields.ts'
+import { loadOrder } from '#http/shop/orders/actions.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -57,7 +58,7 @@ export async function changePaymentMethod(
   method: PaymentMethod,
   by: string,
 ): Promise<void> {
-  const { order } = await shop.node.orders.get(base.order)
+  const order = await loadOrder(shop, base.order)
   if (method !== order.paymentMethod && !listOfferedMethods(shop, order).includes(method))
     throw conflict('the shop does not offer this payment method for the order')
   await staffOrdersOf(shop).setPaymentMethod(base, method, by)

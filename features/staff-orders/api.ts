@@ -20,6 +20,7 @@ import { toSelector } from '#http/shop/carts/actions.ts'
 import { listDeclaredKeys } from '#http/shop/carts/fields.ts'
 import { newMetadataField } from '#http/shop/carts/metadata.ts'
 import { skuField, variantField } from '#http/shop/catalog/schemas.ts'
+import { loadOrder } from '#http/shop/orders/actions.ts'
 import { findOrderCurrency } from '#http/shop/orders/api/changes.ts'
 import { readContact } from '#http/shop/orders/order-contact.ts'
 import {
@@ -189,7 +190,7 @@ async function preview(shop: AppContext, draft: Draft): Promise<JsonResult> {
 }
 
 async function respond(shop: AppContext, id: OrderId, status: number): Promise<JsonResult> {
-  const { order } = await shop.node.orders.get(id)
+  const order = await loadOrder(shop, id)
   const body = withHowToPay(shop, order, serializeOrder(order, shop.node.catalog.currency()))
   return new JsonResult(body, { ...orderHeaders(shop, order), Location: `/api/orders/${id}` }, status)
 }
@@ -247,7 +248,7 @@ export const staffOrderRoutes = [
     handler: async (request) => {
       const { shop, body, query, staff } = request
       const { order, revision } = readBase(request)
-      const { lines: agreed } = (await shop.node.orders.get(order)).order
+      const { lines: agreed } = await loadOrder(shop, order)
       const draft = { ...body, lines: toLines(shop, body.lines, agreed) }
       requireDraftFields(shop, draft)
       if (query.dryRun === true) return await preview(shop, { ...draft, edit: { order } })

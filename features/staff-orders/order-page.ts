@@ -4,12 +4,12 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import {
-  buttonLink,
   hidden,
   hiddenWithKey,
   notice,
   paragraph,
   quietNotice,
+  outlineLink,
 } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { blankForm, field, type Choice } from '#http/core/ui/forms/fields.ts'
@@ -31,10 +31,6 @@ import {
   findMethodProblem,
   findRequestProblem,
 } from './node/problems.ts'
-
-function link(href: string, label: string): Html {
-  return buttonLink(href, label, 'secondary outline')
-}
 
 /**
  * Returns a link that staff can send to the customer: the link to pay online, or else the order's page with
@@ -86,8 +82,8 @@ function methodMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
 export function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): (Html | '')[] {
   const href = orderHref(order.id)
   return [
-    findEditProblem(order) === null ? link(`${href}/edit`, t('Edit items')) : '',
-    findExchangeProblem(order) === null ? link(`${href}/exchange`, t('Exchange items')) : '',
+    findEditProblem(order) === null ? outlineLink(`${href}/edit`, t('Edit items')) : '',
+    findExchangeProblem(order) === null ? outlineLink(`${href}/exchange`, t('Exchange items')) : '',
     requestMenu(visit, order),
     methodMenu(visit, order),
   ]

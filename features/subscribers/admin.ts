@@ -14,13 +14,21 @@ import {
   searchInput,
   headedView,
 } from '#http/core/ui/admin-lists.ts'
-import { buttonLink, nextPageLink, notice, toolbar } from '#http/core/ui/components.ts'
+import {
+  nextPageLink,
+  notice,
+  toolbar,
+  paragraph,
+  outlineLink,
+  textLink,
+  type Cells,
+} from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { settingPages } from '#http/core/ui/forms/editor.ts'
 import { section, toChoices } from '#http/core/ui/forms/fields.ts'
 import { buttonForm, doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
-import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
 import { getWording, isListOffered } from './actions.ts'
 import { listSubscribers, subscribersQuery } from './api.ts'
 import { exportQuery, exportSubscribers } from './export.ts'
@@ -37,7 +45,7 @@ const statuses = {
   pending: msg('Unconfirmed'),
 }
 
-function subscriberRow({ branding }: AppContext, subscriber: Subscriber): (Html | string)[] {
+function subscriberRow({ branding }: AppContext, subscriber: Subscriber): Cells {
   const { id, email, status, source, wording, requestedAt, confirmedAt, unsubscribedAt } = subscriber
   const time = branding.admin.time(unsubscribedAt ?? confirmedAt ?? requestedAt)
   const leave = buttonForm(`${path}/${id}/unsubscribe`, t('Unsubscribe'), 'link')
@@ -56,12 +64,11 @@ async function listView(visit: AdminVisit): Promise<View> {
   const { items, next } = await listSubscribers(shop, query)
   const exported = query.status === 'pending' ? 'subscribed' : query.status
   const actions = toolbar(
-    buttonLink(`${path}/settings`, t('Settings'), 'secondary outline'),
+    outlineLink(`${path}/settings`, t('Settings')),
     await subscriberActions.render(visit),
-    buttonLink(
+    outlineLink(
       `${path}/export?status=${exported}`,
       exported === 'subscribed' ? t('Export subscribers') : t('Export those who left'),
-      'secondary outline',
     ),
   )
   const search = searchInput(q, { placeholder: t('Whole email address'), label: t('Email'), lengthMax: 254 })
@@ -103,7 +110,7 @@ const mailingListPages = settingPages(mailingListSetting, {
       section(
         t('Consent'),
         html`<p translate="no">${getWording(shop)}</p>
-          <p><a href="/admin/texts?q=subscribe.consent">${t('Change this text')}</a></p>`,
+          ${paragraph(textLink('/admin/texts?q=subscribe.consent', t('Change this text')))}`,
       ),
     ],
   }),

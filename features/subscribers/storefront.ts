@@ -9,14 +9,14 @@ import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { keepResult, readLink, readResult, toLinkHref } from '#http/core/routes/link-tokens.ts'
 import { readForm, visitors, type PageResult, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { hidden, narrowView, strongText } from '#http/core/ui/components.ts'
+import { hidden, narrowView, strongText, textLink } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { checkbox, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
-import { opening, paragraph, type MailRule } from '#http/core/ui/mail/content.ts'
+import { opening, paragraph, button, type MailRule } from '#http/core/ui/mail/content.ts'
 import { ownEmail } from '#http/shop/accounts/storefront/components.ts'
 import { checkoutContactFields, checkoutOrders } from '#http/shop/checkout/slots.ts'
 import { legalPageLink } from '#http/shop/content/storefront.ts'
@@ -74,7 +74,7 @@ export const subscriberFills = [
 
 function withShopLink({ i18n }: AppContext, text: Content): Html {
   return html`<p>${text}</p>
-    <p><a href="/">${i18n.t('cart.look')}</a></p>`
+    <p>${textLink('/', i18n.t('cart.look'))}</p>`
 }
 
 function sentView(shop: AppContext, email: string): View {
@@ -175,11 +175,7 @@ export const confirmationMail: MailRule<ShopEvent<typeof subscribersModule>> = {
     return {
       ...head,
       blocks: [
-        {
-          kind: 'button',
-          label: i18n.t('subscribe.confirm'),
-          url: shopUrl + i18n.toPath(toLinkPath(subscriber, 'confirm')),
-        },
+        button(i18n.t('subscribe.confirm'), shopUrl + i18n.toPath(toLinkPath(subscriber, 'confirm'))),
         ...paragraph(i18n.t('mail.subscribe.ignore')),
       ],
     }

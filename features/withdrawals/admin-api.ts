@@ -1,4 +1,5 @@
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
+import { lookupProblems } from '#http/core/routes/problems.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import { mapPage } from '#http/core/routes/responses.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
@@ -38,7 +39,7 @@ export const adminWithdrawalRoutes = [
   administrator('customers:read').get('/api/admin/withdrawals/{id}', {
     summary: 'Get a withdrawal',
     response: withdrawalResponse,
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async ({ shop, context }) =>
       serializeWithdrawal(await withdrawalsOf(shop).get(pathWithdrawal(context))),
   }),

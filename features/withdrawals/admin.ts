@@ -27,6 +27,7 @@ import {
   warningNotice,
   withDetail,
   toolbar,
+  type Cells,
 } from '#http/core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -41,6 +42,7 @@ import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { ignoreExpected } from '#util/errors.ts'
+import type { ByName } from '#util/objects.ts'
 import { changeWithdrawal, exportWithdrawals } from './actions.ts'
 import { openCountMax, withdrawalIdSchema, type Withdrawal } from './node/withdrawal.ts'
 import { returnCard } from './return-admin.ts'
@@ -103,7 +105,7 @@ export async function scannedReturnCards(visit: AdminVisit, order: OrderRecord):
   return all.map((one) => returnCard(visit, order, one))
 }
 
-function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
+function row(shop: AppContext, withdrawal: Withdrawal): Cells {
   const { id, receivedAt, statement, order } = withdrawal
   const name = statement?.name ?? t('Erased customer')
   const orderCell = order === null ? (statement?.order ?? '') : textLink(orderHref(order.id), order.number)
@@ -165,7 +167,7 @@ function receiptLink(shop: AppContext, { id, receivedAt, statement, receipt }: W
 
 function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
   const { receivedAt, statement, receipt } = withdrawal
-  const facts: { readonly [label: string]: Html | string } = {
+  const facts: ByName<Html | string> = {
     [t('withdrawal|Received')]: shop.branding.admin.date(receivedAt, exactTime),
     ...(statement && {
       [t('Name')]: statement.name,
@@ -213,8 +215,7 @@ function statusCard(shop: AppContext, { id, resolvedAt, return: request }: Withd
     resolvedAt === null ? advice : tHtml('Resolved {time}.', { time: relativeTime(shop, resolvedAt) })
   const action =
     resolvedAt === null ? button('resolved', t('Mark as resolved')) : button('open', t('Reopen'), 'secondary')
-  const card = html`<p>${text}</p>
-    ${action}`
+  const card = html`${paragraph(text)} ${action}`
   return section(t('Status'), card)
 }
 

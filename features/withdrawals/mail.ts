@@ -3,11 +3,13 @@ import {
   formatZonedTime,
   paragraph,
   table,
+  button,
   type Block,
   type Content,
   type MailDraft,
   type MailRule,
 } from '#http/core/ui/mail/content.ts'
+import { loadOrder } from '#http/shop/orders/actions.ts'
 import { orderLink } from '#http/shop/orders/mail/blocks.ts'
 import { isLinkable, getOrderLinks } from '#http/shop/orders/order-links.ts'
 import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
@@ -70,14 +72,10 @@ function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement:
     order === null
       ? i18n.t('withdraw.receiptTitle')
       : i18n.t('mail.merchant.withdrawalTitle', { number: order.number })
-  const button = {
-    kind: 'button',
-    label: i18n.t('mail.merchant.open'),
-    url: `${adminUrl}/admin/withdrawals/${id}`,
-  } as const
+  const adminButton = button(i18n.t('mail.merchant.open'), `${adminUrl}/admin/withdrawals/${id}`)
   if (withdrawal.return) {
     const subject = i18n.t('withdraw.slipTitle', { number: order!.number })
-    return { subject, title: subject, intro: statement.items ?? '', blocks: [button] }
+    return { subject, title: subject, intro: statement.items ?? '', blocks: [adminButton] }
   }
   return {
     subject: title,
@@ -86,7 +84,7 @@ function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement:
     blocks: [
       ...paragraph(isLate ? i18n.t('mail.merchant.withdrawalLate') : ''),
       receiptPanel(shop, withdrawal, statement),
-      button,
+      adminButton,
     ],
   }
 }
@@ -102,14 +100,14 @@ async function draftReturn(
   state: 'requested' | 'declined',
 ): Promise<MailDraft> {
   const { i18n } = shop
-  const { order } = await shop.node.orders.get(withdrawal.order!.id)
+  const order = await loadOrder(shop, withdrawal.order!.id)
   const title = i18n.t(`withdraw.return.${state}`)
   const items = state === 'declined' ? listShown(withdrawal) : withdrawal.return!.items
   const blocks = factsTable(describeItems(shop, order, items))
   if (state === 'requested') {
     blocks.push(...paragraph(i18n.t('withdraw.sendTo')), ...paragraph(getReturnAddress(shop)))
     const url = getOrderLinks(shop).url(order, undefined, i18n).replace('?', `/return?slip=${withdrawal.id}&`)
-    if (isLinkable(order)) blocks.push({ kind: 'button', label: i18n.t('withdraw.slip'), url })
+    if (isLinkable(order)) blocks.push(button(i18n.t('withdraw.slip'), url))
   }
   return {
     customer: order.contact?.email,

@@ -4,7 +4,7 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { EventFormat } from '#http/core/events.ts'
 import { listLimitDefault } from '#http/core/limits.ts'
-import { optionalString, boundedString } from '#http/core/routes/field-schemas.ts'
+import { optionalString, boundedString, trimmedString } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { emailField, createLimitSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -24,16 +24,18 @@ import {
 } from './node/withdrawal.ts'
 
 const statusSchema = z.enum(['open', 'resolved'])
-const typed = (lengthMax: number) => z.string().trim().max(lengthMax)
 
 /** What a consumer declares. */
 export const statementBody = requestObject('WithdrawalStatement', {
-  name: typed(statementLengthsMax.name).min(1),
+  name: trimmedString(statementLengthsMax.name),
   email: emailField.describe('Where the receipt goes'),
-  order: typed(statementLengthsMax.order)
-    .min(1)
-    .describe('The order number, or any other text that identifies the contract'),
-  items: typed(statementLengthsMax.items)
+  order: trimmedString(statementLengthsMax.order).describe(
+    'The order number, or any other text that identifies the contract',
+  ),
+  items: z
+    .string()
+    .trim()
+    .max(statementLengthsMax.items)
     .optional()
     .describe('The part of the order that is withdrawn. Leave it out for all of it'),
 })
@@ -45,7 +47,7 @@ export const returnSettingsFields = {
   days: nonNegativeInt
     .max(365)
     .describe('For how long after delivery or collection a return is offered. 0 is never'),
-  address: typed(addressLengthMax).min(1).describe('Where to send the parcel, as plain text'),
+  address: trimmedString(addressLengthMax).describe('Where to send the parcel, as plain text'),
 }
 /** The setting of returns. Its name is stored, so it never changes. */
 export const returnsSetting: Setting<{ days: number; address: string }> = {
@@ -66,7 +68,7 @@ export const returnBody = requestObject('ReturnRequest', {
 
 /** Why staff decline a return. */
 export const declineBody = requestObject('ReturnDecline', {
-  message: typed(statementLengthsMax.reply).min(1),
+  message: trimmedString(statementLengthsMax.reply),
 })
 
 /** A return, as its customer and staff see it. */

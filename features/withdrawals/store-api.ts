@@ -3,7 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { anybody, shopper } from '#http/core/routes/endpoint.ts'
 import { stringList } from '#http/core/routes/field-schemas.ts'
 import { idempotencyKey } from '#http/core/routes/input.ts'
-import { writeProblems } from '#http/core/routes/problems.ts'
+import { writeProblems, lookupProblems } from '#http/core/routes/problems.ts'
 import { keyHeader } from '#http/core/routes/request-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { requireOrder } from '#http/shop/orders/actions.ts'
@@ -37,7 +37,7 @@ export const withdrawalRoutes = [
       offered: z.array(z.object({ line: z.int(), quantity: z.int(), exchangeFor: stringList })),
       address: z.string(),
     }),
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async ({ shop, context, user }) => {
       const { order } = await requireOrder(shop, user, pathOrder(context))
       const all = await listOfOrder(shop, order)

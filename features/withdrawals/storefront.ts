@@ -19,6 +19,7 @@ import {
   quietNotice,
   textLink,
   postForm,
+  strongText,
 } from '#http/core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -121,10 +122,9 @@ function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean)
       : html`<a href="${contentPageHref(imprint)}" target="_blank"
           >${i18n.translate(imprint.title, 'page')}</a
         >`
-  return html`<p><strong>${i18n.t(isUnknown ? 'withdraw.unknown' : 'withdraw.failed')}</strong></p>
-    <p>${i18n.t('withdraw.otherWays')}</p>
-    ${email !== null && paragraph(mailLink(email))} ${address !== null && html`<address>${address}</address>`}
-    ${imprintLink}`
+  return html`${paragraph(strongText(i18n.t(isUnknown ? 'withdraw.unknown' : 'withdraw.failed')))}
+  ${paragraph(i18n.t('withdraw.otherWays'))} ${email !== null && paragraph(mailLink(email))}
+  ${address !== null && html`<address>${address}</address>`} ${imprintLink}`
 }
 
 function receiptView(shop: AppContext, receipt: Receipt, key: string): View {
@@ -182,9 +182,9 @@ const form = shopperForm({
   view(fields, { shop }) {
     const { i18n } = shop
     const policy = legalPageLink(shop, 'withdrawal')
-    const body = html`<p>${i18n.t('withdraw.intro')}</p>
-      ${shopperFormHtml(withdrawPath, i18n.t('withdraw.continue'), Object.values(fields))}
-      ${policy && paragraph(policy)}`
+    const body = html`${paragraph(i18n.t('withdraw.intro'))}
+    ${shopperFormHtml(withdrawPath, i18n.t('withdraw.continue'), Object.values(fields))}
+    ${policy && paragraph(policy)}`
     return view(i18n.t('withdraw.title'), body)
   },
 })

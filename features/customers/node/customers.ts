@@ -3,7 +3,7 @@ import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
 import { cleanEmail } from '#node/shop/accounts/accounts.ts'
 import { recordPasswordReset, verifyEmail } from '#node/shop/accounts/commands.ts'
-import { notFound } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { boundedText, orderIdSchema } from '#util/id-schemas.ts'
 import { createAccountId, type CommandId, type LogIndex, type OrderId, type UserId } from '#util/ids.ts'
 import { pluck } from '#util/lists.ts'
@@ -66,8 +66,7 @@ export function createCustomerService({ log, random, reports, shop }: Core<NoteR
      */
     async get(id: string): Promise<Customer> {
       const [customer] = subjectSchema.safeParse(id).success ? (await list({ id, limit: 1 })).items : []
-      if (customer === undefined) throw notFound('there is no such customer')
-      return customer
+      return requireFound(customer, 'there is no such customer')
     },
 
     /**

@@ -5,7 +5,7 @@ import { cardShareSchema } from '#node/shop/orders/order.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { requireFound, rethrowUnless } from '#util/errors.ts'
-import { boundedText, createPageSchema, orderIdSchema, text } from '#util/id-schemas.ts'
+import { boundedText, createPageSchema, orderIdSchema, optionalText } from '#util/id-schemas.ts'
 import type { CommandId, OrderId } from '#util/ids.ts'
 import { toGiftCard, usedSettingName } from './cards.ts'
 import {
@@ -53,7 +53,7 @@ const cardQuery = query('gift-card', {
 const seedQuery = query('gift-card-seed', {
   level: 4,
   request: z.object({ id: orderIdSchema }),
-  response: z.object({ seed: text().optional(), hash: text().optional() }).nullable(),
+  response: z.object({ seed: optionalText, hash: optionalText }).nullable(),
 })
 const pageQuery = query('gift-cards', {
   level: 4,

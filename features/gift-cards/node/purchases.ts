@@ -19,7 +19,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listPreorderedDownloads } from '#node/shop/orders/shipments/fulfillment.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
 import { dayMs } from '#util/durations.ts'
-import { descending, sumBy } from '#util/lists.ts'
+import { descending, sumBy, sumOf } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { clamp } from '#util/numbers.ts'
 import { issue } from './cards.ts'
@@ -86,7 +86,7 @@ function sumUntaken(order: OrderRecord, cards: readonly StoredCard[]): number {
 /** Returns how much the cards of a purchase have spent of money that the shop has lost or paid back since. */
 export function sumDebt(rows: GiftCardRows, order: OrderRecord): number {
   const cards = listCards(rows, order)
-  return sumChargebackDebt(order) + sumUntaken(order, cards) - sumBy(cards, ({ balance }) => balance)
+  return sumChargebackDebt(order) + sumUntaken(order, cards) - sumOf(cards, 'balance')
 }
 
 /** Rejects a credit beyond what is unspent, and the void of a credit whose cards are gone. */

@@ -24,6 +24,7 @@ import {
   smallText,
   textLink,
   postForm,
+  outlineLink,
 } from '#http/core/ui/components.ts'
 import { readColumnSelects } from '#http/core/ui/forms/columns.ts'
 import { listChecked, type Content } from '#http/core/ui/forms/fields.ts'
@@ -257,7 +258,7 @@ async function importsView(shop: AppContext, message: Content = ''): Promise<Vie
  */
 export const importSubscribersButton = subscriberActions.fill({
   permission: 'catalog:write',
-  render: () => buttonLink('/admin/subscribers/import', t('Import subscribers'), 'secondary outline'),
+  render: () => outlineLink('/admin/subscribers/import', t('Import subscribers')),
 })
 
 /** The admin pages for catalog import (upload, preview, confirm) and export. */

@@ -9,13 +9,11 @@ import { getQuote, listStoredCredits } from '#node/shop/orders/ledger/credits.ts
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countOutcomes } from '#node/shop/orders/ledger/units.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { PlainOrder } from '#node/shop/orders/stored-order.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { sumGross, type Totals } from '#node/shop/quotes/totals.ts'
 import { sum, sumOf } from '#util/lists.ts'
-
-type Line = OrderRecord['lines'][number]
 
 /**
  * What a margin is computed from: the units that are `gone` from stock, their sales, and their share of what
@@ -24,7 +22,7 @@ type Line = OrderRecord['lines'][number]
 export type MarginBasis = Record<'gone' | 'netSales' | 'refunded', number>
 
 /** The sales of an order's line. */
-export type LineSales = Pick<Line, 'variant' | 'title' | 'sku'> &
+export type LineSales = Pick<OrderLine, 'variant' | 'title' | 'sku'> &
   Record<'netSales' | 'refunded', BookAmount> &
   Record<'units' | 'returned' | 'gone', number>
 

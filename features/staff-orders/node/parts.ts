@@ -10,7 +10,7 @@ import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { countReturnable } from '#node/shop/orders/ledger/units.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { sumByLine } from '#node/shop/orders/shipments/shipments.ts'
 import { valueKept } from '#node/shop/quotes/credits.ts'
@@ -19,8 +19,6 @@ import type { VariantId } from '#util/ids.ts'
 import { findBy, sum, sumBy, sumOf, pluck } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
 import { isSameProduct, priceOtherVariant } from './variants.ts'
-
-type Line = OrderRecord['lines'][number]
 
 /**
  * Units of one draft line that have the same price and metadata, and so become one line of the order. Most
@@ -210,7 +208,7 @@ function join(parts: readonly Part[]): Part[] {
  * Returns the lines that the order's last edit removed. If staff add such a variant again, it gets its old
  * price, so that the edit can be undone exactly.
  */
-function listRemoved(order: OrderRecord): Line[] {
+function listRemoved(order: OrderRecord): OrderLine[] {
   const last = findLatest(order, 'edited')
   const kept = new Set(pluck(getCurrent(order).lines, 'variant'))
   return last === undefined
@@ -222,7 +220,7 @@ function listRemoved(order: OrderRecord): Line[] {
  * Returns the lines that the customer returned for an exchange, followed by those that they returned for each
  * earlier exchange in its chain. The list is empty for any other order.
  */
-function listReturned(tables: OrderRows, { id, exchangeFor }: OrderRecord): Line[] {
+function listReturned(tables: OrderRows, { id, exchangeFor }: OrderRecord): OrderLine[] {
   if (exchangeFor === undefined) return []
   const first = tables.orders.read(exchangeFor.order)
   const { entry, credit } = findBy(listExchanges(first), 'order', id)!

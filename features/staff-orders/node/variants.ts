@@ -7,21 +7,20 @@
 
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderLine } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { scale } from '#node/shop/quotes/rounding.ts'
 import type { VariantId } from '#util/ids.ts'
 import { ascending, findBy } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 
-type Line = OrderRecord['lines'][number]
 type Catalog = { readonly variants: Pick<OrderRows['variants'], 'get'> }
 
 /**
  * Returns whether `variant` belongs to the same product as an order line. If the line's variant was deleted,
  * only the line's title still names the product, as in "Coat – S".
  */
-export function isSameProduct({ variants }: Catalog, variant: VariantId, line: Line): boolean {
+export function isSameProduct({ variants }: Catalog, variant: VariantId, line: OrderLine): boolean {
   const wanted = variants.get(variant)
   const old = variants.get(line.variant)
   if (wanted === null) return false
@@ -38,7 +37,7 @@ export function isSameProduct({ variants }: Catalog, variant: VariantId, line: L
 export function priceOtherVariant(
   tables: OrderRows,
   variant: VariantId,
-  line: Line,
+  line: OrderLine,
   conversion: SellingCurrency | undefined,
 ): number | undefined {
   if (!isSameProduct(tables, variant, line)) return undefined

@@ -325,6 +325,9 @@ export function toProblemOrInternal(logger: Logger, error: unknown, about: objec
   return problem('internal', internalMessage, { requestId })
 }
 
+/** The errors that a query for one thing, such as an order, can return. */
+export const lookupProblems = ['not-found', 'no-primary'] as const
+
 /** The errors that any write to the replicated log can return. */
 export const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
 

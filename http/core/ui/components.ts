@@ -33,6 +33,11 @@ export function withDetail(text: Markup, detail: Markup): Html {
   return html`${text}<small>${detail}</small>`
 }
 
+/** Like `withDetail`, with a space before the small print, such as a heading and its period. */
+export function withRemark(text: Markup, remark: Markup): Html {
+  return html`${text} <small>${remark}</small>`
+}
+
 /** Renders text in bold. */
 export function strongText(text: Markup): Html {
   return html`<strong>${text}</strong>`
@@ -86,6 +91,11 @@ export function textLink(href: string, label: Content): Html {
 /** Renders a link that looks like a button. `style` holds CSS classes, such as `secondary outline`. */
 export function buttonLink(href: string, label: Content, style = ''): Html {
   return html`<a role="button" ${style && html`class="${style}" `}href="${href}">${label}</a>`
+}
+
+/** Renders a link that looks like a minor button. */
+export function outlineLink(href: string, label: Content): Html {
+  return buttonLink(href, label, 'secondary outline')
 }
 
 /** Renders the submit button for the main action of a form. */

@@ -14,6 +14,7 @@ import {
   smallText,
   strongText,
   warningNotice,
+  withRemark,
 } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
 import { section, type Content } from '#http/core/ui/forms/fields.ts'
@@ -118,7 +119,7 @@ function describeFailure({ mails, heartbeat, isRecorded }: AlertTest): Html | st
       return html`${t('The test alert was not sent to {address}.', { address: to })} ${t(remedies[problem])}
       ${smallText(answer)}`
   if (heartbeat !== null && heartbeat.error !== null)
-    return html`${t('The test alert was sent, but the heartbeat failed.')} ${smallText(heartbeat.error)}`
+    return withRemark(t('The test alert was sent, but the heartbeat failed.'), heartbeat.error)
   return isRecorded ? null : t('The test alert was sent, but could not be recorded. Try again later.')
 }
 

@@ -7,10 +7,11 @@ import type { AppContext } from '#http/core/context.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import {
   paragraph,
-  type MailDraft,
-  type MailRule,
   opening,
   formatZonedTime,
+  button,
+  type MailDraft,
+  type MailRule,
 } from '#http/core/ui/mail/content.ts'
 import type { ShopEvent } from '#node/api.ts'
 
@@ -22,7 +23,7 @@ function describeReset({ i18n, branding, passwordLinks }: AppContext, event: Sho
   return {
     ...head,
     blocks: [
-      { kind: 'button', label: i18n.t('forgot.new'), url: link.url },
+      button(i18n.t('forgot.new'), link.url),
       ...paragraph(i18n.t('mail.reset.expires', { time: formatZonedTime(i18n, link.expiresAt) })),
       ...paragraph(i18n.t('mail.reset.ignore')),
     ],

@@ -3,6 +3,7 @@ import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator, type AdminRequest } from '#http/core/routes/endpoint.ts'
 import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId, idempotencyKey, requireSameAsPath } from '#http/core/routes/input.ts'
+import { lookupProblems } from '#http/core/routes/problems.ts'
 import { changeHeaders, pageQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import type { ProductChange } from '#node/shop/catalog/product.ts'
@@ -171,7 +172,7 @@ export const productRoutes = [
     summary: 'List the changes of a product, even a deleted one, newest first',
     query: pageQuery,
     response: createListSchema(catalogHistoryResponse),
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: (request) =>
       readHistory(request, { ...omitUndefined(request.query), handle: pathHandle(request.context) }),
   }),

@@ -5,7 +5,7 @@ import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import { listTable, emptyState, pageHead } from '#http/core/ui/admin-lists.ts'
-import { notice, smallText, textLink } from '#http/core/ui/components.ts'
+import { notice, textLink, withRemark } from '#http/core/ui/components.ts'
 import { section, type Content } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t, tHtml, msg } from '#http/core/ui/i18n/admin.ts'
@@ -123,10 +123,7 @@ function chartsHtml(shop: AppContext, { days }: Sales): Html {
 function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
   const rows = (toShip ?? []).map((order) => orderCells(shop, order).slice(0, 3))
   const emptyText = toShip === null ? t('Orders are temporarily unavailable.') : t('No orders to ship.')
-  return section(
-    html`${t('To ship')} ${smallText(t('oldest first'))}`,
-    listTable('list brief', [], rows, emptyText),
-  )
+  return section(withRemark(t('To ship'), t('oldest first')), listTable('list brief', [], rows, emptyText))
 }
 
 function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {

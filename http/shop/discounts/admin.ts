@@ -17,6 +17,7 @@ import {
   strongText,
   textLink,
   withDetail,
+  outlineLink,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { editPages, toRecordPaths } from '#http/core/ui/forms/editor.ts'
@@ -105,8 +106,7 @@ async function listView(visit: AdminVisit): Promise<View> {
         'No discounts yet. A promotion, such as “3 for 2” or a gift, applies by itself. A code is entered at checkout.',
       )
   const actions = html`<div class="toolbar needs-write">
-    ${buttonLink(`${path}/new`, t('Add code'), 'secondary outline')}
-    ${buttonLink(`${path}/new?automatic=on`, t('Add promotion'))}
+    ${outlineLink(`${path}/new`, t('Add code'))} ${buttonLink(`${path}/new?automatic=on`, t('Add promotion'))}
   </div>`
   return headedView(
     t('Discounts'),

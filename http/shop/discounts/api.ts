@@ -13,7 +13,7 @@ import {
   moneyBody,
   encode,
 } from '#http/core/routes/money.ts'
-import { writeProblems } from '#http/core/routes/problems.ts'
+import { writeProblems, lookupProblems } from '#http/core/routes/problems.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
 import { type HeaderList, mapPage } from '#http/core/routes/responses.ts'
@@ -232,7 +232,7 @@ export const discountRoutes = [
   administrator('discounts:read').get(`${listPath}/{code}`, {
     summary: 'Get a discount code',
     response: discountResponse,
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async ({ shop, context }) => toResult(shop, await requireDiscount(shop, context)),
   }),
   administrator('discounts:write').put(`${listPath}/{code}`, {

@@ -1,4 +1,5 @@
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
+import { lookupProblems } from '#http/core/routes/problems.ts'
 import { mapPage } from '#http/core/routes/responses.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { loadPathInvoice, reissueInvoice, requireInvoice } from './actions.ts'
@@ -38,7 +39,7 @@ export const adminInvoiceRoutes = [
   administrator('finances:read').get('/api/admin/invoices/{number}', {
     summary: 'Get an invoice or credit note',
     response: invoiceResponse,
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async (request) => serializeInvoiceForStaff(request.shop, await loadPathInvoice(request)),
   }),
   administrator('finances:read').get('/api/admin/invoices/{number}/pdf', {

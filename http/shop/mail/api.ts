@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import { nullableString } from '#http/core/routes/field-schemas.ts'
+import { lookupProblems } from '#http/core/routes/problems.ts'
 import { emailField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject, createListSchema } from '#http/core/routes/response-schemas.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
@@ -137,7 +138,7 @@ export const mailRoutes = [
     summary:
       'Render an email as it would be sent now. Emails about accounts need the role `owner` or `operator`',
     response: summaryResponse.extend({ text: z.string(), html: z.string() }),
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async ({ shop, context, staff }) => {
       const preview = await requireMail(shop, context, staff)
       return { ...serializeSummary(preview), text: preview.mail.text, html: inlineAttachments(preview.mail) }

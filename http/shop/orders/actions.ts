@@ -21,9 +21,14 @@ export async function requireOrder(
   return found
 }
 
+/** Returns an order, whoever its user is. @throws `not-found`, `no-primary` */
+export async function loadOrder({ node }: AppContext, id: OrderRecord['id']): Promise<OrderRecord> {
+  return (await node.orders.get(id)).order
+}
+
 /** Returns the order in the path, whoever its user is. @throws `not-found`, `no-primary` */
 export async function loadPathOrder({ shop, context }: AppRequest): Promise<OrderRecord> {
-  return (await shop.node.orders.get(pathOrder(context))).order
+  return await loadOrder(shop, pathOrder(context))
 }
 
 /** Formats an order's current total, which is its total after edits and credits. */

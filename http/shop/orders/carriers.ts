@@ -3,6 +3,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
 import { trackingLengthMax, type Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { times } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import { normalizeUnicode } from '#util/unicode.ts'
 
@@ -65,7 +66,7 @@ function listWords(text: string): string[] {
 export function findCarrier(text: string): Carrier | undefined {
   const words = listWords(text)
   const runs = words.flatMap((_, at) =>
-    Array.from({ length: nameWordsMax }, (_unused, more) => words.slice(at, at + more + 1).join('')),
+    times(nameWordsMax, (more) => words.slice(at, at + more + 1).join('')),
   )
   const [found, ...others] = runs.flatMap((run) => carriersByWord.get(run) ?? [])
   if (found === undefined || others.some((other) => trackingPages[other] !== trackingPages[found]))

@@ -9,6 +9,7 @@ import {
   boundedString,
 } from '#http/core/routes/field-schemas.ts'
 import { moneyResponse, encode } from '#http/core/routes/money.ts'
+import { lookupProblems } from '#http/core/routes/problems.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { pathPayment } from '#http/shop/orders/payment/refunds.ts'
@@ -180,7 +181,7 @@ export const gatewayRoutes = [
   administrator('finances:read').get('/api/admin/orders/{id}/gateways', {
     summary: 'Get an order’s sessions, refunds and disputes at all gateways, oldest first',
     response: recordResponse,
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: ({ shop, context }) => readRecord(shop, pathOrder(context)),
   }),
   administrator('finances:read').get('/api/admin/stripe', {
@@ -208,7 +209,7 @@ export const gatewayRoutes = [
   administrator('finances:read').get('/api/admin/orders/{id}/stripe', {
     summary: 'Get an order’s Checkout sessions, refunds and disputes at Stripe, oldest first',
     response: responseObject('StripeOrder', recordFields),
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: ({ shop, context }) => readRecord(shop, pathOrder(context), 'stripe'),
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/refunds/withdraw', {

@@ -9,7 +9,7 @@ import { defineService, type AppContext, type AppRequest } from '#http/core/cont
 import { stringList } from '#http/core/routes/field-schemas.ts'
 import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import type { Block, Content } from '#http/core/ui/mail/content.ts'
+import { button, type Block, type Content } from '#http/core/ui/mail/content.ts'
 import { renderHtml } from '#http/core/ui/mail/html.ts'
 import { renderText } from '#http/core/ui/mail/text.ts'
 import type { Person } from '#node/shop/staff/person.ts'
@@ -93,10 +93,7 @@ export async function send(
 }
 
 function linkBlocks(url: string, note: string): Block[] {
-  return [
-    { kind: 'button', label: t('Choose a password'), url },
-    { kind: 'paragraph', text: note },
-  ]
+  return [button(t('Choose a password'), url), { kind: 'paragraph', text: note }]
 }
 
 /** Returns the link of a person's new invitation, and e-mails it if `sendEmail` is set. */

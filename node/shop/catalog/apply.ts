@@ -222,7 +222,7 @@ function describeSurprises(before: Product | null, { variants }: Product): Parti
 }
 
 function reportAddedVariants({ tables, index }: Batch, before: Product | undefined, after: Product): void {
-  const earlier = new Set(before?.variants.map(({ id }) => id))
+  const earlier = new Set(pluck(before?.variants ?? [], 'id'))
   const added = pluck(after.variants, 'id').filter((id) => !earlier.has(id))
   if (added.length > 0) tables.variants.addedByCommand.emit(added, [...earlier], index)
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { boundedText, nodeNameSchema, optionalTrue } from '#util/id-schemas.ts'
+import { times } from '#util/lists.ts'
 import { applyCatalogChange } from './apply.ts'
 import { watchProducts } from './audit.ts'
 import {
@@ -48,7 +49,7 @@ export function restoreResult(
   { version, runs }: StoredResult,
   changes: readonly { handle: string }[],
 ): CatalogChangeResult {
-  const outcomes = runs.flatMap(([count, outcome]) => Array.from({ length: count }, () => outcome))
+  const outcomes = runs.flatMap(([count, outcome]) => times(count, () => outcome))
   return {
     version,
     outcomes: outcomes.map((outcome, index) => ({ handle: changes[index]?.handle ?? '', ...outcome })),

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto'
 import { findTags, type Attribute } from '#util/html.ts'
-import { findBy, pluck } from '#util/lists.ts'
+import { findBy, pluck, compact } from '#util/lists.ts'
 import { descriptionLengthMax, imageCopiesMax, type ImageCopy, type ProductFields } from './product.ts'
 
 /** The attributes that can hold an image's URL, in the order in which pages prefer them. */
@@ -48,7 +48,7 @@ export function hasRemoteImages(fields: ProductFields): boolean {
 
 /** Returns the distinct URLs of a product's images at other hosts. */
 export function findRemoteUrls(fields: ProductFields): Set<string> {
-  return new Set(listSources(fields).flatMap((src) => [toRemoteUrl(src)].filter((url) => url !== null)))
+  return new Set(listSources(fields).flatMap((src) => compact([toRemoteUrl(src)])))
 }
 
 /** Returns the key of a remote image: a 96-bit hash of its URL, which is short and reveals no credentials. */

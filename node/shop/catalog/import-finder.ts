@@ -1,6 +1,7 @@
 import { askPeers } from '#node/core/ask-peers.ts'
 import type { Core } from '#node/core/core.ts'
 import { SoukError, conflict } from '#util/errors.ts'
+import type { ByName } from '#util/objects.ts'
 import { overloaded } from '#util/timing.ts'
 import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 
@@ -13,7 +14,7 @@ type FindImports = (id: string | null) => readonly object[]
 type PreviewRequest = {
   readonly by: string
   readonly role: string
-  readonly choice?: { readonly [name: string]: string | undefined } | undefined
+  readonly choice?: ByName<string | undefined> | undefined
 }
 type ImportPreviewed = (id: string, importer: PreviewRequest) => Promise<string | null>
 

@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { withMetadata } from '#crdt/lines.ts'
 import { boundedText } from '#util/id-schemas.ts'
 import { mergeMetadata, metadataKeyLengthMax, metadataKeysMax, type Metadata } from '#util/metadata.ts'
-import type { OrderRecord } from './order.ts'
+import type { OrderRecord, OrderLine } from './order.ts'
 
 /**
  * The metadata keys that are custom fields declared by an extension, and so hold personal data. The command
@@ -51,7 +51,7 @@ function filterKeys(metadata: Metadata, isKept: (key: string) => boolean): Metad
 /** Returns the order with each line's `metadata` on the line, for display. Never store the result. */
 export function withLineMetadata(
   order: OrderRecord,
-): Omit<OrderRecord, 'lines'> & { lines: (OrderRecord['lines'][number] & { metadata?: Metadata })[] } {
+): Omit<OrderRecord, 'lines'> & { lines: (OrderLine & { metadata?: Metadata })[] } {
   const { lines, lineMetadata } = order
   if (lineMetadata === undefined) return order
   return { ...order, lines: lines.map((line, index) => withMetadata(line, lineMetadata[index] ?? undefined)) }

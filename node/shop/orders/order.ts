@@ -435,6 +435,7 @@ export const orderRecordSchema = z.object({
 })
 /** An order with its lines, status history and personal data. */
 export type OrderRecord = z.infer<typeof orderRecordSchema>
+export type OrderLine = OrderRecord['lines'][number]
 
 /**
  * Returns whether an order is closed, so that its contact data may be erased. The shop then owes neither

@@ -10,7 +10,7 @@ import {
   rethrowUnexpected,
 } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending, pluck, sumBy, sumOf, unique } from '#util/lists.ts'
+import { ascending, pluck, sumBy, sumOf, unique, compact } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackValue } from '#util/read-set.ts'
 import { overloaded, repeatingTask } from '#util/timing.ts'
@@ -162,7 +162,7 @@ export class GatewayService {
           .join('\n'),
       ),
     )
-    return unique(read().split('\n').filter(Boolean))
+    return unique(compact(read().split('\n')))
   }
 
   /** Returns the gateways that are in test mode, where payments move no real money. */
@@ -327,7 +327,7 @@ export class GatewayService {
       log.query(backlogQuery, {}, options).catch(ignoreExpected),
       ...failureDetector.livePeers().map((member) => rpc.tryRequest(member, connectionRpc, {}, options)),
     ])
-    const nodes = [own, ...others.filter((other) => other !== null)]
+    const nodes = compact([own, ...others])
     return { nodes: nodes.toSorted(ascending(({ node }) => node)), backlog }
   }
 }

@@ -20,6 +20,7 @@ import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { findBy, sumOf } from '#util/lists.ts'
 import { toOutcomeFields } from './apply-refunds.ts'
 import {
@@ -154,8 +155,7 @@ function repeatRequest(
 ): ApplyOutcome<OrderRecord> {
   const plan = planGatewayRefund({ ...body, to: 'refunded' }, getOrderAtRevision(order, index), currency)
   const total = refunds.find(({ request }) => request?.entry === index)?.request?.total
-  const isSame =
-    !('problem' in plan) && JSON.stringify([plan.amount, plan.credit]) === JSON.stringify([total, credit])
+  const isSame = !('problem' in plan) && isIdenticalJson([plan.amount, plan.credit], [total, credit])
   if (isSame) return succeeded(omitPersonalData(order))
   const problem = 'this reference is already used for another amount or other items'
   return reject({ problem, path: 'reference' }, order)

@@ -5,6 +5,7 @@
  */
 
 import { z } from 'zod'
+import { optionalInt, nullableInt } from '#util/id-schemas.ts'
 import { findBy, pluck, sum, sumBy, sumOf } from '#util/lists.ts'
 import { clamp } from '#util/numbers.ts'
 import { allocate, scale } from './rounding.ts'
@@ -24,10 +25,10 @@ export const creditSchema = z.object({
    * The credited part of the shipping, or null. `shippingShares` splits it among the entries of the order's
    * `shipping`.
    */
-  shipping: z.int().nullable(),
+  shipping: nullableInt,
   shippingShares: z.array(z.int()).optional(),
   /** The restocking fee: the part of the value of the lines and shipping that the shop keeps. */
-  fee: z.int().optional(),
+  fee: optionalInt,
   /**
    * The part of `taxes` that is a plain amount, and not for specific lines or the shipping. It is negative if
    * earlier plain amounts are counted toward this credit's lines. For example, after a $5 goodwill credit,

@@ -18,7 +18,7 @@ import { hourMs } from '#util/durations.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
-import { pluck, unique } from '#util/lists.ts'
+import { pluck, unique, findBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
 import { listQuotes, type BestQuoteRows } from './best-quote.ts'
@@ -158,7 +158,7 @@ export class QuoteService {
 
   /** Returns the tax rate of each of a cart's items at the shop's own location, as a percentage. */
   listHomeTaxRates({ items }: CartView): string[] {
-    return this.#context.shop.pricing.quote(items, {}).quote.lines.map(({ rate }) => rate)
+    return pluck(this.#context.shop.pricing.quote(items, {}).quote.lines, 'rate')
   }
 
   /** Returns the tax classes that the tax rates name, sorted. */
@@ -382,7 +382,7 @@ export class QuoteService {
     const missing = byDefault.shippingOptions.filter(({ name }) => !hasOption(result.shippingOptions, name))
     const shippingOptions = [...missing, ...result.shippingOptions].map((option) =>
       isChoosing && option.name !== result.quote.shippingMethod?.name
-        ? (findPayable(option.name).shippingOptions.find(({ name }) => name === option.name) ?? option)
+        ? (findBy(findPayable(option.name).shippingOptions, 'name', option.name) ?? option)
         : option,
     )
     return {

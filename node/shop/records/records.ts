@@ -7,6 +7,7 @@ import { Emitter } from '#util/emitter.ts'
 import { hasErrorCode, rethrowUnless } from '#util/errors.ts'
 import { boundedText, emptySchema, text } from '#util/id-schemas.ts'
 import type { LogIndex } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { TimeSlice, Watermark } from '#util/timing.ts'
 import { Batch, type Follower } from './batch.ts'
 import { writeRecords, type RecordsWrite } from './commands.ts'
@@ -125,9 +126,7 @@ export class RecordService {
    * are not sorted.
    */
   listIdsWithProduct(kind: RecordKind<unknown>, handle: string): readonly string[] {
-    return this.#getReplica(kind)
-      .listNaming(handle)
-      .map(({ id }) => id)
+    return pluck(this.#getReplica(kind).listNaming(handle), 'id')
   }
 
   /** Like `list`, but returns only the records whose `productsField` contains this handle. */

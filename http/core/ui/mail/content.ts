@@ -78,6 +78,11 @@ export function paragraph(text: string | undefined): Block[] {
   return text === undefined || text.trim() === '' ? [] : [{ kind: 'paragraph', text }]
 }
 
+/** Returns a button that leads to `url`. */
+export function button(label: string, url: string): Block {
+  return { kind: 'button', label, url }
+}
+
 /** Returns the blocks under a heading, or nothing if there are none. */
 export function section(title: string, blocks: readonly Block[]): Block[] {
   return blocks.length === 0 ? [] : [{ kind: 'heading', text: title }, ...blocks]

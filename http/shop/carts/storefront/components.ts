@@ -2,7 +2,14 @@ import type { Context } from 'hono'
 import { html } from 'hono/html'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
-import { buttonLink, paragraph, quietNotice, smallText, strongText } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  paragraph,
+  quietNotice,
+  smallText,
+  strongText,
+  outlineLink,
+} from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { privateThumbnail, productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -199,8 +206,7 @@ export async function addedNotice(
       ${smallText(i18n.t(totalKey, { total: i18n.money(total, cart.currency) }))}
     </p>
     <div class="next">
-      ${buttonLink('/cart', i18n.t('cart.show'), 'secondary outline')}
-      ${buttonLink('/checkout', i18n.t('cart.checkout'))}
+      ${outlineLink('/cart', i18n.t('cart.show'))} ${buttonLink('/checkout', i18n.t('cart.checkout'))}
     </div>`
   return await noticeFragment(shop, html`${content}${additionNotices.render(shop, { cart, item, quantity })}`)
 }

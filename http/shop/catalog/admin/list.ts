@@ -24,6 +24,7 @@ import {
   textLink,
   toolbar,
   withDetail,
+  withRemark,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues, Content } from '#http/core/ui/forms/fields.ts'
@@ -165,7 +166,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const { q: _q, ...others } = filter
   const isUntaxed = query.untaxed === true
   const searchField = searchInput(query.q, { placeholder: t('Search products') })
-  const heading = html`${t('Products')} ${smallText(found.total.toLocaleString(getAdminLanguage()))}`
+  const heading = withRemark(t('Products'), found.total.toLocaleString(getAdminLanguage()))
   const actions = toolbar(
     buttonLink('/admin/new', t('New product'), 'needs-write'),
     hasRoute(shop, '/admin/import') ? importAndExportLinks() : '',

@@ -8,6 +8,7 @@ import { check, computeCommandId } from '#http/core/routes/input.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { hasErrors, type Errors, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
+import { loadOrder } from '#http/shop/orders/actions.ts'
 import { isGatewayRefund, toRefundReference } from '#http/shop/orders/payment/refunds.ts'
 import { requireChange } from '#http/shop/orders/permissions.ts'
 import { parseRevision } from '#http/shop/orders/serializers.ts'
@@ -179,7 +180,7 @@ export async function submitOrderForm(
 ): Promise<Failure | null> {
   const { status: to, key, ...common } = check(commonSchema, typed, 'form')
   requireChange(staff, to)
-  const { order } = await shop.node.orders.get(id)
+  const order = await loadOrder(shop, id)
   const revision = parseRevision(shop, common.revision)
   const submission = { shop, order, typed, revision }
   const form: OrderForm = forms[to]

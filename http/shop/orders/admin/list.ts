@@ -18,9 +18,7 @@ import {
 } from '#http/core/ui/admin-lists.ts'
 import {
   badge,
-  buttonLink,
   hiddenWithKey,
-  type Cells,
   hidden,
   nextPageLink,
   paragraph,
@@ -28,9 +26,11 @@ import {
   select,
   smallText,
   textLink,
+  outlineLink,
+  type Cells,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
-import type { FormValues } from '#http/core/ui/forms/fields.ts'
+import { toChoices, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -177,9 +177,7 @@ function tabsHtml(filter: FormValues, counts: Pick<OrderSummary, Count> | null, 
 
 function filterForm(filter: FormValues, rates: readonly { readonly name: string }[]): Html {
   const sorts = Object.entries({ newest: t('Newest first'), oldest: t('Oldest first') })
-  const payments = Object.entries({ '': msg('Any payment'), ...paymentLabels }).map(
-    ([value, label]) => [value, t(label)] as const,
-  )
+  const payments = toChoices({ '': msg('Any payment'), ...paymentLabels })
   const { status = '', payment, open, user, discount, from, to, shippingMethod = '', pickup } = filter
   const names = new Set(['', ...pluck(rates, 'name'), shippingMethod])
   const methods = [...names].map((name) => [name, name || t('All')] as const)
@@ -277,8 +275,7 @@ function actionsHtml({ shop, staff }: AdminVisit, filter: FormValues): Html {
 
 /** Renders the actions beside the heading, which need no selection. */
 function headActions({ shop, staff }: AdminVisit, filter: FormValues): Html {
-  const link = (href: string, label: string): Html => buttonLink(href, label, 'secondary outline')
-  const file = (label: string, format: string, options: Record<string, string> = {}): Html =>
+  const file = (label: string, format: string, options: FormValues = {}): Html =>
     textLink(`/admin/orders/export${toQueryString({ ...omitPickups(filter), format, ...options })}`, label)
   const files = [
     file('CSV', 'csv'),
@@ -288,14 +285,14 @@ function headActions({ shop, staff }: AdminVisit, filter: FormValues): Html {
   ]
   const canCreate = hasPermission(staff, 'orders:write') && hasRoute(shop, '/admin/orders/new')
   const shippingLinks = [
-    link(pickListPath, t('Pick all')),
-    link(packingPath, t('Scan and pack')),
-    link(carrierPath, t('Carrier files')),
+    outlineLink(pickListPath, t('Pick all')),
+    outlineLink(packingPath, t('Scan and pack')),
+    outlineLink(carrierPath, t('Carrier files')),
   ]
   return html`<div class="toolbar order-actions">
     ${hasPermission(staff, 'shipments:write') && shippingLinks}
     ${hasPermission(staff, 'finances:read') && actionMenu(t('Export'), files)}
-    ${canCreate && link('/admin/orders/new', t('Create order'))}
+    ${canCreate && outlineLink('/admin/orders/new', t('Create order'))}
   </div>`
 }
 

@@ -2,12 +2,14 @@ import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { pathId } from '#http/core/routes/input.ts'
+import { lookupProblems } from '#http/core/routes/problems.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { staleHeader, responseObject } from '#http/core/routes/response-schemas.ts'
 import { readIfMatch } from '#http/core/routes/versions.ts'
 import { checkFields, listDeclaredKeys, requireFields } from '#http/shop/carts/fields.ts'
 import { cartResponse } from '#http/shop/carts/schemas.ts'
 import { serializeCart } from '#http/shop/carts/serializers.ts'
+import { loadOrder } from '#http/shop/orders/actions.ts'
 import { exportOrders } from '#http/shop/orders/export.ts'
 import { toOrderQuery, adminOrdersQuery } from '#http/shop/orders/filters.ts'
 import { requireChange, requirePermission } from '#http/shop/orders/permissions.ts'
@@ -32,7 +34,7 @@ import {
 import { describeImpossibleChange, type OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { orderStatusSchema, orderStepSchema, type OrderStep } from '#node/shop/orders/order.ts'
-import { conflict, notFound } from '#util/errors.ts'
+import { conflict, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined, optionalBoolean } from '#util/id-schemas.ts'
 import { parseUserId, type OrderId } from '#util/ids.ts'
@@ -149,7 +151,7 @@ export const adminOrderRoutes = [
     summary: 'Get an order. Its ETag is its revision',
     response: orderReadResponse,
     responseHeaders: staleHeader,
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async ({ shop, context, staff }) =>
       toOrderResponse({ shop, staff }, await shop.node.orders.get(pathOrder(context))),
   }),
@@ -174,7 +176,7 @@ export const adminOrderRoutes = [
       const step = orderStepSchema.safeParse(body.status)
       requireChange(staff, step.data ?? 'cancelled')
       if (!step.success) {
-        const { status } = (await orders.get(id)).order
+        const { status } = await loadOrder(shop, id)
         throw conflict(describeImpossibleChange(status, String(body.status)), { status })
       }
       const matched = parseRevision(shop, readIfMatch(context))
@@ -202,8 +204,7 @@ export const adminOrderRoutes = [
       const user = pathId(context, 'user', parseUserId, 'user')
       const { carts } = shop.node
       const cart = query.local ? carts.localView(user) : await carts.view(user, 'inspect')
-      if (cart === null) throw notFound('this node has no replica of the cart')
-      return serializeCart(shop, cart)
+      return serializeCart(shop, requireFound(cart, 'this node has no replica of the cart'))
     },
   }),
   administrator('orders:read').get('/api/admin/review', {

@@ -8,6 +8,7 @@ import { formatReading, readingFields } from '#http/core/csv/small-table.ts'
 import { administrator, type AdminRequest, textResponse } from '#http/core/routes/endpoint.ts'
 import { optionalString, nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { pathId, readUpload, requireType } from '#http/core/routes/input.ts'
+import { lookupProblems } from '#http/core/routes/problems.ts'
 import { dryRunQuery, flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { unitFields } from '#http/shop/catalog/response-schemas.ts'
@@ -185,7 +186,7 @@ export const shipmentRoutes = [
     summary: 'Sum the units that are left to ship, by variant, and mark their orders as being packed',
     query: selectionQuery,
     response: pickListResponse,
-    problems: ['not-found', 'no-primary'],
+    problems: lookupProblems,
     handler: async ({ shop, query }) => {
       const list = await createPickList(shop, await loadSelection(shop, query.orders))
       return { ...list, leftOut: pluck(list.leftOut, 'id') }

@@ -5,9 +5,10 @@ import {
   paragraph,
   section,
   table,
+  formatZonedTime,
+  button,
   type Block,
   type Row,
-  formatZonedTime,
 } from '#http/core/ui/mail/content.ts'
 import { listMetadata, type TitledLine } from '#http/shop/carts/metadata.ts'
 import { withSoldTexts } from '#http/shop/orders/language.ts'
@@ -141,7 +142,7 @@ export function howToPay(shop: AppContext, mailed: MailedOrder, shipment?: numbe
     ...(qr === null ? [] : [{ kind: 'image', name: 'payment-qr', alt: i18n.t('pay.qr'), ...qr } as const]),
     ...deadline,
   ]
-  if (url !== null && isLinkable(order)) blocks.push({ kind: 'button', label: i18n.t('pay.now'), url })
+  if (url !== null && isLinkable(order)) blocks.push(button(i18n.t('pay.now'), url))
   return [{ kind: 'panel', blocks }]
 }
 

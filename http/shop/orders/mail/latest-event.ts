@@ -1,7 +1,15 @@
 /** The customer's emails about an event of an order, such as a payment, a shipment or a refund. */
 
 import type { AppContext } from '#http/core/context.ts'
-import { paragraph, section, table, opening, type Block, type Content } from '#http/core/ui/mail/content.ts'
+import {
+  paragraph,
+  section,
+  table,
+  opening,
+  button,
+  type Block,
+  type Content,
+} from '#http/core/ui/mail/content.ts'
 import { listMetadata } from '#http/shop/carts/metadata.ts'
 import { trackingUrl } from '#http/shop/orders/carriers.ts'
 import { withSoldTexts } from '#http/shop/orders/language.ts'
@@ -108,7 +116,7 @@ function parcel(shop: AppContext, order: OrderRecord, shipment: Shipment): Block
       { label: i18n.t('mail.shipped.carrier'), value: shipment.carrier ?? '' },
       { label: i18n.t('mail.shipped.tracking'), value: listTrackingNumbers(shipment).join('\n') },
     ]),
-    ...(url === null ? [] : [{ kind: 'button', label: i18n.t('mail.shipped.track'), url } as const]),
+    ...(url === null ? [] : [button(i18n.t('mail.shipped.track'), url)]),
     ...orderLink(shop, order, url === null ? 'button' : 'link'),
     ...howToPay(shop, order, shipment.number),
     ...shipmentItems(shop, order, shipment),

@@ -9,17 +9,19 @@ import { formatEmail } from '#http/core/ui/email.ts'
 import { createMoneyFormat } from '#http/core/ui/format.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import {
-  type Block,
-  type Content,
   formatZonedTime,
-  type MailDraft,
-  type MailRule,
   opening,
   paragraph,
   section,
+  button,
+  type Block,
+  type Content,
+  type MailDraft,
+  type MailRule,
 } from '#http/core/ui/mail/content.ts'
 import { listFields, omitFreeText, hasLink } from '#http/shop/carts/fields.ts'
 import { listLegalTexts } from '#http/shop/content/mail.ts'
+import { loadOrder } from '#http/shop/orders/actions.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
 import { isLinkable } from '#http/shop/orders/order-links.ts'
 import {
@@ -179,7 +181,7 @@ const cancelled: Compose = (shop, order, number) => {
  */
 const draftRefundFailed: MailRule['draft'] = async (shop, event) => {
   if (event.order === undefined) return null
-  const { order } = await shop.node.orders.get(event.order.id)
+  const order = await loadOrder(shop, event.order.id)
   const { balance, refunding } = getLedger(order)
   const isSettled = balance >= 0 || refunding + sumFailedRefunds(order) === 0
   const draft = await forOrder(reportLatest)(shop, event)
@@ -198,7 +200,7 @@ function refused(shop: AppContext, order: OrderRecord): Content {
     blocks: [
       ...listRefusalDetails(i18n, order).flatMap(paragraph),
       ...paragraph(i18n.t('mail.refused.text')),
-      { kind: 'button', label: i18n.t('cart.show'), url: shopUrl + i18n.toPath('/cart') },
+      button(i18n.t('cart.show'), shopUrl + i18n.toPath('/cart')),
       ...section(i18n.t('checkout.summary'), quantities(shop, lines)),
     ],
   }
@@ -230,7 +232,7 @@ function omitTypedText(shop: AppContext, order: OrderRecord): OrderRecord {
 }
 
 function adminButton({ i18n, adminUrl }: AppContext, { id }: OrderRecord): Block {
-  return { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${adminUrl}/admin/orders/${id}` }
+  return button(i18n.t('mail.merchant.open'), `${adminUrl}/admin/orders/${id}`)
 }
 
 /**

@@ -21,7 +21,7 @@ import { replay } from '#node/shop/orders/ledger/ledger.ts'
 import { isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { otherMethodSchema } from '#node/shop/payments/choice.ts'
-import { hasErrorCode, ignoreExpected, isSoukError, SoukError, notFound } from '#util/errors.ts'
+import { ignoreExpected, SoukError, notFound, rethrowUnless } from '#util/errors.ts'
 import { mayChange, openOrder, orderPath, type OrderAccess } from './access.ts'
 import { orderView } from './pages.ts'
 import { addToCart, listLinesToReorder, restoreCart } from './reorder.ts'
@@ -75,11 +75,7 @@ async function cancel(visit: Visit): Promise<Response> {
     const count = cart ? [itemCountCookie(shop, context, cart)] : []
     return seeOther(shop, `/orders/${id}${query}`, ...count, ...restoreChoices(visit, order))
   } catch (error) {
-    if (
-      !isSoukError(error) ||
-      !hasErrorCode(error, 'conflict', 'no-primary', 'outcome-unknown', 'overloaded')
-    )
-      throw error
+    rethrowUnless(error, 'conflict', 'no-primary', 'outcome-unknown', 'overloaded')
     const reason = error.code === 'conflict' ? 'order.cancelLate' : 'order.cancelFailed'
     return await failureView(visit, { found, link: null }, reason, error)
   }
@@ -96,7 +92,7 @@ async function choose(visit: Visit): Promise<Response> {
     await chooseMethod(shop, access.found.order, paymentMethod)
     return seeOther(shop, orderPath(access))
   } catch (error) {
-    if (!isSoukError(error) || error.code !== 'conflict') throw error
+    rethrowUnless(error, 'conflict')
     return await failureView(visit, access, 'pay.choiceRefused', error)
   }
 }

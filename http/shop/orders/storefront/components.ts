@@ -45,7 +45,7 @@ import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import {
   listUndeliveredLines,
   hasParcel,
@@ -210,11 +210,7 @@ export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
  * Returns the detail text of an order line, such as `2 × $5.00`. While the order is open, the text also says
  * the day that was promised for a pre-order, or how many units are on backorder.
  */
-export function describeLine(
-  i18n: I18n,
-  { status, currency }: OrderRecord,
-  line: OrderRecord['lines'][number],
-): string {
+export function describeLine(i18n: I18n, { status, currency }: OrderRecord, line: OrderLine): string {
   const { quantity, unitPrice, backordered = 0 } = line
   const text = line.isGift ? i18n.t('totals.gift') : `${quantity} × ${i18n.money(unitPrice, currency)}`
   if (line.releaseDate && (isOpenStatus(status) || line.requiresShipping === false))
@@ -278,7 +274,7 @@ function describeEvent(i18n: I18n, order: OrderRecord, event: HistoryEvent): str
 }
 
 /** Returns lines as text, such as `2 × Mug, 1 × Shirt`. */
-function formatUnits(lines: OrderRecord['lines']): string {
+function formatUnits(lines: OrderLine[]): string {
   return lines.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
 }
 

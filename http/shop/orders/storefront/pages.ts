@@ -20,6 +20,7 @@ import {
   toolbar,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
+import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -178,7 +179,7 @@ function doubtText(i18n: I18n, order: OrderRecord): string {
  * the background. In the result, `paying` counts how often the page has loaded since the return. It is 0 if
  * the shopper did not come from a provider, or if the payment has failed or expired.
  */
-async function readReturn(shop: AppContext, order: OrderRecord, query: Record<string, string>) {
+async function readReturn(shop: AppContext, order: OrderRecord, query: FormValues) {
   const { gateways } = shop.node
   const paying = Number(/^\d{1,4}$/.exec(query['paying'] ?? '')?.[0] ?? 0)
   if (!('paying' in query) || findWayToPay(shop, order) === null) return { paying, isDeclined: false }
@@ -192,7 +193,7 @@ async function readReturn(shop: AppContext, order: OrderRecord, query: Record<st
 }
 
 /** Renders what **Cancel order** has done with an unpaid order's items. `restored` is `all` or `some`. */
-function restoredNotice(i18n: I18n, { status }: OrderRecord, { restored, from }: Record<string, string>) {
+function restoredNotice(i18n: I18n, { status }: OrderRecord, { restored, from }: FormValues) {
   if (status !== 'cancelled' || restored === undefined) return ''
   const items = i18n.t(restored === 'all' ? 'order.cancelledBack' : 'order.cancelledSome')
   const next =

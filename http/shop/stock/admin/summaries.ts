@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
-import { smallText, table, textLink, withDetail } from '#http/core/ui/components.ts'
+import { smallText, table, textLink, withDetail, withRemark } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
@@ -65,5 +65,5 @@ export async function soldOutSection({ node }: AppContext): Promise<Html | ''> {
     ? t('{count, plural, one {# variant} other {# variants}}', { count: active.length })
     : t('View all')
   const link = textLink('/admin/stock?state=sold-out', count)
-  return section(html`${t('Sold out')} ${smallText(link)}`, table('list', [], rows))
+  return section(withRemark(t('Sold out'), link), table('list', [], rows))
 }

@@ -6,7 +6,7 @@
  */
 
 import { withMetadata } from '#crdt/lines.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import { computeRemainder, type Credit } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { scale } from '#node/shop/quotes/rounding.ts'
@@ -21,7 +21,7 @@ import { withPlanned } from './history.ts'
 type Items = Pick<OrderRecord, 'lines' | 'quote' | 'total' | 'lineMetadata'>
 
 /** A line with the units that are left of it. `line` is its index in the stored order. */
-type CurrentLine = OrderRecord['lines'][number] & { readonly line: number; readonly metadata?: Metadata }
+type CurrentLine = OrderLine & { readonly line: number; readonly metadata?: Metadata }
 
 /** The items that an order has, and what they cost. `quote.lines` has the amounts of `lines`. */
 export type CurrentItems = { readonly lines: CurrentLine[]; readonly quote: Quote; readonly total: number }

@@ -3,22 +3,20 @@
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isUnpaid, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countFulfillable, listShippedLines, countReturnable } from '#node/shop/orders/ledger/units.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { countBackordered } from '#node/shop/stock/stock.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { findRelease } from '#util/release-date.ts'
 import { countShipped, hasShipment, listShipments, type LineUnits } from './shipments.ts'
 
-type Line = OrderRecord['lines'][number]
-
 /**
  * Returns the lines with `backordered` set to the units that are not in stock now. If several lines have the
  * same variant, the earlier lines get the stock first. Call this before the order's units are taken from
  * stock.
  */
-export function withBackorders({ availability }: OrderRows, lines: readonly Line[]): Line[] {
-  const taken = new Map<Line['variant'], number>()
+export function withBackorders({ availability }: OrderRows, lines: readonly OrderLine[]): OrderLine[] {
+  const taken = new Map<OrderLine['variant'], number>()
   return lines.map(({ backordered: _before, ...line }) => {
     if (line.requiresShipping === false) return line
     const { variant, quantity } = line
@@ -33,7 +31,7 @@ export function withBackorders({ availability }: OrderRows, lines: readonly Line
 }
 
 /** Returns a line with its `releaseDate` if it is a pre-order, and its `catalogPrice` if it is a gift. */
-function withCatalogFacts(tables: OrderRows, line: Line, today: string): Line {
+function withCatalogFacts(tables: OrderRows, line: OrderLine, today: string): OrderLine {
   const releaseDate = findRelease(tables.pricing.releaseDate(line.variant), () => today)
   const catalogPrice = line.isGift && tables.variants.get(line.variant)?.price
   const isAdded = (releaseDate ?? catalogPrice) && tables.supports({ level: 4 })
@@ -47,10 +45,10 @@ function withCatalogFacts(tables: OrderRows, line: Line, today: string): Line {
  */
 export function planFulfillment(
   tables: OrderRows,
-  plain: readonly Line[],
+  plain: readonly OrderLine[],
   today = '9999',
 ): Pick<OrderRecord, 'lines' | 'requiresShipping'> {
-  const marked = plain.map((line): Line =>
+  const marked = plain.map((line): OrderLine =>
     tables.pricing.requiresShipping(line.variant) ? line : { ...line, requiresShipping: false },
   )
   const lines = withBackorders(
@@ -63,7 +61,7 @@ export function planFulfillment(
 }
 
 /** Returns the lines with the units that go or went into the parcel. */
-export function listParcelLines(order: OrderRecord): Line[] {
+export function listParcelLines(order: OrderRecord): OrderLine[] {
   return listShippedLines(order).filter((line) => line.requiresShipping !== false)
 }
 
@@ -76,12 +74,12 @@ export function countUnshipped(order: OrderRecord): number[] {
 }
 
 /** Returns the order's lines that `units` refer to, each with the quantity from `units`. */
-export function pickLines({ lines }: OrderRecord, units: readonly LineUnits[]): Line[] {
+export function pickLines({ lines }: OrderRecord, units: readonly LineUnits[]): OrderLine[] {
   return units.flatMap(({ line, quantity }) => (quantity > 0 ? { ...lines[line]!, quantity } : []))
 }
 
 /** Returns the lines with the units that have yet to go into a shipment. */
-export function listUnshippedLines(order: OrderRecord): Line[] {
+export function listUnshippedLines(order: OrderRecord): OrderLine[] {
   return pickLines(
     order,
     countUnshipped(order).map((quantity, line) => ({ line, quantity })),
@@ -92,14 +90,14 @@ export function listUnshippedLines(order: OrderRecord): Line[] {
  * Returns the pre-ordered lines of an open order that need no parcel. Completing the order hands them over, so
  * that has to wait for their release.
  */
-export function listPreorderedDownloads(order: OrderRecord): Line[] {
+export function listPreorderedDownloads(order: OrderRecord): OrderLine[] {
   return listShippedLines(order).filter(
     (line) => line.releaseDate && line.requiresShipping === false && isOpenStatus(order.status),
   )
 }
 
 /** Returns the lines that may have to wait for their release. */
-export function listUndeliveredLines(order: OrderRecord): Line[] {
+export function listUndeliveredLines(order: OrderRecord): OrderLine[] {
   return [...listUnshippedLines(order), ...listPreorderedDownloads(order)]
 }
 
@@ -155,13 +153,13 @@ export function isReadyToComplete(order: OrderRecord): boolean {
 
 /** Returns whether an order that has yet to ship has units on backorder. */
 export function isBackordered(order: OrderRecord): boolean {
-  const isWaiting = (line: Line): boolean => line.backordered !== undefined
+  const isWaiting = (line: OrderLine): boolean => line.backordered !== undefined
   return order.lines.some(isWaiting) && listUnshippedLines(order).some(isWaiting)
 }
 
 /** Returns whether the delivery time of an order's shipping method does not apply, because items come later. */
 export function isDelayed(order: OrderRecord): boolean {
-  const isLate = (line: Line): boolean => (line.backordered ?? line.releaseDate) !== undefined
+  const isLate = (line: OrderLine): boolean => (line.backordered ?? line.releaseDate) !== undefined
   return order.lines.some(isLate) && listUndeliveredLines(order).some(isLate)
 }
 

@@ -7,7 +7,7 @@ import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import { getOrderAtRevision, getOrdered } from '#node/shop/orders/ledger/state-machine.ts'
 import { countOutcomes } from '#node/shop/orders/ledger/units.ts'
-import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { VariantId } from '#util/ids.ts'
 import { addTo, clamp } from '#util/numbers.ts'
 import { countUnshipped, listUnshippedLines } from './fulfillment.ts'
@@ -40,7 +40,7 @@ export function listSurplusGifts(
   )
   if (!hasMoved) return []
   const surplus = new Map<VariantId, number>()
-  const add = ({ variant, isGift }: OrderRecord['lines'][number], units: number): void => {
+  const add = ({ variant, isGift }: OrderLine, units: number): void => {
     if (isGift) addTo(surplus, variant, units)
   }
   for (const line of getOrdered(related[0]!).lines) add(line, -line.quantity)

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import { emptyState } from '#http/core/ui/admin-lists.ts'
-import { hidden, notice, smallText, strongText, textLink } from '#http/core/ui/components.ts'
+import { hidden, notice, smallText, strongText, textLink, withRemark } from '#http/core/ui/components.ts'
 import {
   anchoredSection,
   checkable,
@@ -333,7 +333,7 @@ export function variantsSection(section: Section): Html {
   )
   const heading = isSimple
     ? t('Price and details')
-    : html`${t('Variants')} ${smallText(count.toLocaleString(getAdminLanguage()))}`
+    : withRemark(t('Variants'), count.toLocaleString(getAdminLanguage()))
   return anchoredSection(
     'variants',
     heading,

@@ -67,7 +67,8 @@ test('a visitor withdraws in two steps without logging in, and the receipt shows
   expect(await listAll(app)).toEqual([])
   const receipt = await visitor.post('/withdraw', confirmed)
   expect(receipt.text).toMatch(/Januar 2026 um \d\d:\d\d:\d\d MEZ[^]*Basar GmbH[^]*Erika &lt;b&gt;/)
-  expect((await visitor.post('/withdraw', confirmed)).text).toBe(receipt.text)
+  // A browser that has missed the response also lacks its cookie.
+  expect((await new AdminClient(app).post('/withdraw', confirmed)).text).toBe(receipt.text)
   expect((await visitor.post('/withdraw', { ...confirmed, step: 'download' })).text).toContain(
     'Name: Erika <b>',
   )
@@ -76,8 +77,8 @@ test('a visitor withdraws in two steps without logging in, and the receipt shows
 
 test('the response to a withdrawal is the same whether or not the order exists', async () => {
   const { app } = await stockedShop()
-  const visitor = new AdminClient(app)
   const observe = async (key: string) => {
+    const visitor = new AdminClient(app)
     const responses = [
       await visitor.get('/withdraw?order=S-000001'),
       await visitor.post('/withdraw', { ...confirmed, key }),

@@ -63,15 +63,9 @@ function buttons(i18n: I18n, { name, field, values }: OptionChoice): Html {
   const button = (choice: OptionValue): Html => {
     const { value, label = i18n.translate(value, toValueContext(name)), isChosen, isAvailable } = choice
     const obstacle = describeObstacle(i18n, choice)
+    const state = [isChosen && 'checked ', !isAvailable && 'disabled']
     return html`<label>
-      <input
-        type="radio"
-        name="${field}"
-        value="${value}"
-        ${isChosen && 'checked'}
-        ${!isAvailable && 'disabled'}
-        required
-      />
+      <input type="radio" name="${field}" value="${value}" ${state} required />
       ${isColorOption(name) && swatch(value)}
       <span>${label}${obstacle && html` ${smallText(obstacle, 'visually-hidden')}`}</span>
     </label>`

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import type { Customer } from '#features/customers/node/customer.ts'
 import { customersOf } from '#features/customers/service.ts'
 import type { AppContext } from '#http/core/context.ts'
-import { queryTextLengthMax } from '#http/core/limits.ts'
+import { largeForm, queryTextLengthMax } from '#http/core/limits.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, computeCommandId } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
@@ -19,8 +19,8 @@ import type { View } from '#http/core/ui/layouts/layout.ts'
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { orderHref, readRevision, staleMessage } from '#http/shop/orders/admin/components.ts'
 import { orderButtonPage } from '#http/shop/orders/admin/page.ts'
-import { readPrefill } from '#http/shop/orders/admin/returns.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
+import { prefills } from '#http/shop/orders/slots.ts'
 import { listStock } from '#http/shop/stock/actions.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
@@ -205,9 +205,9 @@ async function submit(visit: AdminVisit, kind: Task['kind']): Promise<View | Res
   }
 }
 
-async function loadTask({ shop, context }: AdminVisit, kind: Task['kind']): Promise<Task> {
+async function loadTask(visit: AdminVisit, kind: Task['kind']): Promise<Task> {
   if (kind === 'create') return { kind, order: null }
-  return { kind, order: await loadPathOrder({ shop, context }) }
+  return { kind, order: await loadPathOrder(visit) }
 }
 
 /** Shows a new form. `?from=ID` fills in the customer of that order or account. */
@@ -218,7 +218,8 @@ async function start(visit: AdminVisit, kind: Task['kind']): Promise<View> {
   if (problem !== null) throw conflict(problem)
   const from = context.req.query('from')
   const customer = from === undefined ? null : await customersOf(shop).get(from).catch(ignoreNotFound)
-  const prefill = task.kind === 'exchange' && readPrefill(visit, task.order)
+  const prefill =
+    task.kind === 'exchange' && (await prefills.list(shop)[0]?.read(visit, task.order, task.kind))
   return await show(shop, task, { ...createValues(shop, task, customer ?? {}), ...prefill }, undefined, false)
 }
 
@@ -232,7 +233,7 @@ const paths = {
 export const staffOrderPages = [
   ...(['create', 'edit', 'exchange'] as const).flatMap((kind) => [
     adminPage('orders:write').get(paths[kind], (visit) => start(visit, kind)),
-    adminPage('orders:write').post(paths[kind], (visit) => submit(visit, kind)),
+    adminPage('orders:write').post(paths[kind], largeForm, (visit) => submit(visit, kind)),
   ]),
   orderButtonPage('orders:write', 'payment-method', async ({ shop, context, staff }, order) => {
     const typed = await readForm(context)

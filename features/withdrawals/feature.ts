@@ -17,7 +17,7 @@ import { adminWithdrawalRoutes } from './admin-api.ts'
 import { adminWithdrawalPages, withdrawalNotices, openWithdrawalItems, scannedReturnCards } from './admin.ts'
 import { withdrawalMails } from './mail.ts'
 import { withdrawalsModule } from './node/module.ts'
-import { adminReturnPages } from './return-admin.ts'
+import { adminReturnPages, returnPrefill } from './return-admin.ts'
 import { returnPages } from './return-pages.ts'
 import { returnsSetting, withdrawalEvents } from './schemas.ts'
 import { withdrawalRoutes } from './store-api.ts'
@@ -53,6 +53,7 @@ export const withdrawalsFeature = defineFeature({
     mailFooterLinks.fill({ list: listWithdrawalLinks }),
     orderNotices.fill({ position: 20, permission: 'orders:read', render: withdrawalNotices }),
     scannedReturns.fill({ permission: 'orders:read', render: scannedReturnCards }),
+    returnPrefill,
     merchantTexts.fill({
       list({ node }) {
         const source = node.settings.read(returnsSetting).value.address

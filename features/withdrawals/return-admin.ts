@@ -1,18 +1,10 @@
 /** The cards with which staff confirm or decline a return, and the settings of returns. */
 
-import { html } from 'hono/html'
 import { hasPermission, type Permission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import {
-  buttonLink,
-  factList,
-  paragraph,
-  secondaryButton,
-  toolbar,
-  postForm,
-} from '#http/core/ui/components.ts'
+import { buttonLink, factList, paragraph, toolbar } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { settingPages } from '#http/core/ui/forms/editor.ts'
 import {
@@ -23,33 +15,27 @@ import {
   type Content,
   type FormValues,
 } from '#http/core/ui/forms/fields.ts'
+import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
+import { prefills, type PrefilledForm } from '#http/shop/orders/slots.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { sum, sumOf } from '#util/lists.ts'
+import { findBy, sum, sumOf } from '#util/lists.ts'
 import { listUnsettled } from './node/returns.ts'
 import { statementLengthsMax, type Withdrawal } from './node/withdrawal.ts'
-import { describeItems, listShown } from './returns.ts'
+import { describeItems, listOfOrder, listShown } from './returns.ts'
 import { addressLengthMax, declineBody, getReturnState, pathWithdrawal, returnsSetting } from './schemas.ts'
 import { withdrawalsOf } from './service.ts'
 
-/** Renders the links to the forms of the refund and the exchange, filled in with a return's unsettled units. */
-function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withdrawal): Content {
+/** Returns the fields that fill in the forms of the refund and the exchange with a return's unsettled units. */
+function listFields(order: OrderRecord, one: Withdrawal) {
   const items = listUnsettled(one.return!.items)
   const exchanged = items.filter(({ exchangeFor }) => exchangeFor)
   // If only exchanges are left, offer to refund those instead, because a size may have sold out.
   const refunded = items.filter(({ exchangeFor }) => !exchangeFor || exchanged.length === items.length)
-  const link = (permission: Permission, page: string, label: string, fields: FormValues[]) => {
-    const query = toQueryString(
-      Object.assign({ revision: formatRevision(shop, order) }, ...fields) as FormValues,
-    )
-    return fields.length > 0 && hasPermission(staff, permission)
-      ? buttonLink(`${orderHref(order.id)}/${page}${query}`, label)
-      : ''
-  }
   // Select the shipping if the customer keeps nothing, not even a replacement.
   const isAll =
     listExchanges(order).every(({ isVoided }) => isVoided) &&
@@ -64,20 +50,47 @@ function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withd
     isReturn: 'true',
     shipping: `${isAll}`,
   }))
+  return { exchange, refund }
+}
+
+/**
+ * Fills in a form for the open return that the URL names, while the order has the URL's `revision`. Otherwise
+ * Back or an old tab would offer to credit the same items again.
+ */
+export const returnPrefill = prefills.fill({
+  async read({ shop, context }, order, form) {
+    const query = context.req.query()
+    if (query['revision'] !== formatRevision(shop, order)) return {}
+    const one = findBy(await listOfOrder(shop, order), 'id', query['return'])
+    const lines = one?.return && one.resolvedAt === null ? listFields(order, one)[form] : []
+    return Object.assign({}, ...lines) as FormValues
+  },
+})
+
+/** Renders the links to the forms that settle a return, and the form that declines it. */
+function actionsHtml({ shop, staff }: AdminVisit, order: OrderRecord, one: Withdrawal): Content {
+  // The links only name the return, because the fields of 500 lines don't fit into a URL.
+  const query = toQueryString({ revision: formatRevision(shop, order), return: one.id })
+  const link = (permission: Permission, form: PrefilledForm, label: string) =>
+    listFields(order, one)[form].length > 0 && hasPermission(staff, permission)
+      ? buttonLink(`${orderHref(order.id)}/${form}${query}`, label)
+      : ''
   const message = field(blankForm, {
     name: `message-${one.id}`,
     label: t('Message to the customer'),
     rows: 3,
     lengthMax: statementLengthsMax.reply,
   })
-  const decline = postForm(
+  const decline = buttonForm(
     `/admin/withdrawals/${one.id}/decline`,
-    html`${message} ${secondaryButton(t('Decline return'))}`,
+    t('Decline return'),
+    'secondary',
+    message,
   )
   return [
     toolbar(
-      link('orders:write', 'exchange', t('Review exchange'), exchange),
-      link('payments:write', 'refund', t('Review refund'), refund),
+      link('orders:write', 'exchange', t('Review exchange')),
+      link('payments:write', 'refund', t('Review refund')),
     ),
     hasPermission(staff, 'orders:write') ? disclosure(t('Decline return'), decline) : '',
   ]

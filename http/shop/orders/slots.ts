@@ -38,6 +38,13 @@ export const orderSideCards = defineAdminSlot<AdminOrder>()
 /** A slot for the returns that a customer has asked for, on the page that an order's barcode opens. */
 export const scannedReturns = defineAdminSlot<OrderRecord>()
 
+/** A form of an order that a link can fill in. */
+export type PrefilledForm = 'refund' | 'exchange'
+/** A slot for the fields that the URL of such a form asks for. Only the first contribution is used. */
+export const prefills = defineSlot<{
+  readonly read: (visit: AdminVisit, order: OrderRecord, form: PrefilledForm) => Promise<FormValues>
+}>()
+
 /**
  * A slot that provides the path of the admin page with all orders of an order's customer. The first path that
  * any `find` returns is used.

@@ -254,6 +254,48 @@ describe('a request', () => {
 })
 
 describe('staff', () => {
+  test.each(['exchange', 'refund'] as const)(
+    'confirm the %s of 500 lines through a short link',
+    async (form) => {
+      const app = await mailingShop()
+      await offerReturns(app)
+      const toId = (line: number) => `rug-${line}-`.padEnd(64, 'x')
+      const variants = Array.from({ length: 501 }, (_, line) => ({
+        id: toId(line),
+        price: { amount: 100, currency: 'USD' },
+        options: { Size: `${line} cm` },
+      }))
+      await callAdmin(app, 'products/rug', { title: 'Rug', variants }, 'PUT')
+      const lines = variants.slice(1).map(({ id }) => ({ variant: id, quantity: 1 }))
+      const { token } = await guest(app)
+      for (const json of lines) await fetchFrom(app, '/api/cart/items', { token, json })
+      const request = { token, headers: { 'idempotency-key': 'k' }, json: { hash: '*', contact } }
+      const id = String((await fetchFrom(app, '/api/orders', request)).json['id']) as OrderId
+      await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
+      await app.node.orders.change(id, { to: 'shipped' })
+      const { ask, read, states } = asCustomer(app, id, token)
+      const items = (await read())['offered']!.map((offer, line) => ({
+        ...one,
+        line,
+        ...(form === 'exchange' && { exchangeFor: (offer['exchangeFor'] as unknown as string[])[0] }),
+      }))
+      const asked = await ask(items)
+      expect(asked.json['items'], asked.text).toHaveLength(500)
+      const { href, confirm } = await review(app, asked.json['id'], form)
+      expect(href.length).toBeLessThan(200)
+      expect((await confirm()).status).toBe(303)
+      expect(await states()).toEqual(['completed'])
+    },
+  )
+
+  test('get an empty form from the link of a return that has been declined', async () => {
+    const { app, ask } = await start()
+    const { json } = await ask([one])
+    const { clerk, href } = await review(app, json['id'], 'refund')
+    await callAdmin(app, `withdrawals/${String(json['id'])}/decline`, { message: 'They were worn.' })
+    expect(readFormFields((await clerk.get(href)).text, 'refund')['quantity-0']).toBe('0')
+  })
+
   test('confirm the filled-in exchange and refund once each, also with Back or a double click', async () => {
     const { app, id, ask, states } = await start()
     const exchangeFor = variantOf(app, 'SHIRT-M')

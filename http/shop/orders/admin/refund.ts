@@ -49,7 +49,7 @@ import {
 import { canChange } from '#http/shop/orders/permissions.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
-import type { AdminOrder } from '#http/shop/orders/slots.ts'
+import { prefills, type AdminOrder } from '#http/shop/orders/slots.ts'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
@@ -85,7 +85,7 @@ import {
   sumUnassigned,
   type RefundDraft,
 } from './refund-draft.ts'
-import { readPrefill, restockChoice } from './returns.ts'
+import { restockChoice } from './returns.ts'
 
 /**
  * The revision of an order that has just been placed. A revision is the number of entries in the order's
@@ -414,7 +414,7 @@ export const refundPages = [
     if (!isCreditable(order)) return seeOther(shop, orderHref(order.id))
     return refundView(shop, order, {
       ...createRefundValues(order, context.req.query()),
-      ...readPrefill(visit, order),
+      ...(await prefills.list(shop)[0]?.read(visit, order, 'refund')),
     })
   }),
   adminPage('payments:write').post('/admin/orders/:id/refund', submit),

@@ -7,7 +7,6 @@ import { field, section, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { canChange } from '#http/shop/orders/permissions.ts'
-import { formatRevision } from '#http/shop/orders/serializers.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listAwaitedReturns } from '#node/shop/orders/shipments/returns.ts'
 import { restockCheckbox, stepForm, unitsInput } from './components.ts'
@@ -28,17 +27,6 @@ export function restockChoice(typed: FormValues): Html {
 /** Reads the answer to `restockChoice`. Returns undefined if the items are still to come back. */
 export function readRestock({ restock }: FormValues): boolean | undefined {
   return restock ? restock === 'true' : undefined
-}
-
-/**
- * Returns the fields with which the URL's query fills in a refund or an exchange. They count only while the order
- * has the query's `revision`. Otherwise Back or an old tab would offer to credit the same items again.
- */
-export function readPrefill({ shop, context }: AdminVisit, order: OrderRecord): FormValues {
-  const query = context.req.query()
-  const isCurrent = query['revision'] === formatRevision(shop, order)
-  const pattern = /^(?:(?:quantity|returned|variant)-\d+|isReturn|shipping)$/
-  return Object.fromEntries(Object.entries(query).filter(([name]) => isCurrent && pattern.test(name)))
 }
 
 /** Renders a card for each return that an order awaits, with the form that records what has arrived. */

@@ -28,7 +28,11 @@ export function chunks<T>(items: Iterable<T>, countMax: number): Iterable<T[]> {
 export const pageLengthMax = 4 * 1024 * 1024
 
 /** Returns the first items that fit into a page, and at least one. It reads only one item beyond them. */
-export function takePage<T>(items: Iterable<T>, measure = (item: T) => JSON.stringify([item]).length): T[] {
-  const [page = []] = batches(items, { countMax: Infinity, sizeBytesMax: pageLengthMax }, measure)
+export function takePage<T>(
+  items: Iterable<T>,
+  measure = (item: T) => JSON.stringify([item]).length,
+  lengthMax = pageLengthMax,
+): T[] {
+  const [page = []] = batches(items, { countMax: Infinity, sizeBytesMax: lengthMax }, measure)
   return page
 }

@@ -3,8 +3,8 @@ import { expandProductJson, parseStoredProduct } from '#node/shop/catalog/canoni
 import { titleKey } from '#node/shop/catalog/normalize.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
-import { batches } from '#util/batches.ts'
-import { sumBy } from '#util/lists.ts'
+import { takePage } from '#util/batches.ts'
+import { pluck, sumBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
@@ -24,7 +24,7 @@ import { VariantColumns } from './variant-columns.ts'
 
 /** Product rows loaded into memory per step. A step blocks the event loop for less than 10 ms. */
 export const stepRows = 240
-/** A step also ends after this many characters of product JSON. */
+/** A step also ends after this many characters of product JSON. Each of the largest products takes 100 ms. */
 const stepLengthMax = 1024 * 1024
 /** Rows per query. The number is small, because one row can be a megabyte. */
 const queryRows = 20
@@ -114,7 +114,7 @@ export class ProductColumns implements Cacheable {
     title: new SortedIndex({
       getKey: (id) => this.title[id] ?? '',
       compareKeys: compareTexts,
-      getHandle: (id) => this.#handle[id] ?? '',
+      getHandle: (id) => this.getHandle(id),
     }),
     price: this.#orderBy((id) => this.price[id] ?? 0),
     created: this.#orderBy((id) => this.created[id] ?? 0),
@@ -143,7 +143,7 @@ export class ProductColumns implements Cacheable {
 
   /** Creates an empty sorted index over the given key. */
   #orderBy(getKey: (id: number) => number): SortedIndex<number> {
-    return new SortedIndex({ getKey, compareKeys: compareNumbers, getHandle: (id) => this.#handle[id] ?? '' })
+    return new SortedIndex({ getKey, compareKeys: compareNumbers, getHandle: (id) => this.getHandle(id) })
   }
 
   get isConsistent(): boolean {
@@ -259,20 +259,25 @@ export class ProductColumns implements Cacheable {
       this.#database = database
       return true
     }
-    if (this.changeCount === this.#products.changeCount) return this.soldOut.step(this.variants, isTimeUp)
-    const dirtyIds: number[] = []
-    const changed: Row[] = []
-    const hasMore = readStep(isTimeUp, () => {
-      const ids = this.#dirtyIds?.values().take(queryRows).toArray() ?? []
-      for (const id of ids) this.#dirtyIds?.delete(id)
-      const rows = this.#connection.all<Row>(rowsByIdSql, JSON.stringify(ids))
-      dirtyIds.push(...ids)
-      changed.push(...rows)
-      return { rows, isEnd: ids.length < queryRows }
-    })
-    if (dirtyIds.length > 0) this.#reload(dirtyIds, changed)
-    if (hasMore) return true
-    this.changeCount = this.#products.changeCount
+    if (this.changeCount !== this.#products.changeCount) {
+      const dirtyIds: number[] = []
+      const changed: Row[] = []
+      const hasMore = readStep(isTimeUp, () => {
+        const ids = this.#dirtyIds?.values().take(queryRows).toArray() ?? []
+        const found = this.#connection.all<Row>(rowsByIdSql, JSON.stringify(ids))
+        const rows = takePage(found, ({ json }) => json.length, stepLengthMax)
+        // The rows that don't fit stay dirty.
+        const left = pluck(found.slice(rows.length), 'id')
+        const taken = ids.filter((id) => !left.includes(id))
+        for (const id of taken) this.#dirtyIds?.delete(id)
+        dirtyIds.push(...taken)
+        changed.push(...rows)
+        return { rows, isEnd: left.length === 0 && ids.length < queryRows }
+      })
+      if (dirtyIds.length > 0) this.#reload(dirtyIds, changed)
+      if (hasMore) return true
+      this.changeCount = this.#products.changeCount
+    }
     return this.soldOut.step(this.variants, isTimeUp)
   }
 
@@ -293,8 +298,8 @@ export class ProductColumns implements Cacheable {
   }
 
   #loadText(id: number): string {
-    const row = this.#connection.one<{ json: string }>('SELECT json FROM products WHERE id = ?', id)
-    const text = row === undefined ? '' : expandProductJson(row.json)
+    const json = this.#connection.oneValue<string>('SELECT json FROM products WHERE id = ?', id)
+    const text = json ? expandProductJson(json) : ''
     this.#texts.set(id, text, 100 + text.length)
     return text
   }
@@ -351,14 +356,9 @@ export class ProductColumns implements Cacheable {
     const ids: number[] = []
     const read = () => {
       const found = this.#connection.all<Row>(rowsAfterSql, ids.at(-1) ?? 0, queryRows)
-      // Leave further rows to the next step, because each of the largest products takes 100 ms.
-      const [rows = []] = batches(
-        found,
-        { countMax: queryRows, sizeBytesMax: stepLengthMax },
-        ({ json }) => json.length,
-      )
+      const rows = takePage(found, ({ json }) => json.length, stepLengthMax)
       for (const row of rows) this.#set(row)
-      ids.push(...rows.map(({ id }) => id))
+      ids.push(...pluck(rows, 'id'))
       this.loadedRows += rows.length
       return { rows, isEnd: rows.length === found.length && found.length < queryRows }
     }
@@ -386,7 +386,7 @@ export class ProductColumns implements Cacheable {
     for (const id of dirtyIds) this.#texts.delete(id)
     this.loadedRows += dirtyIds.length
     for (const row of rows) this.#set(row)
-    for (const order of Object.values(this.orders)) order.insert(rows.map(({ id }) => id))
+    for (const order of Object.values(this.orders)) order.insert(pluck(rows, 'id'))
   }
 
   #set(row: Row): void {

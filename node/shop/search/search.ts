@@ -4,7 +4,7 @@ import { attributeSetting } from '#node/shop/catalog/attribute-setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import { trackReads } from '#util/read-set.ts'
-import { every, repeatingTask, yieldToTimers } from '#util/timing.ts'
+import { every, repeatingTask, yieldToEventLoop, yieldToTimers } from '#util/timing.ts'
 import { cachedRowsMin, StructureCache } from './cache/cache.ts'
 import type { CacheStorage } from './cache/file.ts'
 import type { Cacheable } from './cache/parts.ts'
@@ -154,6 +154,8 @@ export class SearchService {
 
   /** Keeps the structures of a published language up to date, and frees those of any other language. */
   async #followLanguage(products: TranslatedProducts): Promise<void> {
+    // The timers of all languages fire together, and each may load a large product. So the languages take turns.
+    await yieldToEventLoop(this.#core.clock)
     const { productColumns, textIndex } = this.#rows
     const isPublished = products.isPublished()
     if (this.#isUnloaded && !isPublished) return

@@ -224,3 +224,21 @@ test('a step of loading products ends when its time is up, and the next step con
     expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))
   }
 })
+
+test('a step loads only one very large product, also after changes', () => {
+  const stores = memoryStores()
+  const { shop } = stores
+  const query = { sort: 'price', limit: 1 } as const
+  for (const version of [1, 2]) {
+    const more = { description: `${version}`.repeat(1_100_000) }
+    put(shop, ...['a', 'b', 'c'].map((name) => product(name, version, more)))
+    const counts = [shop.productColumns.loadedRows]
+    for (let hasMore = true; hasMore; counts.push(shop.productColumns.loadedRows))
+      hasMore = shop.lists.prepare()
+    // A full load counts as one row more.
+    expect([...new Set(counts)].map((count) => count - counts[0]!)).toEqual(
+      version === 1 ? [0, 2, 3, 4] : [0, 1, 2, 3],
+    )
+    expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))
+  }
+})

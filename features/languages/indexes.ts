@@ -61,6 +61,7 @@ export class ProductTexts {
       if (known?.hash !== hash) {
         const product = node.catalog.product(handle)
         const texts = product ? listProductTexts(withVendorAttributes(node, product)) : []
+        await slice.step()
         const ids = texts.map(({ source, context }) => toEntryId(source, context))
         known = {
           hash,

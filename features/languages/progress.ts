@@ -9,6 +9,7 @@ import { pageLengthMax } from '#util/batches.ts'
 import type { Handle } from '#util/ids.ts'
 import { unique } from '#util/lists.ts'
 import { toProductContext } from '#util/text-contexts.ts'
+import type { TimeSlice } from '#util/timing.ts'
 import { dictionariesOf } from './dictionary.ts'
 import { productsPerSlice, readProductTexts, readRows, type ProductTexts } from './indexes.ts'
 import { getDictionary } from './language.ts'
@@ -96,6 +97,8 @@ export async function readProgress(shop: AppContext, locale: string): Promise<Pr
  */
 export class Progress {
   readonly locale: string
+  /** Await its `step` for each text. One text can cost the reading of a large product. */
+  readonly slice: TimeSlice
   readonly #shop: AppContext
   readonly #table
   readonly #products: ProductTexts
@@ -109,6 +112,7 @@ export class Progress {
 
   constructor(shop: AppContext, locale: string, products: ProductTexts) {
     this.locale = locale
+    this.slice = shop.node.createTimeSlice(productsPerSlice)
     this.#shop = shop
     this.#table = dictionariesOf(shop)
     this.#products = products
@@ -208,9 +212,8 @@ export class Progress {
       const state: State | null = !row || row.value === 1 ? null : own ? 'translated' : 'outdated'
       return { entryId: row?.id ?? undefined, state }
     }
-    const slice = shop.node.createTimeSlice(productsPerSlice)
     for (const [sharedId, original] of product === undefined ? this.#others : indexProduct(shop, product)) {
-      await slice.step()
+      await this.slice.step()
       const { id, state, place } = readText(shop, this.locale, original)
       add(id, state, () => findKind(place), match(id).entryId ?? match(sharedId).entryId)
     }
@@ -222,7 +225,7 @@ export class Progress {
     /** The listed texts that can appear again. */
     const seen = new Set(this.#others.keys())
     for (const [handle, { ids }] of this.#products.listProducts()) {
-      await slice.step()
+      await this.slice.step()
       for (const sharedId of ids) {
         const ownId = owned.has(sharedId) && sharedId + this.#toSuffix(handle)
         const id = ownId && match(ownId).entryId ? ownId : sharedId
@@ -238,7 +241,7 @@ export class Progress {
     // An entry with `isDeleted` has no translation to list.
     const unused = entries.values().filter(({ slot, value }) => isUsed[slot] === 0 && value !== 1)
     for (const id of unused.map((row) => row.id!).toArray()) {
-      if (position % 100 === 0) await slice.step()
+      if (position % 100 === 0) await this.slice.step()
       add(id, 'unused', () => findKind(this.find(id)?.place ?? ''))
     }
     return listed
@@ -255,18 +258,17 @@ export class Progress {
     const parts = q.split('/').map((part) => JSON.stringify(part).slice(1, -1))
     const mayContain = (json: string): boolean => parts.length > 1 || json.toLowerCase().includes(parts[0]!)
     const ids = new Set<string>()
-    const slice = shop.node.createTimeSlice(productsPerSlice)
     for (const [id, text] of this.#others)
       if ([text.source, text.place, readText(shop, this.locale, text).builtIn].some(contains)) ids.add(id)
     for (const json of shop.node.catalog.allProductJson()) {
-      await slice.step()
+      await this.slice.step()
       if (!mayContain(json)) continue
       const product = parseProduct(json)
       for (const { source, context, place } of listProductTexts(product))
         if ([source, place, product.handle].some(contains)) ids.add(toEntryId(source, context))
     }
     for (const page of this.#table.scan(this.locale)) {
-      await slice.step()
+      await this.slice.step()
       for (const { id, details } of page.filter((row) => mayContain(row.details))) {
         const { source, translation } = JSON.parse(details) as Entry
         if (contains(source) || contains(translation)) ids.add(id)
@@ -285,7 +287,9 @@ function isSelected({ state: wanted }: Filter, state: State): boolean {
 /** Yields the texts that a filter selects. */
 export async function* filterTexts(progress: Progress, filter: Filter): AsyncGenerator<Text> {
   for (const { id, state, product } of await progress.list(filter)) {
-    const text = isSelected(filter, state) && progress.find(id, product)
+    if (!isSelected(filter, state)) continue
+    await progress.slice.step()
+    const text = progress.find(id, product)
     if (text) yield text
   }
 }
@@ -301,6 +305,7 @@ export async function readPage(progress: Progress, query: Filter & { limit: numb
     if (!isSelected(query, state) || position < Number(query.cursor)) continue
     if (items.length === query.limit || length >= pageLengthMax) next ??= String(position)
     else {
+      await progress.slice.step()
       const text = progress.find(id, product)
       if (text) items.push(text)
       length += JSON.stringify(text).length

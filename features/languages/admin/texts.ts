@@ -165,6 +165,12 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
   const texts = submitted
     ? listChecked(submitted.typed, 'was.').map((id) => progress.find(id, filter.product) ?? toRemovedText(id))
     : items
+  const cards: Html[] = []
+  for (const text of texts) {
+    // Sanitizing the longest description takes 100 ms.
+    await progress.slice.step()
+    cards.push(textHtml(page, submitted ?? blankForm, text))
+  }
   const withCount = (label: string, count: number): string =>
     `${label} (${count.toLocaleString(getAdminLanguage())})`
   const states: Choice<string | undefined>[] = [
@@ -191,7 +197,7 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
     : nextPageLink(path, filter, next)
   const form = postForm(
     path + toQueryString({ ...filter, cursor }),
-    html`${texts.map((text) => textHtml(page, submitted ?? blankForm, text))}
+    html`${cards}
       <div class="toolbar"><button class="needs-write">${t('Save')}</button> ${next && forward}</div>`,
     'translations',
   )
@@ -285,6 +291,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
   const errors: { [name: string]: string } = {}
   const changes: Change[] = []
   for (const id of listChecked(typed, 'text.')) {
+    await page.progress.slice.step()
     const given = normalizeCell(typed[`text.${id}`]!)
     const text = page.progress.find(id, page.filter.product)
     const isSame = given === '' && `same.${id}` in typed

@@ -2,9 +2,11 @@
 
 import { expect, test, vi } from 'vitest'
 import { toEntryId } from '#features/languages/node/entry-ids.ts'
+import { Progress } from '#features/languages/progress.ts'
 import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { publishTheme } from '#test/http/shop/theme/client.ts'
+import { TimeSlice } from '#util/timing.ts'
 import { editLamp, putLanguages, readTexts, startWithFrench, writeTexts } from './translator.ts'
 
 const path = '/admin/languages/fr/texts'
@@ -120,4 +122,16 @@ test('after a product has changed, the list parses only that product again', asy
   const read = vi.spyOn(app.node.catalog, 'product')
   await readTexts(app, 'kind=pages')
   expect(read.mock.calls).toEqual([['lamp']])
+})
+
+test('the editor can yield to the event loop before each text that it reads, because its product may be large', async () => {
+  const { client } = await start()
+  const { text } = await client.get(path)
+  using steps = vi.spyOn(TimeSlice.prototype, 'step')
+  using finds = vi.spyOn(Progress.prototype, 'find')
+  for (const query of ['?kind=products', '?product=lamp']) await client.get(path + query)
+  await client.post(path, readFormFields(text, 'translations'))
+  const stepCalls = new Set(steps.mock.invocationCallOrder)
+  expect(finds.mock.calls.length).toBeGreaterThan(5)
+  expect(finds.mock.invocationCallOrder.filter((call) => !stepCalls.has(call - 1))).toEqual([])
 })

@@ -9,10 +9,10 @@ import { createInputs, type InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { formatAmount, formatDecimal, readAmount, readPercent } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { parseProducts } from '#http/shop/catalog/actions.ts'
 import { addTax, findAddedRate } from '#http/shop/catalog/shown-prices.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { convertPrice, sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { takePage } from '#util/batches.ts'
 import { getAmountStep } from '#util/currencies.ts'
 import { indexBy } from '#util/lists.ts'
 import { normalizePercent } from '#util/money.ts'
@@ -58,9 +58,11 @@ export function previewHtml(shop: AppContext, typed: FormValues): Html {
   const { data: currency } = sellingCurrencySchema.safeParse(
     rule instanceof Invalid ? null : { ...rule, code, digits, ownDigits: own.digits, bookRate: '1' },
   )
-  const products = (['price', 'newest', '-price'] as const).flatMap((sort) =>
-    parseProducts(node.search.products({ status: 'active', sort, limit: 2 })),
-  )
+  const listed = (['price', 'newest', '-price'] as const)
+    .values()
+    .flatMap((sort) => node.search.products({ status: 'active', sort, limit: 2 }).items)
+  // Show fewer prices if the products are very large.
+  const products = takePage(listed).map((json) => JSON.parse(json) as Product)
   const toRow = ({ title, variants: [variant] }: Product, wanted: SellingCurrency) => [
     title,
     ...[own, wanted].map((one) => {

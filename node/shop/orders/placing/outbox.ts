@@ -3,9 +3,9 @@ import type { CartService } from '#node/shop/carts/carts.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import type { CancelTimer } from '#util/clock.ts'
-import { assert, isSoukError } from '#util/errors.ts'
+import { SoukError, assert, isSoukError } from '#util/errors.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
-import { backoffMs, overloaded } from '#util/timing.ts'
+import { backoffMs } from '#util/timing.ts'
 import { validateIntent, toOrderOutcome, withIntentData } from './checkout.ts'
 import { planOutbox, type OutboxEntry } from './outbox-plan.ts'
 import { proposeLateRefusal, proposeOrder, type OrderResult } from './propose.ts'
@@ -98,7 +98,7 @@ export class Outbox {
   /** @throws `overloaded` if the outbox is full */
   checkCapacity(): void {
     if (this.#tasks.size < trackedOrdersMax) return
-    throw overloaded('too many orders are pending', 2)
+    throw new SoukError('overloaded', 'too many orders are pending', {}, { retryAfterSeconds: 2 })
   }
 
   /**

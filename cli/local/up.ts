@@ -3,7 +3,7 @@ import { CliError } from '#cli/errors.ts'
 import { waitUntil } from '#cli/wait.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { targetVoterCount } from '#server/local.ts'
-import { pluck } from '#util/lists.ts'
+import { pluck, findBy } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import { getCaller, progress } from './caller.ts'
 import { retire } from './commands.ts'
@@ -206,7 +206,7 @@ function isSamplePending({ sample }: ClusterRecord): boolean {
 async function loadSample(directory: string): Promise<void> {
   const record = readRecord(directory)
   if (record === null || !isSamplePending(record)) return
-  const through = (await clusterStatus(directory, record)).nodes.find(({ state }) => state === 'ready')
+  const through = findBy((await clusterStatus(directory, record)).nodes, 'state', 'ready')
   if (through === undefined) throw new CliError('no node is ready to import the sample catalog')
   const client = createClient(directory, through.local)
   if (record.sample === 'wanted') {

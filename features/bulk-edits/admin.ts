@@ -11,7 +11,7 @@ import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { describeError } from '#http/core/ui/admin-components.ts'
-import { selectedIds } from '#http/core/ui/admin-lists.ts'
+import { selectedIds, selectionCount } from '#http/core/ui/admin-lists.ts'
 import {
   actionBar,
   alert,
@@ -22,6 +22,7 @@ import {
   submitButton,
   textLink,
   postForm,
+  valueButton,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
@@ -112,10 +113,8 @@ ${typed['values']}</textarea>
 /** Renders the toolbar that changes the selected products, or all products that match the filter. */
 function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop: AppContext): Html {
   return html`<div class="actions needs-write" role="toolbar" aria-label="${t('Bulk actions')}">
-    ${hidden(filter)}
-    <span class="count" role="status"></span>
-    ${actionInputs(shop, {})}
-    <button name="scope" value="ticked">${t('Preview for selected')}</button>
+    ${hidden(filter)} ${selectionCount} ${actionInputs(shop, {})}
+    ${valueButton('scope', 'ticked', t('Preview for selected'))}
     <button name="scope" value="all" class="secondary outline">
       ${t('Preview for all {total, number}', { total })}
     </button>

@@ -7,7 +7,6 @@
  */
 
 import { z } from '@hono/zod-openapi'
-import { html } from 'hono/html'
 import { signToken, verifyToken } from '#http/core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { getLocaleToStore } from '#http/core/languages.ts'
@@ -19,11 +18,11 @@ import { bestEffort, hasAccount, readForm, seeOther, visitors } from '#http/core
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { computeClientId } from '#http/core/server/client-ip.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { hidden, narrowView, textLink } from '#http/core/ui/components.ts'
+import { paragraph, hidden, narrowView, textLink } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { opening, paragraph, button, type MailRule } from '#http/core/ui/mail/content.ts'
+import { button, opening, paragraph as mailParagraph, type MailRule } from '#http/core/ui/mail/content.ts'
 import { findAccountLocale } from '#http/shop/accounts/mail.ts'
 import { newAddresses } from '#http/shop/accounts/slots.ts'
 import { customers } from '#http/shop/accounts/storefront/components.ts'
@@ -90,7 +89,7 @@ export async function verificationOffer({ node, i18n }: AppContext, user: UserId
     `${path}/request`,
     i18n.t('account.verify.do'),
     'secondary',
-    html`<p>${i18n.t('account.verify.offer')}</p>`,
+    paragraph(i18n.t('account.verify.offer')),
   )
 }
 
@@ -106,15 +105,14 @@ export const verificationRoutes = [
   }),
   visitors.get(path, { cost: costs.remote, hasLinkToken: true }, ({ shop, context, shopper: session }) => {
     const { i18n } = shop
-    if (context.req.query('sent'))
-      return verificationView(shop, html`<p>${i18n.t('account.verify.sent')}</p>`)
+    if (context.req.query('sent')) return verificationView(shop, paragraph(i18n.t('account.verify.sent')))
     const { id, token = '' } = readLink({ shop, context }) ?? {}
     const next = path + toQueryString({ link: id })
     const link = textLink(`/login${toQueryString({ next })}`, i18n.t('orders.logOnLink'))
     if (!hasAccount(session))
-      return verificationView(shop, html`<p>${i18n.write('account.verify.logIn', { link })}</p>`)
+      return verificationView(shop, paragraph(i18n.write('account.verify.logIn', { link })))
     if (readToken(shop, session.claims.user, token) === null)
-      return verificationView(shop, html`<p>${i18n.t('account.verify.expired')}</p>`, 410)
+      return verificationView(shop, paragraph(i18n.t('account.verify.expired')), 410)
     return verificationView(shop, buttonForm(path, i18n.t('account.verify.confirm'), '', hidden({ token })))
   }),
   customers('next=/orders').post(path, costs.accountChange, async (visit) => {
@@ -160,7 +158,7 @@ export const verificationMail: MailRule = {
       ...opening(i18n, 'verify', { shop: branding.brand.name }),
       blocks: [
         button(i18n.t('account.verify.title'), `${shopUrl}${i18n.toPath(path)}?token=${token}`),
-        ...paragraph(i18n.t('mail.verify.ignore')),
+        ...mailParagraph(i18n.t('mail.verify.ignore')),
       ],
     }
   },

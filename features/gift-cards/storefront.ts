@@ -5,7 +5,14 @@ import type { AppContext } from '#http/core/context.ts'
 import { bestEffort, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { coreAssets } from '#http/core/ui/assets/sources.ts'
-import { buttonLink, narrowView, paragraph, quietNotice, textLink } from '#http/core/ui/components.ts'
+import {
+  buttonLink,
+  narrowView,
+  paragraph,
+  quietNotice,
+  textLink,
+  smallText,
+} from '#http/core/ui/components.ts'
 import type { Content } from '#http/core/ui/forms/fields.ts'
 import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
@@ -15,7 +22,7 @@ import { shopperOrderNotices } from '#http/shop/orders/slots.ts'
 import { forCustomer, mayChange, orderPath, type OrderAccess } from '#http/shop/orders/storefront/access.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
-import { notFound } from '#util/errors.ts'
+import { requireFound } from '#util/errors.ts'
 import { compact } from '#util/lists.ts'
 import { revealCode } from './codes.ts'
 import { findByCode } from './guesses.ts'
@@ -42,7 +49,7 @@ function cardHtml(shop: AppContext, card: GiftCard, code: string | null): Html {
   const { amount, greeting, advice } = describeCard(shop, card)
   return html`<section class="gift-card breakable">
     <h2>${shop.branding.brand.name}</h2>
-    <p class="amount"><small>${i18n.t('giftCard.balance')}</small> ${amount}</p>
+    <p class="amount">${smallText(i18n.t('giftCard.balance'))} ${amount}</p>
     ${greeting.map((text) => paragraph(text))} ${paragraph(code ?? `…${card.last4 ?? ''}`, 'code')}
     <small>${card.status === 'active' ? advice : i18n.t('giftCard.blocked')}<br />${shop.shopUrl}</small>
   </section>`
@@ -70,8 +77,7 @@ const balanceForm = shopperForm({
   async run({ code }, visit) {
     const { shop, shopper } = visit
     const { card } = await findByCode(visit, shopper?.claims.user, code)
-    if (card === null) throw notFound('no gift card has this code')
-    const shown = cardHtml(shop, card, code.toUpperCase())
+    const shown = cardHtml(shop, requireFound(card, 'no gift card has this code'), code.toUpperCase())
     return cardsView(shop, shown, textLink('/', shop.i18n.t('giftCard.shop')))
   },
   view: ({ code }, { shop: { i18n }, message }) =>

@@ -17,6 +17,8 @@ import {
   smallText,
   textLink,
   withRemark,
+  strongText,
+  submitButton,
 } from '#http/core/ui/components.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { formatMoney } from '#http/core/ui/forms/numbers.ts'
@@ -126,7 +128,7 @@ function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
   ])
   if (gaps.length === 0) return ''
   return html`<div class="notice" role="status">
-    <strong>${t('These sums have only what is on invoices and credit notes.')}</strong> ${itemList(gaps)}
+    ${strongText(t('These sums have only what is on invoices and credit notes.'))} ${itemList(gaps)}
   </div>`
 }
 
@@ -204,7 +206,7 @@ function downloadHtml(summary: MonthEnd): Html | '' {
     <p>${contents} ${advice}</p>
     <form class="filters" method="get" action="${path}/documents" aria-label="${t('Download documents')}">
       ${hidden({ month })} ${isLarge && select('day', t('Days'), choices)}
-      ${select('decimalMark', t('Format of numbers'), marks)} <button>${t('Download ZIP')}</button>
+      ${select('decimalMark', t('Format of numbers'), marks)} ${submitButton(t('Download ZIP'))}
     </form>
   </section>`
 }

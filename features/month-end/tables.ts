@@ -106,10 +106,7 @@ export function salesTable(shop: AppContext, { rows, total, documents }: MonthSu
       taxCountry === destinationCountry
         ? ''
         : `, ${t('taxed in {country}', { country: formatCountry(shop, taxCountry) })}`
-    return [
-      html`${formatCountry(shop, destinationCountry)} <small>${formatRate(row)}${taxed}</small>`,
-      ...toCells(row),
-    ]
+    return [withRemark(formatCountry(shop, destinationCountry), formatRate(row) + taxed), ...toCells(row)]
   })
   return sumsTable(t('Sales by destination'), [t('Destination'), ...titles], body, [
     t('Total'),

@@ -9,14 +9,21 @@ import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { keepResult, readLink, readResult, toLinkHref } from '#http/core/routes/link-tokens.ts'
 import { readForm, visitors, type PageResult, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { hidden, narrowView, strongText, textLink } from '#http/core/ui/components.ts'
+import {
+  paragraph,
+  hidden,
+  narrowView,
+  strongText,
+  textLink,
+  submitButton,
+} from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { checkbox, type Content } from '#http/core/ui/forms/fields.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { storefrontNavigation } from '#http/core/ui/layouts/slots.ts'
-import { opening, paragraph, button, type MailRule } from '#http/core/ui/mail/content.ts'
+import { button, opening, paragraph as mailParagraph, type MailRule } from '#http/core/ui/mail/content.ts'
 import { ownEmail } from '#http/shop/accounts/storefront/components.ts'
 import { checkoutContactFields, checkoutOrders } from '#http/shop/checkout/slots.ts'
 import { legalPageLink } from '#http/shop/content/storefront.ts'
@@ -47,7 +54,7 @@ function footerForm(shop: SharedContext): Html {
         maxlength="254"
         placeholder="${i18n.t('entry.email')}"
       />
-      <button>${i18n.t('subscribe.do')}</button>
+      ${submitButton(i18n.t('subscribe.do'))}
     </div>
     ${consentHtml(shop)}
   </form>`
@@ -73,8 +80,7 @@ export const subscriberFills = [
 ]
 
 function withShopLink({ i18n }: AppContext, text: Content): Html {
-  return html`<p>${text}</p>
-    <p>${textLink('/', i18n.t('cart.look'))}</p>`
+  return html`${paragraph(text)} ${paragraph(textLink('/', i18n.t('cart.look')))}`
 }
 
 function sentView(shop: AppContext, email: string): View {
@@ -121,8 +127,8 @@ async function linkView(visit: Visit, kind: keyof typeof linkPaths): Promise<Vie
   if (found === null) return resultView(shop, kind === 'confirm' ? 'expired' : 'unknown', 410)
   if (kind === 'confirm' && found.request === null) return resultView(shop, 'confirmed')
   if (kind === 'unsubscribe' && hasLeft(found)) return resultView(shop, 'left')
-  const content = html`<p><strong>${formatEmail(found.email)}</strong></p>
-    ${kind === 'confirm' && html`<p>${found.request?.wording}</p>`} ${hidden({ token })}`
+  const content = html`${paragraph(strongText(formatEmail(found.email)))}
+  ${kind === 'confirm' && paragraph(found.request?.wording)} ${hidden({ token })}`
   const form = buttonForm(linkPaths[kind], shop.i18n.t(`subscribe.${kind}`), '', content)
   return narrowView(shop.i18n.t('subscribe.title'), form)
 }
@@ -176,7 +182,7 @@ export const confirmationMail: MailRule<ShopEvent<typeof subscribersModule>> = {
       ...head,
       blocks: [
         button(i18n.t('subscribe.confirm'), shopUrl + i18n.toPath(toLinkPath(subscriber, 'confirm'))),
-        ...paragraph(i18n.t('mail.subscribe.ignore')),
+        ...mailParagraph(i18n.t('mail.subscribe.ignore')),
       ],
     }
   },

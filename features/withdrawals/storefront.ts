@@ -20,6 +20,8 @@ import {
   textLink,
   postForm,
   strongText,
+  valueButton,
+  newTabLink,
 } from '#http/core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '#http/core/ui/email.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -92,8 +94,8 @@ function repeatForm(statement: Statement, key: string, buttons: Html): Html {
 
 function reviewView(shop: AppContext, statement: Statement, key: string, failure: Html | null = null): View {
   const { i18n } = shop
-  const buttons = html`<button name="step" value="confirm">${i18n.t('withdraw.confirm')}</button>
-    <button class="secondary outline" name="step" value="edit">${i18n.t('withdraw.edit')}</button>`
+  const buttons = html`${valueButton('step', 'confirm', i18n.t('withdraw.confirm'))}
+  ${valueButton('step', 'edit', i18n.t('withdraw.edit'), 'secondary outline')}`
   const body = html`${failure === null ? paragraph(i18n.t('withdraw.review')) : alert(failure)}
     <dl>${definitions(listFacts(shop, statement))}</dl>
     ${repeatForm(statement, key, buttons)}`
@@ -117,11 +119,7 @@ function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean)
     textLink(toMailtoUrl(to, draft), i18n.t('withdraw.byEmail', { email: formatEmail(to) }))
   const address = seller && [seller.name, ...listSellerAddress(seller, country)].join('\n')
   const imprintLink =
-    imprint === null
-      ? ''
-      : html`<a href="${contentPageHref(imprint)}" target="_blank"
-          >${i18n.translate(imprint.title, 'page')}</a
-        >`
+    imprint === null ? '' : newTabLink(contentPageHref(imprint), i18n.translate(imprint.title, 'page'))
   return html`${paragraph(strongText(i18n.t(isUnknown ? 'withdraw.unknown' : 'withdraw.failed')))}
   ${paragraph(i18n.t('withdraw.otherWays'))} ${email !== null && paragraph(mailLink(email))}
   ${address !== null && html`<address>${address}</address>`} ${imprintLink}`
@@ -129,9 +127,7 @@ function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean)
 
 function receiptView(shop: AppContext, receipt: Receipt, key: string): View {
   const { i18n } = shop
-  const download = html`<button class="secondary" name="step" value="download">
-    ${i18n.t('withdraw.download')}
-  </button>`
+  const download = valueButton('step', 'download', i18n.t('withdraw.download'), 'secondary')
   const body = html`<p role="status">${i18n.t('withdraw.received')}</p>
     <dl>${definitions(listReceiptFacts(shop, receipt))}</dl>
     ${repeatForm(receipt.statement, key, download)}`

@@ -222,7 +222,7 @@ export function readVariations(
   const used = new Map(variations.flatMap(({ own }) => [...own]))
   const declared = new Map(attributes.filter((one) => used.has(toKey(one))).map((one) => [toKey(one), one]))
   for (const [key, one] of used) declared.getOrInsert(key, { ...one, values: [] })
-  const optionNames = [...declared.values()].map(({ name }) => name)
+  const optionNames = pluck([...declared.values()], 'name')
   checkOptionNames(parent, optionNames)
   const variants = new Map<string, Variation & { readonly isAny: boolean }>()
   let count = 0

@@ -34,6 +34,7 @@ import {
   select,
   toolbar,
   postForm,
+  outlineLink,
 } from '#http/core/ui/components.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -188,7 +189,7 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
     hidden({ state: filter.state, product: filter.product }),
   ]
   const actions = toolbar(
-    buttonLink(`${path}/csv${toQueryString(filter)}`, t('Export these texts'), 'secondary outline'),
+    outlineLink(`${path}/csv${toQueryString(filter)}`, t('Export these texts')),
     buttonLink(`${listPath}/${locale}/import`, t('Import translations'), 'secondary outline needs-write'),
   )
   // Save before turning the page, because without JavaScript nothing warns of unsaved input.

@@ -8,7 +8,7 @@ import { isFurther } from '#node/shop/currency/conversion.ts'
 import { auditOrder, watchOrder } from '#node/shop/orders/audit.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
-import { noSuchOrder, reject, checkRevision } from '#node/shop/orders/changes/outcome.ts'
+import { noSuchOrder, reject, checkRevision, type Changed } from '#node/shop/orders/changes/outcome.ts'
 import { findReissueProblem, reissueInvoice } from '#node/shop/orders/changes/reissue.ts'
 import {
   settleExchanges,
@@ -57,8 +57,6 @@ import { findMethodProblem, findRequestProblem } from './problems.ts'
 const editBody = z.object({ draft: draftSchema, hash: boundedText(64), by: transitionBody.shape.by })
 const createBody = editBody.extend({ id: orderIdSchema })
 
-type Outcome = ApplyOutcome<OrderRecord>
-
 /**
  * Loads the order that a draft edits or exchanges (`base`), and the draft's customer. Returns null if that
  * order does not exist. The customer of a new order is a new guest, whose user id is derived from the order's
@@ -82,8 +80,8 @@ export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subj
 function applyDraft(
   tables: OrderRows,
   subject: Subject | null,
-  apply: (subject: Subject, plan: DraftPlan) => Outcome,
-): Outcome {
+  apply: (subject: Subject, plan: DraftPlan) => Changed,
+): Changed {
   if (subject === null) return noSuchOrder
   const { draft, base } = subject
   const { revision } = draft.edit ?? draft.exchange ?? {}
@@ -209,7 +207,7 @@ function payByReturn(
 export const createOrder = command('order.create', {
   level: 1,
   body: createBody,
-  apply(tables: OrderRows, body, position): Outcome {
+  apply(tables: OrderRows, body, position): Changed {
     const known = tables.orders.get(body.id)
     if (known?.bodyHash === body.hash) return succeeded(omitPersonalData(known))
     if (known !== null)
@@ -266,7 +264,7 @@ function applyEdit(
   subject: Subject,
   plan: DraftPlan,
   position: EntryPosition,
-): Outcome {
+): Changed {
   const before = subject.base!
   const lineMetadata = toLineMetadata(subject, plan)
   const { credit } = plan
@@ -311,7 +309,7 @@ function applyEdit(
 export const editOrder = command('order.edit', {
   level: 1,
   body: editBody,
-  apply(tables: OrderRows, body, position): Outcome {
+  apply(tables: OrderRows, body, position): Changed {
     const draft = { ...body.draft, exchange: undefined }
     const subject = draft.edit === undefined ? null : loadSubject(tables, draft)
     const base = subject?.base
@@ -348,7 +346,7 @@ export const setPaymentMethod = command('order.set-payment-method', {
   body: transitionBody
     .pick({ order: true, by: true, revision: true })
     .extend({ paymentMethod: paymentMethodSchema }),
-  apply(tables: OrderRows, body, position): Outcome {
+  apply(tables: OrderRows, body, position): Changed {
     const { order: id, paymentMethod, revision } = body
     const before = tables.orders.get(id)
     if (before === null) return noSuchOrder

@@ -161,3 +161,6 @@ export function headedView(
 ): View {
   return { title, body: html`${pageHead(title, actions)}${parts}` }
 }
+
+/** The place where a script says how many rows are selected. */
+export const selectionCount = html`<span class="count" role="status"></span>`

@@ -88,6 +88,11 @@ export function textLink(href: string, label: Content): Html {
   return html`<a href="${href}">${label}</a>`
 }
 
+/** Renders a link that opens in a new tab. */
+export function newTabLink(href: string, label: Content): Html {
+  return html`<a href="${href}" target="_blank">${label}</a>`
+}
+
 /** Renders a link that looks like a button. `style` holds CSS classes, such as `secondary outline`. */
 export function buttonLink(href: string, label: Content, style = ''): Html {
   return html`<a role="button" ${style && html`class="${style}" `}href="${href}">${label}</a>`
@@ -106,6 +111,11 @@ export function submitButton(label: Content): Html {
 /** Renders a submit button for an action that is not the main action of its page. */
 export function secondaryButton(label: Content): Html {
   return html`<button class="secondary">${label}</button>`
+}
+
+/** Renders a submit button that adds a field to its form. `style` holds CSS classes, such as `secondary`. */
+export function valueButton(name: string, value: string | number, label: Content, style = ''): Html {
+  return html`<button ${style && html`class="${style}" `}name="${name}" value="${value}">${label}</button>`
 }
 
 /** Renders the paragraph that explains a page or a section, below its heading. */

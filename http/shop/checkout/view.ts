@@ -15,6 +15,7 @@ import {
   textLink,
   titledView,
   warningNotice,
+  newTabLink,
 } from '#http/core/ui/components.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { checkbox, field, type Errors, type FormState, type FormValues } from '#http/core/ui/forms/fields.ts'
@@ -195,9 +196,7 @@ function legalLinks({ i18n, node }: AppContext): Html | '' {
   if (pages.size === 0) return ''
   const links = [...pages].map(
     (page, index) =>
-      html`${index !== 0 && ', '}<a href="${contentPageHref(page)}" target="_blank"
-          >${i18n.translate(page.title, 'page')}</a
-        >`,
+      html`${index !== 0 && ', '}${newTabLink(contentPageHref(page), i18n.translate(page.title, 'page'))}`,
   )
   return paragraph(i18n.write('checkout.legal', { links: html`${links}` }), 'legal-links muted')
 }

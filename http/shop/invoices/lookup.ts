@@ -4,7 +4,7 @@
  */
 
 import { html } from 'hono/html'
-import { hidden, postForm, submitButton } from '#http/core/ui/components.ts'
+import { hidden, postForm, submitButton, valueButton } from '#http/core/ui/components.ts'
 import type { Content, FormValues } from '#http/core/ui/forms/fields.ts'
 import { unchecked, shopperForm } from '#http/core/ui/forms/shopper-form.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -47,8 +47,7 @@ const foundForm = shopperForm({
   errors: { 'not-found': ['proof', 'find.proofWrong'] },
   async view({ proof }, { shop, found, typed }) {
     const invoices = invoiceListHtml(shop, found, await loadInvoiceHeads(shop, found), {
-      open: (invoice, label) =>
-        html`<button class="link" name="invoice" value="${invoice}">${label}</button>`,
+      open: (invoice, label) => valueButton('invoice', invoice, label, 'link'),
       wrap: (list) => repeatForm(typed, html`${proof} ${list}`),
     })
     return foundOrderView(shop, found, invoices)

@@ -1,4 +1,5 @@
 import type { z } from '@hono/zod-openapi'
+import type { Contact } from '#crdt/order-details.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '#http/core/csv/report.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
@@ -34,7 +35,7 @@ import { serializeOrder } from './serializers.ts'
 /** One CSV row of the order export. `line` is undefined for an order without lines. */
 type Row = {
   readonly order: OrderRecord
-  readonly contact: NonNullable<OrderRecord['contact']>
+  readonly contact: Contact
   readonly billing: Address
   readonly total: number
   readonly line: CurrentItems['lines'][number] | undefined

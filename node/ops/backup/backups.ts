@@ -10,11 +10,11 @@ import type { ImageService } from '#node/shop/images/images.ts'
 import type { ImageMaintenance } from '#node/shop/images/maintenance.ts'
 import type { ImageSync } from '#node/shop/images/sync.ts'
 import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
-import { hasErrorCode, SoukError, rethrowUnexpected } from '#util/errors.ts'
+import { hasErrorCode, rethrowUnexpected } from '#util/errors.ts'
 import { emptySchema } from '#util/id-schemas.ts'
 import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '#util/ids.ts'
 import { ascending } from '#util/lists.ts'
-import { noPrimary } from '#util/timing.ts'
+import { noPrimary, overloaded } from '#util/timing.ts'
 import { CartExport, readCartPage } from './cart-export.ts'
 import { encodeCartsPart, encodeSummaryPart, encodeBackup, type Part, type Summary } from './file.ts'
 import { backupCartsRpc, backupOpenRpc, type CartCopy } from './messages.ts'
@@ -134,7 +134,7 @@ export class BackupService {
 
   #assertIdle(): void {
     if (!this.#isTaking) return
-    throw new SoukError('overloaded', 'this node is already taking a backup', {}, { retryAfterSeconds: 60 })
+    throw overloaded('this node is already taking a backup', 60)
   }
 
   async *#stream(): AsyncGenerator<Uint8Array> {

@@ -3,7 +3,14 @@ import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { generationIdSchema } from '#util/generations.ts'
-import { boundedText, clusterIdSchema, nonNegativeInt, text, userIdSchema } from '#util/id-schemas.ts'
+import {
+  boundedText,
+  clusterIdSchema,
+  nonNegativeInt,
+  text,
+  userIdSchema,
+  nullableText,
+} from '#util/id-schemas.ts'
 
 const index = nonNegativeInt
 const base64 = boundedText(6 * 1024 * 1024)
@@ -24,7 +31,7 @@ export type CartCopy = z.infer<typeof cartCopySchema>
 /** Counts that describe a snapshot of `shop.db`. */
 export const shopContentsSchema = z.object({
   orders: index,
-  newestOrder: text().nullable(),
+  newestOrder: nullableText,
   accounts: index,
 })
 

@@ -10,7 +10,7 @@ import {
 } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { metadataPatchSchema, metadataSchema } from '#util/metadata.ts'
-import { currencySchema, priceAmountMax, type Money } from '#util/money.ts'
+import { currencySchema, priceAmountSchema, type Money } from '#util/money.ts'
 import { measurementSchema } from './unit-price.ts'
 
 /** Maximum variants of one product, as at Shopify. */
@@ -18,7 +18,7 @@ export const variantsMax = 2_048
 /** Maximum weight of a variant: 1,000 metric tons. */
 export const weightGramsMax = 1_000_000_000
 
-const priceSchema = z.object({ amount: nonNegativeInt.max(priceAmountMax), currency: currencySchema })
+const priceSchema = z.object({ amount: priceAmountSchema, currency: currencySchema })
 
 /** Maximum entries of a variant's price history. */
 export const pastPricesMax = 8

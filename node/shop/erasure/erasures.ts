@@ -273,7 +273,7 @@ export class ErasureService {
     const { log, shop } = this.#context
     const stored = toStoredEmail(email)
     const account = (await log.query(accountByEmail, { email: isEmail(stored) ? stored : email }))?.id ?? null
-    const former = new Set((await this.#findEmailChanges(email)).map((change) => change.account))
+    const former = new Set(pluck(await this.#findEmailChanges(email), 'account'))
     const read = (afterIndex: number) => log.query(ordersOfPerson, { email, account, afterIndex }, asReport)
     const orders = await visitOrders(shop, read, visit)
     return { ...orders, account, formerAccounts: [...former].filter((id) => id !== account) }

@@ -4,6 +4,7 @@
  * can't use it.
  */
 
+import type { Contact } from '#crdt/order-details.ts'
 import type { Totals } from '#node/shop/quotes/totals.ts'
 import type { OrderRecord } from './order.ts'
 
@@ -36,7 +37,7 @@ export function parseOrder(json: string): OrderRecord {
 export function toOrder(row: OrderRow): OrderRecord {
   const order = parseOrder(row.json)
   if (row.former_locale !== null) order.locale ??= row.former_locale
-  if (row.contact !== null) order.contact = JSON.parse(row.contact) as NonNullable<OrderRecord['contact']>
+  if (row.contact !== null) order.contact = JSON.parse(row.contact) as Contact
   if (row.note !== null) order.note = row.note
   if (row.metadata !== null) Object.assign(order, JSON.parse(row.metadata))
   if (row.tracking !== null) order.tracking = JSON.parse(row.tracking) as NonNullable<OrderRecord['tracking']>

@@ -8,7 +8,13 @@ import { applyTransition } from '#node/shop/orders/changes/apply-change.ts'
 import { withCards } from '#node/shop/orders/changes/card-refunds.ts'
 import { createEntry } from '#node/shop/orders/changes/entries.ts'
 import type { TransitionBody } from '#node/shop/orders/changes/order-change.ts'
-import { noSuchOrder, reject, checkRevision, toOutcome } from '#node/shop/orders/changes/outcome.ts'
+import {
+  noSuchOrder,
+  reject,
+  checkRevision,
+  toOutcome,
+  type Changed,
+} from '#node/shop/orders/changes/outcome.ts'
 import { appendEntry, returnToCards } from '#node/shop/orders/changes/related-orders.ts'
 import { listEventsOf, type EventOf } from '#node/shop/orders/ledger/events.ts'
 import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
@@ -152,7 +158,7 @@ function repeatRequest(
   body: RefundRequest,
   { index, credit }: EventOf<'refund-requested'>,
   currency: Currency,
-): ApplyOutcome<OrderRecord> {
+): Changed {
   const plan = planGatewayRefund({ ...body, to: 'refunded' }, getOrderAtRevision(order, index), currency)
   const total = refunds.find(({ request }) => request?.entry === index)?.request?.total
   const isSame = !('problem' in plan) && isIdenticalJson([plan.amount, plan.credit], [total, credit])
@@ -169,7 +175,7 @@ export function applyRefundRequest(
   tables: PaymentRows,
   body: RefundRequest,
   position: EntryPosition,
-): ApplyOutcome<OrderRecord> {
+): Changed {
   const { order: id, reference, revision, restock } = body
   const order = tables.orders.get(id)
   if (order === null) return noSuchOrder

@@ -18,7 +18,7 @@ import { hourMs } from '#util/durations.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
-import { pluck, unique, findBy } from '#util/lists.ts'
+import { pluck, findBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
 import { listQuotes, type BestQuoteRows } from './best-quote.ts'
@@ -28,6 +28,7 @@ import { quoteQuery } from './messages.ts'
 import { hasOption } from './offer.ts'
 import { canBeGift, listPromotions } from './promotions.ts'
 import type { Quote, QuoteChoices, QuoteResult } from './quote.ts'
+import { listRateClasses } from './tax-rate.ts'
 import { startScheduledRates } from './tax-schedule.ts'
 import { findClassRate, findTax, type DestinationTax, type TaxRules } from './tax.ts'
 import { findSettingsErrors } from './validation.ts'
@@ -163,7 +164,7 @@ export class QuoteService {
 
   /** Returns the tax classes that the tax rates name, sorted. */
   taxClasses(): string[] {
-    return unique(this.settings().value.taxRates.flatMap(({ taxClass }) => taxClass ?? [])).sort()
+    return listRateClasses(this.checkoutSettings.taxRates).sort()
   }
 
   /**

@@ -2,7 +2,7 @@
 
 import { isCountry } from '#util/countries.ts'
 import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
-import { unique } from '#util/lists.ts'
+import { unique, compact } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 import { normalizePercent } from '#util/money.ts'
 import { Temporal } from '#util/temporal.ts'
@@ -77,7 +77,7 @@ function* checkPlaces(rate: ShippingRate, list: 'only' | 'except'): Generator<Fi
  */
 function listAreas(rate: ShippingRate): string[] {
   const parts = (rate.only ?? []).map(({ country, region, postalCodes }) =>
-    [country, region, postalCodes].filter(Boolean).join(' '),
+    compact([country, region, postalCodes]).join(' '),
   )
   return [...rate.countries.filter((country) => !isLimitedIn(rate, country)), ...parts]
 }

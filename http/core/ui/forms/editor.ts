@@ -9,7 +9,7 @@ import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import type { RouteOptions } from '#http/core/routes/options.ts'
 import { seeOther, readForm, type Page } from '#http/core/routes/page.ts'
 import { capitalize } from '#http/core/ui/admin-components.ts'
-import { alert } from '#http/core/ui/components.ts'
+import { alert, newTabLink } from '#http/core/ui/components.ts'
 import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { SettingValue, Setting } from '#node/api.ts'
@@ -244,7 +244,7 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     const { path, listPath = path } = this.#form.route
     const isGone = this.#isGone(edit)
     const href = fillPath(edit.stored === null ? listPath : path, edit)
-    const a = (content: Html): Html => html`<a href="${href}" target="_blank">${content}</a>`
+    const a = (content: Html): Html => newTabLink(href, content)
     const advice = isGone
       ? tHtml('<a>View their changes</a>, or save again to add yours as a new one.', { a })
       : tHtml('<a>View their changes</a>, or save again to overwrite them.', { a })

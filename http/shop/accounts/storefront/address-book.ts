@@ -5,7 +5,7 @@ import { html } from 'hono/html'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { buttonLink, narrowView, textLink, toolbar } from '#http/core/ui/components.ts'
+import { buttonLink, narrowView, textLink, toolbar, valueButton } from '#http/core/ui/components.ts'
 import { buttonForm } from '#http/core/ui/forms/form-page.ts'
 import { shopperForm, shopperFormHtml } from '#http/core/ui/forms/shopper-form.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -42,9 +42,7 @@ const form = shopperForm({
     // fields" button, so that Enter saves the address.
     const afterCountry = html`<noscript>
       <button class="visually-hidden" tabindex="-1" aria-hidden="true">${i18n.t('address.save')}</button>
-      <p>
-        <button class="secondary outline" name="step" value="update">${i18n.t('address.showFields')}</button>
-      </p>
+      <p>${valueButton('step', 'update', i18n.t('address.showFields'), 'secondary outline')}</p>
     </noscript>`
     return { address: addressInput(i18n, { afterCountry }) }
   },

@@ -83,7 +83,7 @@ export const vendorPages = recordPages(vendorRecords, {
         hint: t(
           'All products with this vendor show the attributes below, such as the manufacturer’s address.',
         ),
-        suggestions: shop.node.search.facets({ sort: 'title', limit: 1 }).vendor.map(({ name }) => name),
+        suggestions: pluck(shop.node.search.facets({ sort: 'title', limit: 1 }).vendor, 'name'),
       })
       .refine<string>((name) => checkRename(shop, stored?.value.name, name)),
     attributes: new Input<Attribute[]>({

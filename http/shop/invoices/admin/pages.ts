@@ -18,6 +18,7 @@ import {
   smallText,
   table,
   textLink,
+  valueButton,
 } from '#http/core/ui/components.ts'
 import { section } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -76,8 +77,7 @@ function withheldNotesForm(order: OrderRecord): Html | '' {
   )
   return postForm(
     `${orderHref(id)}/release`,
-    html`${paragraph(text)}
-      <button class="secondary" name="issueDocuments" value="true">${t('Issue anyway')}</button>`,
+    html`${paragraph(text)} ${valueButton('issueDocuments', 'true', t('Issue anyway'), 'secondary')}`,
     'needs-write',
   )
 }

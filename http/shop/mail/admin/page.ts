@@ -15,6 +15,7 @@ import {
   table,
   textLink,
   smallText,
+  valueButton,
 } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
@@ -198,9 +199,7 @@ const editor = new Editor({
   next: (to, submit) => ('test' in submit.typed ? sendTest(submit, to) : `${path}?done=saved`),
   layout: async (fields, visit): Promise<FormPage> => {
     const overview = await loadOverview(visit)
-    const test = html`<button class="secondary" name="test" value="on">
-      ${t('Save and send test email')}
-    </button>`
+    const test = valueButton('test', 'on', t('Save and send test email'), 'secondary')
     return {
       title: t('Email'),
       fields: asPair(fields),

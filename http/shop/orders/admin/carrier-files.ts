@@ -12,6 +12,7 @@ import { check, checkForm, checkQuery, parseJson } from '#http/core/routes/input
 import { bestEffort, readForm } from '#http/core/routes/page.ts'
 import { flagSchema } from '#http/core/routes/request-schemas.ts'
 import {
+  toolbar,
   alert,
   hidden,
   itemList,
@@ -22,8 +23,9 @@ import {
   textLink,
   withDetail,
   postForm,
+  valueButton,
 } from '#http/core/ui/components.ts'
-import { type Content, flagBox, section, toChecked } from '#http/core/ui/forms/fields.ts'
+import { pair, type Content, flagBox, section, toChecked } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import {
   tableFileInput,
@@ -75,14 +77,12 @@ function downloadForm(
 ): Html {
   const customs = t('With customs data: a row for each item of a parcel that needs them')
   const isNeeded = orders.some((order) => needsLabel(shop, order) && needsCustoms(shop, order))
+  const buttons = toolbar(
+    valueButton('decimalMark', 'point', t('Download CSV')),
+    valueButton('decimalMark', 'comma', t('With semicolons and decimal commas'), 'secondary'),
+  )
   return html`<form method="${method}" action="${addressesPath}">
-    ${fields} ${flagBox('customs', customs, isNeeded)}
-    <div class="toolbar">
-      <button name="decimalMark" value="point">${t('Download CSV')}</button>
-      <button class="secondary" name="decimalMark" value="comma">
-        ${t('With semicolons and decimal commas')}
-      </button>
-    </div>
+    ${fields} ${flagBox('customs', customs, isNeeded)} ${buttons}
   </form>`
 }
 
@@ -107,8 +107,8 @@ async function carrierView(shop: AppContext, message: Content = '', carrier = ''
   )
   const form = uploadForm(
     carrierPath,
-    html`<div class="pair">${tableFileInput()} ${carrierField(carrier)} ${carrierList()}</div>
-      ${flagBox('hasLeft', hasLeftLabel)} ${paragraph(submitButton(t('Show preview')))}`,
+    html`${pair(tableFileInput(), carrierField(carrier), carrierList())} ${flagBox('hasLeft', hasLeftLabel)}
+    ${paragraph(submitButton(t('Show preview')))}`,
   )
   return ordersSubpage(
     t('Carrier files'),

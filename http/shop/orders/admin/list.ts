@@ -15,6 +15,7 @@ import {
   dateRange,
   emptyState,
   pageHead,
+  selectionCount,
 } from '#http/core/ui/admin-lists.ts'
 import {
   badge,
@@ -269,7 +270,7 @@ function actionsHtml({ shop, staff }: AdminVisit, filter: FormValues): Html {
     })
   return html`<div class="actions bulk" role="toolbar" aria-label="${t('Bulk actions')}">
     ${buttons.slice(0, shownActionsMax)} ${actionMenu(t('More actions'), buttons.slice(shownActionsMax))}
-    <span class="count" role="status"></span>
+    ${selectionCount}
   </div>`
 }
 

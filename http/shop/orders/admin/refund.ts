@@ -12,7 +12,6 @@ import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import {
   alert,
-  buttonLink,
   factList,
   hidden,
   hiddenWithKey,
@@ -22,6 +21,7 @@ import {
   textLink,
   warningNotice,
   withDetail,
+  outlineLink,
 } from '#http/core/ui/components.ts'
 import { createMoneyFormat, formatSignedMoney } from '#http/core/ui/format.ts'
 import {
@@ -35,7 +35,7 @@ import {
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { loadPathOrder } from '#http/shop/orders/actions.ts'
+import { loadPathOrder, loadOrder } from '#http/shop/orders/actions.ts'
 import { lineMetadataHtml } from '#http/shop/orders/metadata.ts'
 import { offersStoreCredit, previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
 import {
@@ -110,8 +110,7 @@ function nameAction(order: OrderRecord): string {
  */
 export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
   if (!isCreditable(order) || !canChange(staff, 'credited')) return ''
-  const link = (query: string, label: string): Html =>
-    buttonLink(`${refundHref(order)}${query}`, label, 'secondary outline')
+  const link = (query: string, label: string): Html => outlineLink(refundHref(order) + query, label)
   return html`${link('', nameAction(order))}
   ${isPartiallyShipped(order) && link('?unshipped=true', t('Cancel remaining items'))}`
 }
@@ -402,7 +401,7 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
     if (isAtGateway) await refunds.awaitResponses(id)
     return seeOther(shop, orderHref(id))
   } catch (error) {
-    return refundView(shop, (await orders.get(id)).order, typed, describeFailure(shop, error, order))
+    return refundView(shop, await loadOrder(shop, id), typed, describeFailure(shop, error, order))
   }
 }
 

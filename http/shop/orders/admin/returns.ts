@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { hidden, submitButton, table, withDetail } from '#http/core/ui/components.ts'
+import { hidden, submitButton, table, withDetail, valueButton } from '#http/core/ui/components.ts'
 import { field, section, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -42,7 +42,7 @@ export function returnCards({ shop, staff }: AdminVisit, order: OrderRecord): Ht
     // The second button overrides the form's hidden `status`, because the last value of a field counts.
     const buttons = html`<p class="toolbar">
       ${submitButton(t('Mark as arrived'))}
-      <button class="secondary outline" name="status" value="return-waived">${t('Stop waiting')}</button>
+      ${valueButton('status', 'return-waived', t('Stop waiting'), 'secondary outline')}
     </p>`
     const fields = [hidden({ entry: String(entry) }), items, restockCheckbox({}), buttons]
     return section(

@@ -10,7 +10,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { rowCheckbox, selectedIds, emptyState } from '#http/core/ui/admin-lists.ts'
+import { rowCheckbox, selectedIds, emptyState, selectionCount } from '#http/core/ui/admin-lists.ts'
 import {
   nextPageLink,
   paragraph,
@@ -20,6 +20,7 @@ import {
   textLink,
   toolbar,
   postForm,
+  valueButton,
 } from '#http/core/ui/components.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
@@ -71,12 +72,11 @@ function ordersHtml(shop: AppContext, { items, next }: OrderPage): Html {
 }
 
 function releaseButtons(review: Review): Html {
-  const finish = (label: string): Html =>
-    html`<button class="secondary" name="finish" value="true">${label}</button>`
+  const finish = (label: string): Html => valueButton('finish', 'true', label, 'secondary')
   if (review.orders === 0) return toolbar(finish(t('Finish the review')))
   return html`${releaseCheckboxes()}
     <div class="toolbar">
-      ${submitButton(t('Release selected'))} <span class="count" role="status"></span>
+      ${submitButton(t('Release selected'))} ${selectionCount}
       ${finish(t('Release all ({orders}) and finish', { orders: formatOrders(review) }))}
     </div>`
 }

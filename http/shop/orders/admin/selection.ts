@@ -9,7 +9,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { largeForm } from '#http/core/limits.ts'
 import { type AdminVisit, adminPage } from '#http/core/routes/admin-page.ts'
 import { type PageResult, type Page, readForm, seeOther } from '#http/core/routes/page.ts'
-import { selectedIds } from '#http/core/ui/admin-lists.ts'
+import { selectedIds, selectionCount } from '#http/core/ui/admin-lists.ts'
 import {
   hidden,
   hiddenWithKey,
@@ -80,8 +80,8 @@ export function selectionPage(
 /** Renders the toolbar of a form that confirms an action. */
 export function selectionActions({ back }: OrderSelection, button: string, fields: Content = ''): Html {
   return html`<div class="actions">
-    ${hiddenWithKey({ back })} ${fields} ${submitButton(button)}
-    <span class="count" role="status"></span> ${textLink(back, t('Back to orders'))}
+    ${hiddenWithKey({ back })} ${fields} ${submitButton(button)} ${selectionCount}
+    ${textLink(back, t('Back to orders'))}
   </div>`
 }
 

@@ -15,8 +15,10 @@ import {
   textLink,
   warningNotice,
   withDetail,
+  newTabLink,
 } from '#http/core/ui/components.ts'
 import {
+  pair,
   blankForm,
   disclosure,
   section,
@@ -113,11 +115,14 @@ export function trackingFields(state: FormState, usualCarrier = ''): Html {
   }
   const linkAttributes = html`inputmode="url" maxlength="${trackingLengthMax}"`
   const linkHint = t('Optional. Known parcel services get their link automatically.')
-  return html`<div class="pair">
-      ${carrierField(carrier)}
-      ${input('tracking', t('Tracking number'), tracking, t('Separate several numbers with commas.'))}
-    </div>
-    ${input('url', t('Tracking link'), url, linkHint, linkAttributes)}`
+  const numbers = input(
+    'tracking',
+    t('Tracking number'),
+    tracking,
+    t('Separate several numbers with commas.'),
+  )
+  return html`${pair(carrierField(carrier), numbers)}
+  ${input('url', t('Tracking link'), url, linkHint, linkAttributes)}`
 }
 
 /**
@@ -342,9 +347,7 @@ export function shipmentCards(
       ...lines.map(describe),
       ...overshipped.map((units) => html`${describe(units)} ${badge(t('Overshipped'), 'hold')}`),
     ]
-    const slip = html`<a href="${orderHref(order.id)}/slip?shipment=${number}" target="_blank"
-      >${t('Packing slip')}</a
-    >`
+    const slip = newTabLink(`${orderHref(order.id)}/slip?shipment=${number}`, t('Packing slip'))
     return html`<section class="box shipment-card">
       <h2 class="spread">
         <span>${t('Shipment {number}', { number })} ${smallText(relativeTime(shop, at))}</span>

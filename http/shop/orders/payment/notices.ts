@@ -11,6 +11,7 @@ import {
   smallText,
   strongText,
   textLink,
+  valueButton,
 } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -52,11 +53,8 @@ export function otherMethodsHtml(shop: AppContext, access: OrderAccess): Html | 
   const shown = findWayToPay(shop, order)?.method
   const methods = mayChange(access) ? listOtherMethods(shop, order).filter((method) => method !== shown) : []
   if (methods.length === 0) return ''
-  const buttons = methods.map(
-    (method) =>
-      html`<button class="secondary outline" name="paymentMethod" value="${method}">
-        ${shop.i18n.t(`pay.instead.${method}`)}
-      </button>`,
+  const buttons = methods.map((method) =>
+    valueButton('paymentMethod', method, shop.i18n.t(`pay.instead.${method}`), 'secondary outline'),
   )
   return html`<form
     class="to-pay row no-print"

@@ -18,6 +18,7 @@ import {
   table,
   textLink,
   toolbar,
+  smallText,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
@@ -312,7 +313,7 @@ function statusRemark(shop: AppContext, order: OrderRecord): Html[] {
     deadline && i18n.t('order.payBy', { time: i18n.time(deadline) }),
     isSale(order.status) && shippingMethodText(i18n, order),
   ]
-  return compact(texts).map((text) => html`<br /><small>${text}</small>`)
+  return compact(texts).map((text) => html`<br />${smallText(text)}`)
 }
 
 async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promise<View> {

@@ -43,7 +43,7 @@ function currenciesHtml({ node }: AppContext): Html | '' {
         .listMethods({ currency })
         .flatMap((method) =>
           method === 'online'
-            ? node.gateways.listOffered({ currency }).map(({ name }) => name)
+            ? pluck(node.gateways.listOffered({ currency }), 'name')
             : t(methodLabels[method]),
         )
       const none = node.payments.isPayable({ currency })

@@ -85,7 +85,7 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
     const byClass = Map.groupBy(whole, ({ taxClass }) => taxClass && foldCase(taxClass))
     for (const { country, taxClass } of whole) {
       if (country !== home || taxClass === null) continue
-      const reduced = new Set(byClass.get(foldCase(taxClass))!.map((rate) => rate.country))
+      const reduced = new Set(pluck(byClass.get(foldCase(taxClass))!, 'country'))
       warn(
         members.filter((rate) => !reduced.has(rate.country)),
         msg('{countries}: the class {taxClass} has no rate, so it is taxed at the standard rate.'),

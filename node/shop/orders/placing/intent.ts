@@ -24,7 +24,7 @@ import {
 } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 import { sumOf } from '#util/lists.ts'
-import { currencySchema, priceAmountMax } from '#util/money.ts'
+import { currencySchema, priceAmountSchema } from '#util/money.ts'
 
 /** The fields of an order's terms that the shopper chooses. */
 export const choiceFields = {
@@ -59,7 +59,7 @@ export const orderIntentSchema = z.object({
         ...variantReferenceShape,
         title: boundedText(titleLengthMax),
         quantity: positiveInt.max(1_000_000),
-        unitPrice: nonNegativeInt.max(priceAmountMax),
+        unitPrice: priceAmountSchema,
       }),
     )
     .max(orderLinesMax),

@@ -4,7 +4,7 @@
  * details.
  */
 
-import type { OrderIntent } from '#crdt/types.ts'
+import type { OrderIntent, IntentLine } from '#crdt/types.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
@@ -35,8 +35,8 @@ export function findEvidence(
   isSold: boolean,
 ): OrderIntent | null {
   if (isSold) return { ...stripIntent(intent), tags: intent.tags.slice(0, 1) }
-  const unavailable: OrderIntent['lines'][number][] = []
-  const repriced: OrderIntent['lines'][number][] = []
+  const unavailable: IntentLine[] = []
+  const repriced: IntentLine[] = []
   for (const line of indexBy(intent.lines, 'variant').values()) {
     const info = variants.get(line.variant)
     if (info?.status !== 'active') unavailable.push(line)

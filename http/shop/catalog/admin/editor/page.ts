@@ -48,7 +48,7 @@ import type { Product, ProductFields } from '#node/shop/catalog/product.ts'
 import { SoukError, isSoukError, requireFound, rethrowUnexpected } from '#util/errors.ts'
 import { handleSchema } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
-import { compact, sumBy, unique, pluck } from '#util/lists.ts'
+import { compact, unique, pluck, sumOf } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
 import {
   parseVersion,
@@ -197,7 +197,7 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   let handle = pathHandle(visit.context)
   const editing = await readEditing(visit, handle)
   const sections = readSections(visit, editing.form)
-  const otherErrorCount = sumBy(sections, ({ errorCount }) => errorCount)
+  const otherErrorCount = sumOf(sections, 'errorCount')
   const show = async (state: FormState) => {
     await setImmediate()
     return await editView(visit, requireProduct(shop, handle), { sections, ...state })

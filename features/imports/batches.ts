@@ -411,7 +411,8 @@ export async function sendAll(
       // Avoids an unhandled rejection; `finish` awaits the result later.
       result.catch(() => undefined)
       inFlight.push({ batch, result })
-      if (isFirst || inFlight.length >= importBatchesInFlightMax) await finish()
+      // A product that fills a batch is too large to be evaluated in the turn that applies the previous one.
+      if (isFirst || batch.length === 1 || inFlight.length >= importBatchesInFlightMax) await finish()
       isFirst = false
     }
     while (inFlight.length > 0) await finish()

@@ -12,11 +12,12 @@ import { settingsKind, type RecordsWrite } from '#node/shop/records/commands.ts'
 import { changesMax } from '#node/shop/records/messages.ts'
 import { renameRowsMax } from '#node/shop/records/product-ids.ts'
 import type { LogIndex } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import type { DictionaryTable } from './dictionary-table.ts'
 import { editsKind, type Edit } from './entries.ts'
 import { hashText, isMessageContext } from './entry-ids.ts'
-import { listProductTexts } from './product-texts.ts'
+import { listProductTexts, textKeys } from './product-texts.ts'
 import { compareTexts, findReplaced } from './replacements.ts'
 import { isSameText } from './same-text.ts'
 import {
@@ -151,6 +152,8 @@ export class EditRecorder {
     return this.#products.flatMap(([own, after]) => {
       const before = own ?? earlier.get(renames.get(after?.handle ?? '') ?? '')
       if (!before || (after === null && renamed.has(before.handle))) return []
+      // Most changes, such as of prices, leave the texts alone. Comparing 20,000 texts takes 150 ms.
+      if (JSON.stringify(before, textKeys) === JSON.stringify(after, textKeys)) return []
       const { handle } = after ?? before
       const texts = after === null ? [] : listProductTexts(after)
       return {
@@ -185,7 +188,7 @@ export class EditRecorder {
     // All wordings of a message share one entry, so its edit names the translated wordings by their hashes.
     // A message without any entry gets an edit too, because Souk has translated its built-in wording.
     const wordings = new Map(removed.map(({ context, source }) => [context, source]))
-    const keys = [...removed, ...added].map(({ context }) => context).filter(isMessageContext)
+    const keys = pluck([...removed, ...added], 'context').filter(isMessageContext)
     for (const id of new Set(keys)) {
       const translated = locales.flatMap((locale) => dictionaries.getEntry(locale, id)?.source ?? [])
       const hashes = new Set([hashText(wordings.get(id) ?? ''), ...(dictionaries.getEdit(id)?.earlier ?? [])])

@@ -393,3 +393,13 @@ describe('the queries for renamed values', () => {
     expect(await countQueries(changesMax + 200, ['de'])).toBe(4 * changesMax)
   })
 })
+
+test('a change that leaves a product’s texts alone does not compare them', async () => {
+  const { app } = await start()
+  await putProduct(app, 'stool', {})
+  using lookups = vi.spyOn(DictionaryTable.prototype, 'filterKnown')
+  await putProduct(app, 'stool', { variants: [{ price: { ...price, amount: 100 } }] })
+  expect(lookups).not.toHaveBeenCalled()
+  await putProduct(app, 'stool', { title: 'Seat' })
+  expect(lookups).toHaveBeenCalled()
+})

@@ -24,6 +24,8 @@ export const allFields = (1 << fieldBitsCount) - 1
 export const descriptionLengthMax = 10_000
 /** How many characters of a product's option values, of its tags, and of its attributes are searched. */
 const listLengthMax = 30_000
+/** How many distinct option values fill `listLengthMax`, if they are short. Further values are not translated. */
+const valuesMax = 6_000
 
 const lastWord = /(?:^| )([^\s\d]{3,})$/
 
@@ -53,7 +55,10 @@ export function visitProductTerms(
     visitTerms(text, (term, isWeak) => add(term, isWeak ? 0 : field), field === fieldBits.title)
   const join = (texts: Iterable<string>): string => [...texts].join('; ').slice(0, listLengthMax)
   const context = toProductContext(product)
-  const values = new Set(product.variants.flatMap((variant) => listVariantTexts(variant, translate, context)))
+  const values = new Set<string>()
+  for (const variant of product.variants)
+    if (values.size < valuesMax)
+      for (const text of listVariantTexts(variant, translate, context)) values.add(text)
   const title = translate(product.title, context)
   visit(title, fieldBits.title)
   // Index the title's last word also as if it were the category. That word tends to name the kind of product,

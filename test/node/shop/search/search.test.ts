@@ -10,6 +10,7 @@ import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import { titleKey } from '#node/shop/catalog/normalize.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { stepRows } from '#node/shop/search/columns.ts'
+import { visitProductTerms } from '#node/shop/search/index/fields.ts'
 import type { ProductPage, ProductQuery } from '#node/shop/search/product-query.ts'
 import { application } from '#server/modules.ts'
 import {
@@ -241,4 +242,18 @@ test('a step loads only one very large product, also after changes', () => {
     )
     expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))
   }
+})
+
+test('the index translates only about as many option values as it searches', () => {
+  const variants = Array.from({ length: 2_000 }, (_, at) => ({
+    ...variant(`s${at}`, 1),
+    options: Object.fromEntries(
+      Array.from({ length: 10 }, (_, option) => [`O${option}`, `v${option}x${at}`]),
+    ),
+  }))
+  const translated: string[] = []
+  const translate = (text: string): string => translated[translated.push(text) - 1]!
+  visitProductTerms({ ...product('rug', 1), variants }, () => undefined, translate)
+  expect(translated).toContain('v9x500')
+  expect(translated.length).toBeLessThan(6_100)
 })

@@ -1,4 +1,4 @@
-import { unique } from '#util/lists.ts'
+import { pluck, unique } from '#util/lists.ts'
 import type { Synonyms } from './synonyms.ts'
 import { joinTokens, tokenize, type Token } from './text/analyzer.ts'
 import { fold, listSpellings, normalize } from './text/characters.ts'
@@ -25,7 +25,7 @@ export class Thesaurus {
       const phrases = group.map((text) => tokenize(normalize(text))).filter(({ length }) => length > 0)
       for (const phrase of phrases) {
         const others = phrases.filter((other) => other !== phrase)
-        const texts = phrase.map(({ text }) => text)
+        const texts = pluck(phrase, 'text')
         this.#add(texts, others)
         if (phrase.length === 2) this.#add([joinTokens(phrase[0]!, phrase[1]!)], others)
       }

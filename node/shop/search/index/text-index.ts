@@ -11,6 +11,7 @@ import {
 } from '#node/shop/search/fingerprints.ts'
 import type { ProductSource } from '#node/shop/search/source.ts'
 import { english, type Language } from '#node/shop/search/text/languages.ts'
+import { chunks } from '#util/batches.ts'
 import type { FailedItems } from '#util/failed-items.ts'
 import { sumBy } from '#util/lists.ts'
 import { CodeIndex } from './codes.ts'
@@ -292,15 +293,13 @@ export class TextIndex implements Cacheable {
       'SELECT id FROM products WHERE id IN (SELECT value FROM json_each(?))',
       JSON.stringify(ids),
     )
-    for (let at = 0; at < present.length; at += queryRows) {
-      const list = JSON.stringify(present.slice(at, at + queryRows))
-      for (const row of this.#connection.all<FingerprintedRow>(rowsByIdSql, list)) {
+    for (const chunk of chunks(present, queryRows))
+      for (const row of this.#connection.all<FingerprintedRow>(rowsByIdSql, JSON.stringify(chunk))) {
         const sizeBefore = dictionary.size
         this.#add(row.id, parseProduct(row.json), added)
         this.#fingerprints.set(row)
         yield rowWork + row.json.length + termWork * (dictionary.size - sizeBefore)
       }
-    }
     this.#segments[number] = before.replace(isChanged, added, dictionary.terms.length, (term, posting) =>
       dictionary.count(term, -1, wasActive[posting >> fieldBitsCount] === 1, (posting & allFields) !== 0),
     )

@@ -87,7 +87,7 @@ describe('applying', () => {
   test('the change history drops its oldest entries at the size limit', () => {
     const statements: unknown[][] = []
     const table = new HistoryTable(
-      { run: (...all: unknown[]) => statements.push(all) } as never,
+      { connection: { run: (...all: unknown[]) => statements.push(all) } } as never,
       () => undefined,
     )
     table.append([{ handle: 'a' } as CatalogHistoryEntry])

@@ -7,13 +7,14 @@ import { itemList, buttonLink } from '#http/core/ui/components.ts'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { type ListedProduct, listShownProducts } from '#http/shop/catalog/actions.ts'
+import { type ListedProduct, listShownProducts, toListed } from '#http/shop/catalog/actions.ts'
 import { findAddedTax } from '#http/shop/catalog/shown-prices.ts'
 import { card } from '#http/shop/catalog/storefront/card.ts'
 import { collectionTiles, toTile } from '#http/shop/collections/storefront/pages.ts'
 import { type Collection, toCollectionQuery } from '#node/shop/collections/collection.ts'
 import type { ProductPage } from '#node/shop/search/product-query.ts'
 import { type Hero, type Section, sectionItemsMax, type SectionOf } from '#node/shop/theme/schema/sections.ts'
+import { pageLengthMax } from '#util/batches.ts'
 import type { Handle } from '#util/ids.ts'
 import { pluck } from '#util/lists.ts'
 import { isDeadLink } from './navigation.ts'
@@ -73,14 +74,13 @@ function productGrid(shop: SharedContext, products: readonly ListedProduct[]): H
  * scanned only once per collection.
  */
 function createFinder(shop: SharedContext, sections: readonly Section[]) {
-  const { node } = shop
-  const limits = sections.flatMap((section) => (section.type === 'collection' ? section : []))
+  const limits = sections.filter((section) => section.type === 'collection')
   const found = new Map<string | null, ProductPage>()
   return (collection: Collection | null): ProductPage =>
     found.getOrInsertComputed(collection?.handle ?? null, (handle) => {
       const limit = Math.max(1, ...limits.filter((one) => one.collection === handle).map((one) => one.limit))
       const newest = { status: 'active', sort: 'newest', limit } as const
-      return node.search.products(
+      return shop.node.search.products(
         collection === null
           ? newest
           : { ...toCollectionQuery(collection, limit), addedTax: findAddedTax(shop) },
@@ -89,15 +89,28 @@ function createFinder(shop: SharedContext, sections: readonly Section[]) {
 }
 type Finder = ReturnType<typeof createFinder>
 
+/**
+ * Counts the length of a product's JSON, and returns whether the page had room for it. All sections of a page
+ * share `pageLengthMax`. Call it with 0 before reading a product, to learn whether the page is full.
+ */
+type Admit = (length: number) => boolean
+
 function findPublished({ node }: SharedContext, handle: string): Collection[] {
   const collection = node.collections.find(handle)
   return collection?.published ? [collection] : []
 }
 
-function collectionSection(shop: SharedContext, section: SectionOf<'collection'>, find: Finder): Html | null {
+function collectionSection(
+  shop: SharedContext,
+  section: SectionOf<'collection'>,
+  find: Finder,
+  admit: Admit,
+): Html | null {
   const [collection] = section.collection === null ? [null] : findPublished(shop, section.collection)
-  if (collection === undefined) return null
-  const products = listShownProducts(shop.node, find(collection)).slice(0, section.limit)
+  if (collection === undefined || !admit(0)) return null
+  const page = find(collection)
+  const items = page.items.slice(0, section.limit).filter(({ length }) => admit(length))
+  const products = listShownProducts(shop.node, { ...page, items })
   if (products.length === 0) return null
   const title =
     section.heading ||
@@ -106,24 +119,31 @@ function collectionSection(shop: SharedContext, section: SectionOf<'collection'>
   return listSection(shop, section, title, productGrid(shop, products), href)
 }
 
-function productsSection(shop: SharedContext, section: SectionOf<'products'>): Html | null {
-  const products = section.products
-    .flatMap((handle) => shop.node.catalog.product(handle as Handle) ?? [])
-    .filter(({ status }) => status === 'active')
-    .map((product) => ({ product, variant: undefined, image: product.images[0]?.src ?? null }))
+function productsSection(shop: SharedContext, section: SectionOf<'products'>, admit: Admit): Html | null {
+  const products = section.products.flatMap((handle) => {
+    const product = admit(0) && shop.node.catalog.product(handle as Handle)
+    return product && admit(JSON.stringify(product).length) && product.status === 'active'
+      ? toListed(product)
+      : []
+  })
   return products.length === 0
     ? null
     : listSection(shop, section, section.heading, productGrid(shop, products))
 }
 
-function collectionListSection(shop: SharedContext, section: SectionOf<'collection-list'>, find: Finder) {
+function collectionListSection(
+  shop: SharedContext,
+  section: SectionOf<'collection-list'>,
+  find: Finder,
+  admit: Admit,
+) {
   const handles =
     section.collections.length > 0
       ? section.collections
       : pluck(shop.node.collections.published.slice(0, sectionItemsMax), 'handle')
   const tiles = handles
     .flatMap((handle) => findPublished(shop, handle))
-    .filter((collection) => find(collection).total > 0)
+    .filter((collection) => admit(0) && find(collection).items.some(({ length }) => admit(length)))
     .map((collection) => toTile(collection, find(collection)))
   const title = section.heading || shop.i18n.t('catalog.collections')
   return tiles.length === 0 ? null : listSection(shop, section, title, collectionTiles(shop, tiles))
@@ -137,10 +157,12 @@ export function isList({ type }: Section): boolean {
 /** Renders the sections that have something to show. */
 export function renderSections(shop: SharedContext, sections: readonly Section[]): Map<Section, Html> {
   const find = createFinder(shop, sections)
+  let room = pageLengthMax
+  const admit: Admit = (length) => (room -= length) >= 0
   const render = (section: Section): Html | null => {
-    if (section.type === 'collection') return collectionSection(shop, section, find)
-    if (section.type === 'products') return productsSection(shop, section)
-    if (section.type === 'collection-list') return collectionListSection(shop, section, find)
+    if (section.type === 'collection') return collectionSection(shop, section, find, admit)
+    if (section.type === 'products') return productsSection(shop, section, admit)
+    if (section.type === 'collection-list') return collectionListSection(shop, section, find, admit)
     const { heading, text, button } = section
     if (!heading && !text && !button && !('image' in section && section.image)) return null
     if (section.type === 'text') return frame(section, `align-${section.align}`, words(shop, section, false))

@@ -95,9 +95,16 @@ function translateLook(shop: AppContext, look: Look, locale: string, translator:
   const keys = Object.keys({ ...getBuiltInMessages(locale), ...look.brand.texts })
   const texts = dictionary.table.readMessages(locale, look.brand.texts, keys)
   const brand = { ...mapTexts(look.brand, 'brand', translate), locale, texts }
-  const theme = { ...mapTexts(look.theme, 'theme', translate), texts }
   const i18n = shop.branding.createI18n({ ...brand, timeZone: look.i18n.timeZone }, translator)
-  return { brand, theme, i18n }
+  let theme: Look['theme'] | undefined
+  return {
+    brand,
+    i18n,
+    // A theme can have thousands of texts, and a link to this language needs none of them.
+    get theme() {
+      return (theme ??= { ...mapTexts(look.theme, 'theme', translate), texts })
+    },
+  }
 }
 
 /**
@@ -109,11 +116,11 @@ function translateBranding(shop: AppContext, locale: string, translator: Transla
   // Each of the three numbers only grows, so their sum changes whenever one of them does.
   const revision = (): number =>
     own.revision() + dictionary.revision() + shop.node.settings.read(languagesSetting).revision
-  const translate = () => ({ revision: revision(), ...translateLook(shop, own, locale, translator) })
+  const translate = () => ({ revision: revision(), look: translateLook(shop, own, locale, translator) })
   let last = translate()
   const read = () => {
     if (last.revision !== revision()) last = translate()
-    return last
+    return last.look
   }
   return {
     revision,

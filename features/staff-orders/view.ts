@@ -136,10 +136,9 @@ const variantChoicesMax = 100
 function variantField({ shop, task, form }: DraftPage, variant: VariantId, row: number): Content {
   const { catalog } = shop.node
   const name = `variant-${row}`
-  const handle = task.kind === 'edit' ? catalog.variant(variant)?.handle : undefined
-  const variants = (handle && catalog.product(handle)?.variants) || []
+  const variants = task.kind === 'edit' ? catalog.lines.listSiblings(variant) : []
   if (variants.length < 2 || variants.length > variantChoicesMax) return hidden({ [name]: variant })
-  const choices = variants.map(({ id, title }): Choice => [id, title])
+  const choices = variants.map(({ id }): Choice => [id, catalog.variant(id)!.variantTitle])
   return html`<div ${refreshes('lines', 'change')}>
     ${field(form, { name, label: t('Variant'), choices })}
   </div>`

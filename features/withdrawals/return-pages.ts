@@ -83,29 +83,32 @@ async function formView(shop: AppContext, access: OrderAccess, typed: FormValues
   const { lines } = translateOrder(shop, order)
   const state = { typed }
   const reasons = returnReasons.map((reason) => [reason, i18n.t(`withdraw.reason.${reason}`)] as const)
-  const groups = listOffered(shop, order, await listOfOrder(shop, order)).map(
-    ({ line, quantity, exchangeFor }) =>
-      fieldGroup(state, `line-${line}`, lines[line]!.title, [
-        field(state, {
-          name: `quantity-${line}`,
-          label: i18n.t('product.quantity'),
-          marker: `(0–${quantity})`,
-          type: 'number',
-          isOptional: true,
-          placeholder: '0',
-        }),
-        field(state, {
-          name: `reason-${line}`,
-          label: i18n.t('withdraw.why'),
-          choices: [['', ''], ...reasons],
-        }),
-        field(state, {
-          name: `exchangeFor-${line}`,
-          label: i18n.t('withdraw.want'),
-          isOptional: true,
-          choices: [undefined, ...exchangeFor].map((variant) => [variant ?? '', describeWish(shop, variant)]),
-        }),
-      ]),
+  const offered = listOffered(shop, order, await listOfOrder(shop, order))
+  shop.node.catalog.lines.preload(
+    offered.flatMap(({ exchangeFor }) => exchangeFor.map((variant) => ({ variant }))),
+  )
+  const groups = offered.map(({ line, quantity, exchangeFor }) =>
+    fieldGroup(state, `line-${line}`, lines[line]!.title, [
+      field(state, {
+        name: `quantity-${line}`,
+        label: i18n.t('product.quantity'),
+        marker: `(0–${quantity})`,
+        type: 'number',
+        isOptional: true,
+        placeholder: '0',
+      }),
+      field(state, {
+        name: `reason-${line}`,
+        label: i18n.t('withdraw.why'),
+        choices: [['', ''], ...reasons],
+      }),
+      field(state, {
+        name: `exchangeFor-${line}`,
+        label: i18n.t('withdraw.want'),
+        isOptional: true,
+        choices: [undefined, ...exchangeFor].map((variant) => [variant ?? '', describeWish(shop, variant)]),
+      }),
+    ]),
   )
   const form = shopperFormHtml(
     orderPath(access, '/return'),

@@ -35,9 +35,8 @@ export async function listOfOrder(shop: AppContext, { id }: OrderRecord, stale =
 function listSizes(shop: AppContext, { lines }: OrderRecord, line: number): VariantId[] {
   const { variant, isGift } = lines[line]!
   const { catalog, stock } = shop.node
-  const info = catalog.variant(variant)
-  if (isGift || info?.status !== 'active') return []
-  const { variants } = catalog.product(info.handle)!
+  if (isGift || catalog.variant(variant)?.status !== 'active') return []
+  const variants = catalog.lines.listSiblings(variant)
   const share = Math.floor(exchangeChoicesMax / lines.length)
   const centered = variants.findIndex(({ id }) => id === variant) - Math.floor(share / 2)
   const start = Math.max(0, Math.min(centered, variants.length - 1 - share))
@@ -79,6 +78,7 @@ export function describeItems(
   texts = shop,
 ): [string, string][] {
   const { lines } = shop.inOwnLanguage ? translateOrder(shop, order) : order
+  shop.node.catalog.lines.preload(items.flatMap(({ exchangeFor: variant }) => (variant ? { variant } : [])))
   return items.map(({ line, quantity, reason, exchangeFor }) => [
     `${quantity} × ${lines[line]?.title}`,
     `${texts.i18n.t(`withdraw.reason.${reason}`)} · ${describeWish(shop, exchangeFor, texts)}`,

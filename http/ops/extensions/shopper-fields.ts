@@ -143,7 +143,12 @@ export function createFieldDeclarers(
           </div>`
         },
       })
-      fills.push(declaredFields.line.fill({ fields, appliesTo }), inputs)
+      // A line is tested with its whole product, so that it has the fields that the product's page shows.
+      const line = declaredFields.line.fill({
+        fields,
+        appliesTo: (app, { handle }) => appliesTo(app, app.node.catalog.product(handle)!),
+      })
+      fills.push(line, inputs)
     },
     checkoutFields(given, condition = () => true) {
       const { fields, holds } = declare('checkoutFields', given, condition)

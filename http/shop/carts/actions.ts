@@ -31,6 +31,7 @@ export function quantityChange(selector: LineKey | { item: string }, quantity: n
 
 /** Converts a cart to the currency of the context, unless it is in that currency already. */
 export function toShownCart(shop: AppContext, cart: CartView): CartView {
+  shop.node.catalog.lines.preload(cart.items)
   return convertCart(cart, getCurrency(shop), shop.node.quotes.isGiftCard)
 }
 

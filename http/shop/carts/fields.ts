@@ -42,7 +42,10 @@ type Group<Subject> = {
   readonly appliesTo: (shop: AppContext, subject: Subject) => boolean
 }
 
-/** The slots through which features declare custom fields, for cart lines and for the checkout. */
+/**
+ * The slots through which features declare custom fields, for cart lines and for the checkout. A line's subject
+ * is the result of `ProductTable.getForLine`.
+ */
 export const declaredFields = { line: defineSlot<Group<Product>>(), checkout: defineSlot<Group<CartView>>() }
 type Place = keyof typeof declaredFields
 
@@ -168,22 +171,37 @@ export function checkFields(
   })
 }
 
+/** The custom fields by product. The lines of a cart share them, so that each product is tested once. */
+type KnownFields = Map<string, DeclaredField[]>
+
 /** Returns the custom fields that apply to a line of this variant, or null if it is not for sale. */
-export function listLineFields(shop: AppContext, variant: VariantId): DeclaredField[] | null {
+export function listLineFields(
+  shop: AppContext,
+  variant: VariantId,
+  known: KnownFields = new Map(),
+): DeclaredField[] | null {
   if (!hasLineFields(shop)) return []
-  const groups = declaredFields.line.list(shop)
-  const info = shop.node.catalog.variant(variant)
-  const product = info && shop.node.catalog.product(info.handle)
+  const product = shop.node.catalog.lines.getForLine(variant)
   if (product?.status !== 'active') return null
-  return groups.filter((group) => group.appliesTo(shop, product)).flatMap(({ fields }) => fields)
+  return known.getOrInsertComputed(product.handle, () =>
+    declaredFields.line
+      .list(shop)
+      .filter((group) => group.appliesTo(shop, product))
+      .flatMap(({ fields }) => fields),
+  )
 }
 
 /**
  * Validates the custom fields of a shopper's cart line. Reports nothing if the product is not for sale,
  * because the line is refused for that reason anyway.
  */
-export function checkLine(shop: AppContext, variant: VariantId, metadata?: Metadata): FieldProblem[] {
-  const offered = listLineFields(shop, variant)
+export function checkLine(
+  shop: AppContext,
+  variant: VariantId,
+  metadata?: Metadata,
+  known?: KnownFields,
+): FieldProblem[] {
+  const offered = listLineFields(shop, variant, known)
   return offered === null ? [] : checkFields(shop, 'line', metadata, offered)
 }
 

@@ -31,9 +31,6 @@ export function translateItemTitle(
   { i18n, node, inOwnLanguage }: AppContext,
   item: { readonly variant: VariantId; readonly title: string },
 ): string {
-  const info = inOwnLanguage && node.catalog.variant(item.variant)
-  return (
-    (info && translateFullTitle(i18n.translate, node.catalog.product(info.handle), item.variant)) ??
-    item.title
-  )
+  const product = inOwnLanguage && node.catalog.lines.getForLine(item.variant)
+  return product ? translateFullTitle(i18n.translate, product) : item.title
 }

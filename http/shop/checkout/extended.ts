@@ -53,8 +53,9 @@ export async function consultExtensions(
   if (cart.items.length === 0) return onlyRetry
   try {
     requireFields(checkFields(shop, 'checkout', body.metadata, listCheckoutFields(shop, cart)))
+    const known = new Map()
     for (const [index, { variant, metadata }] of cart.items.entries())
-      requireFields(checkLine(shop, variant, metadata), `items.${index}.`)
+      requireFields(checkLine(shop, variant, metadata, known), `items.${index}.`)
     const { offer, refusal: message } = await askHooks(attempt, cart, body)
     if (message === undefined) return { offer, checkedLines: hashContents(cart.items) }
     throw new SoukError('not-shippable', message, { reason: 'declined', message, shippingOptions: [] })

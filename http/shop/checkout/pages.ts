@@ -235,8 +235,9 @@ async function saveAddress({ shop, cart, key }: Checkout, contact: Contact): Pro
  */
 async function invalidLineView(checkout: Checkout, error: SoukError): Promise<View> {
   const { shop, cart } = checkout
+  const known = new Map()
   for (const item of cart.items) {
-    const [problem] = checkLine(shop, item.variant, item.metadata)
+    const [problem] = checkLine(shop, item.variant, item.metadata, known)
     if (problem === undefined) continue
     const title = cartItemTitle(shop, item)
     const message = shop.i18n.t('cart.field.addAgain', { title, problem: problem.message })

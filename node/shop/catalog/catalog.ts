@@ -67,6 +67,8 @@ type CatalogOptions = Core<CatalogRows> & {
 export class CatalogService {
   readonly #options: CatalogOptions
   readonly #products: ProductTable
+  /** The reads for the lines of a cart or an order. The response cache does not track them. */
+  readonly lines: Pick<ProductTable, 'getForLine' | 'preload' | 'listSiblings'>
   readonly version = trackValue(() => this.#options.replicator.state().version)
   /**
    * Returns a local counter that increases whenever the products may have changed. Use it to invalidate
@@ -77,8 +79,8 @@ export class CatalogService {
   readonly currency = trackValue(() => this.#options.currency())
   /** Returns a product's status, or null if there is no such product. Its cost is the same for any product. */
   readonly productStatus = trackReads({
-    version: () => this.#options.shop.products.changeCount,
-    read: (handle: Handle) => this.#options.shop.products.status(handle),
+    version: () => this.#products.changeCount,
+    read: (handle: Handle) => this.#products.status(handle),
   })
   readonly #readProduct = trackReads({
     version: () => this.#products.changeCount,
@@ -92,12 +94,12 @@ export class CatalogService {
 
   constructor(options: CatalogOptions) {
     this.#options = options
-    this.#products = options.shop.products
+    this.lines = this.#products = options.shop.products
     options.log.handleQuery(historyQuery, (request) => options.shop.history.page(omitUndefined(request)))
   }
 
   hasProduct(handle: Handle): boolean {
-    return this.#products.has(handle)
+    return this.#products.status(handle) !== null
   }
 
   /** Returns the size of a product as it is stored, or 0 if there is no such product. */

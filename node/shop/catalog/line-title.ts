@@ -1,6 +1,6 @@
 /** Translates the title of an order's line, which joins the titles of a product and a variant. */
 
-import type { VariantId } from '#util/ids.ts'
+import { mapValues } from '#util/objects.ts'
 import { toProductContext, toValueContext, type TextContext, type Translate } from '#util/text-contexts.ts'
 import { fullTitle, type Product } from './product.ts'
 import { type Variant, variantTitle } from './variant.ts'
@@ -18,21 +18,12 @@ export function translateVariantTitle(
   productContext: TextContext,
 ): string {
   if (title !== variantTitle(options)) return translate(title, productContext)
-  return variantTitle(
-    Object.fromEntries(
-      Object.entries(options).map(([name, value]) => [name, translate(value, toValueContext(name))]),
-    ),
-  )
+  return variantTitle(mapValues(options, (value, name) => translate(value, toValueContext(name))))
 }
 
-/** Returns the translated `fullTitle` of a product's variant, or null if the variant does not exist. */
-export function translateFullTitle(
-  translate: Translate,
-  product: Product | null,
-  id: VariantId,
-): string | null {
-  const variant = product?.variants.find((one) => one.id === id)
-  if (!product || !variant) return null
+/** Returns the translated `fullTitle` of a result of `ProductTable.getForLine`. */
+export function translateFullTitle(translate: Translate, product: Product): string {
+  const variant = product.variants[0]!
   const title = translate(product.title, toProductContext(product))
   if (fullTitle({ title: product.title, variantTitle: variant.title }) === product.title) return title
   return fullTitle({

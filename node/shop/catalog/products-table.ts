@@ -3,11 +3,13 @@ import type { Database } from '#node/core/module.ts'
 import { readPages } from '#node/core/sqlite/cursor.ts'
 import { Table } from '#node/core/state/table.ts'
 import { Emitter } from '#util/emitter.ts'
-import type { Handle } from '#util/ids.ts'
+import type { Handle, VariantId } from '#util/ids.ts'
+import { pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { encodeProduct, parseProduct, isNoGiftCard, needsNoShipping } from './canonical.ts'
 import { titleKey } from './normalize.ts'
 import type { Product } from './product.ts'
+import type { Variant } from './variant.ts'
 import type { VariantTable } from './variants-table.ts'
 
 /** Rows per query in `texts`, few enough not to block the event loop. */
@@ -31,8 +33,21 @@ export function hashProductRow(row: ProductRow): number {
 
 /** A product whose JSON has at least this many characters is kept after it has been parsed. */
 const largeLengthMin = 16 * 1024
-/** The most characters of JSON that the kept products have together. */
+/** The most characters of JSON that the kept products have together, and that the kept lines have. */
 const largeLengthTotalMax = 8 * 1024 * 1024
+
+/**
+ * Selects a product's JSON with only some variants, and without the long fields that no line needs. SQLite does
+ * that in a fraction of the time that parsing a large product takes.
+ */
+const linesSql = `SELECT json_set(
+    jsonb_remove(json, '$.variants', '$.options', '$.description', '$.images', '$.imageCopies', '$.attributes',
+      '$.metadata'),
+    '$.variants', (SELECT jsonb_group_array(value) FROM jsonb_each(products.json, '$.variants')
+      WHERE value ->> 'id' IN (SELECT value FROM json_each(?))))
+  FROM products WHERE handle = ?`
+const siblingsSql = `SELECT value ->> 'id' AS id, value ->> 'sku' AS sku, value ->> 'barcode' AS barcode
+  FROM products, jsonb_each(products.json, '$.variants') WHERE handle = ?`
 
 /** A product, and the stored JSON from which it was parsed. */
 type ParsedProduct = { readonly text: string; readonly product: Product }
@@ -45,11 +60,12 @@ export class ProductTable extends Table {
    * so listeners should only note the id and read the row later.
    */
   readonly written = new Emitter<[id: number]>()
-  /**
-   * The large products that were read last. Each line of a cart or an order reads its product, and parsing the
-   * largest product takes 20 ms. So 500 variants of that product would take ten seconds without this cache.
-   */
+  /** The large products that were read last, because parsing the largest product takes 20 ms. */
   readonly #large = new LruMap<Handle, ParsedProduct>(largeLengthTotalMax)
+  /** The results of `getForLine`. */
+  readonly #lines = new LruMap<VariantId, Product>(largeLengthTotalMax)
+  /** The results of `listSiblings`, for 50 products. */
+  readonly #siblings = new LruMap<Handle, Pick<Variant, 'id' | 'sku' | 'barcode'>[]>(50)
   #changeCount = 0
 
   constructor(database: Database, variants: VariantTable) {
@@ -71,15 +87,13 @@ export class ProductTable extends Table {
   invalidate(): void {
     this.#changeCount += 1
     this.#large.clear()
+    this.#lines.clear()
+    this.#siblings.clear()
   }
 
   /** Returns the stored JSON, which omits defaults. */
   text(handle: Handle): string | null {
     return this.connection.oneValue<string>('SELECT json FROM products WHERE handle = ?', handle)
-  }
-
-  has(handle: Handle): boolean {
-    return this.connection.exists('SELECT id FROM products WHERE handle = ?', handle)
   }
 
   /** Returns whether an active product has a variant that needs no shipping. Gift cards don't count. */
@@ -113,6 +127,36 @@ export class ProductTable extends Table {
   /** Returns only the product of `read`. */
   get(handle: Handle): Product | null {
     return this.read(handle)?.product ?? null
+  }
+
+  /**
+   * Returns what a line of a cart or an order needs: a variant's product with only that variant, and without
+   * its options, description, images, attributes and metadata. Don't modify it, because callers share it.
+   */
+  getForLine(variant: VariantId): Product | null {
+    if (!this.#lines.peek(variant)) this.preload([{ variant }])
+    return this.#lines.get(variant) ?? null
+  }
+
+  /** Prepares `getForLine` for many lines. It reads each product at most once, whatever their order. */
+  preload(lines: readonly { variant: VariantId }[]): void {
+    const missing = pluck(lines, 'variant').filter((id) => !this.#lines.get(id))
+    for (const [handle, ids] of Map.groupBy(missing, (id) => this.#variants.get(id)?.handle)) {
+      const text = handle && this.connection.oneValue<string>(linesSql, JSON.stringify(ids), handle)
+      if (!text) continue
+      const product = parseProduct(text)
+      // The variants share the product's fields. The 500 stands for the defaults that the JSON omits.
+      const weight = 500 + text.length / product.variants.length
+      for (const one of product.variants) this.#lines.set(one.id, { ...product, variants: [one] }, weight)
+    }
+  }
+
+  /** Returns the codes of all variants of a variant's product, in order, without parsing the product. */
+  listSiblings(variant: VariantId) {
+    const handle = this.#variants.get(variant)?.handle
+    return handle
+      ? this.#siblings.getOrInsertComputed(handle, () => this.connection.all(siblingsSql, handle))
+      : []
   }
 
   #emitWritten(id: number): void {
@@ -160,12 +204,12 @@ export class ProductTable extends Table {
   }
 
   delete(handle: Handle): void {
-    const sql = 'SELECT id, json FROM products WHERE handle = ?'
-    const known = this.connection.one<{ id: number; json: string }>(sql, handle)
-    if (known === undefined) return
-    this.connection.run('DELETE FROM products WHERE id = ?', known.id)
-    this.#variants.replace(parseProduct(known.json), null)
-    this.#emitWritten(known.id)
+    const before = this.get(handle)
+    if (before === null) return
+    const id = this.connection.number('SELECT id FROM products WHERE handle = ?', handle)
+    this.connection.run('DELETE FROM products WHERE id = ?', id)
+    this.#variants.replace(before, null)
+    this.#emitWritten(id)
   }
 
   /**

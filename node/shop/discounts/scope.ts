@@ -15,12 +15,12 @@ import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversi
 import { toProductId } from '#node/shop/records/product-ids.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
 import { normalize } from '#node/shop/search/text/characters.ts'
-import type { Handle, VariantId } from '#util/ids.ts'
+import type { VariantId } from '#util/ids.ts'
 import { unique } from '#util/lists.ts'
 import type { AppliedDiscount } from './discount.ts'
 
 /** The tables that decide what a discount covers. Every node has them. */
-export type ScopeRows = Pick<CatalogRows, 'products' | 'variants'> & Pick<RecordRows, 'records'>
+export type ScopeRows = Pick<CatalogRows, 'products'> & Pick<RecordRows, 'records'>
 
 /** A variant at a price in minor units. Without a price, it has the catalog's. */
 export type ScopeLine = { readonly variant: VariantId; readonly unitPrice?: number | undefined }
@@ -45,28 +45,27 @@ function normalizeSettled(name: string): string {
 
 /** What decides whether a discount covers a line. */
 type Item = {
-  /** The product with only the line's variant. */
+  /**
+   * The product with only the line's variant. A collection with a price filter lists a product if any variant
+   * is in the range, but a discount covers only the variants in that range.
+   */
   readonly product: Product
   readonly isReduced: boolean
 }
 
 /** Returns an item for each line, or null if the line's variant was deleted. */
 function readItems(
-  { products, variants }: ScopeRows,
+  { products }: ScopeRows,
   lines: readonly ScopeLine[],
   currency?: SellingCurrency,
 ): (Item | null)[] {
-  const parsed = new Map<Handle, Product | null>()
   return lines.map(({ variant: id, unitPrice }) => {
-    const handle = variants.get(id)?.handle
-    const product = handle && parsed.getOrInsertComputed(handle, () => products.get(handle))
-    const variant = product?.variants.find((one) => one.id === id)
-    if (!product || variant === undefined) return null
+    const product = products.getForLine(id)
+    if (product === null) return null
+    const variant = product.variants[0]!
     const regular = findFormerPrice(variant) ?? variant.price
     return {
-      // A collection with a price filter lists a product if any variant is in the range, but a discount
-      // covers only the variants in that range.
-      product: { ...product, variants: [variant] },
+      product,
       isReduced:
         (unitPrice ?? convertPrice(variant.price.amount, currency)) < convertPrice(regular.amount, currency),
     }
@@ -137,6 +136,7 @@ export function createScope<Line extends ScopeLine>(
   currency?: SellingCurrency,
   filters: FilterCache = new Map(),
 ): Scope<Line> {
+  rows.products.preload(lines)
   let read: readonly (Item | null)[] | undefined
   let findMembers: ((handle: string) => bigint) | undefined
   const listCovered = ({ collections, excludesReduced }: Limits): readonly Line[] => {

@@ -36,8 +36,8 @@ export function withCustomerTexts(
   const texts = { ...order.customerTexts }
   for (const { variant: id, title } of lines) {
     if (kept.some((old) => old.variant === id && old.title === title)) continue
-    const info = tables.variants.get(id)
-    const translated = translateFullTitle(translate, info && tables.products.get(info.handle), id) ?? title
+    const product = tables.products.getForLine(id)
+    const translated = product ? translateFullTitle(translate, product) : title
     texts[toKey(id, title)] ??= truncate(translated, titleLengthMax)
   }
   // Skip a shipping method from an extension, which has a `code`. Its texts are personal data, and an erasure

@@ -259,10 +259,13 @@ export class OrderService {
    * @throws `not-found`
    */
   async get(id: OrderId, user?: UserId): Promise<OrderReadResult> {
-    return requireFound(
+    const found = requireFound(
       await this.#reads.find(id, user ?? this.#outbox.getIntents(id)?.[0]?.user),
       'there is no such order',
     )
+    // An order's pages look up each line's variant.
+    this.#context.shop.products.preload(found.order.lines)
+    return found
   }
 
   /**

@@ -42,7 +42,7 @@ test.each([
   })
   expect(voter.shop.products.text(handle('lamp'))).toBe(stored)
   voter.change(remove('lamp'))
-  expect(voter.shop.products.has(handle('lamp'))).toBe(false)
+  expect(voter.shop.products.status(handle('lamp'))).toBeNull()
 })
 
 test('a discount with a field from a newer release cannot be changed', () => {

@@ -13,13 +13,13 @@ import { toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
 import { lineMetadataHtml, orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import { formatRevision } from '#http/shop/orders/serializers.ts'
-import { findVariant, getCurrentSku, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
+import { getCurrentSku, isReadyToShip } from '#http/shop/orders/shipping/ready.ts'
 import { scannedReturns } from '#http/shop/orders/slots.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { countUnshipped, hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
-import { compact } from '#util/lists.ts'
+import { compact, findBy } from '#util/lists.ts'
 import {
   ordersSubpage,
   addressHtml,
@@ -41,19 +41,19 @@ export const packingPath = '/admin/orders/pack'
 
 /** Renders a row for each line that is left to ship, with the codes by which the script recognizes it. */
 function itemsTable(shop: AppContext, order: OrderRecord, state: FormState): Html {
+  shop.node.catalog.lines.preload(order.lines)
   const rows = countUnshipped(order).flatMap((units, index) => {
     if (units === 0) return []
     const line = order.lines[index]!
-    const { variant: { barcode = null } = {}, others } = findVariant(shop, line.variant)
+    const siblings = shop.node.catalog.lines.listSiblings(line.variant)
+    const barcode = findBy(siblings, 'id', line.variant)?.barcode ?? null
     const sku = getCurrentSku(shop, line)
     const codes = compact([sku, barcode, toGtin(barcode)])
-    const isShared = others.some(
-      (other) => (barcode && other.barcode === barcode) || (sku && other.sku === sku),
-    )
+    const alike = siblings.filter((one) => (barcode && one.barcode === barcode) || (sku && one.sku === sku))
     const remark =
       codes.length === 0
         ? t('It has no code. Enter its quantity.')
-        : isShared && t('Other variants have the same code. Check the item.')
+        : alike.length > 1 && t('Other variants have the same code. Check the item.')
     // A scan of an unreleased item is refused. To ship the item early, staff enter its quantity.
     const release = shop.node.orders.findRelease(line.variant)
     const name = `ship-${index}`

@@ -11,7 +11,7 @@ import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { getHome } from '#node/shop/quotes/checkout-settings.ts'
 import { findState } from '#node/shop/quotes/eu-sales.ts'
 import { allocateTaxes } from '#node/shop/quotes/totals.ts'
-import { findVariant, getCurrentSku } from './ready.ts'
+import { getCurrentSku } from './ready.ts'
 
 /**
  * Returns whether an order's parcel crosses a customs border. A parcel abroad does, unless it stays in the
@@ -42,7 +42,8 @@ export function listCustomsItems(shop: AppContext, order: OrderRecord) {
     const paid = amount - discount - (quote.pricesIncludeTax ? taxes[index]! : 0)
     const price = line.unitPrice || convertPrice(line.catalogPrice ?? 0, order.conversion)
     const value = Math.round((paid * quantity) / line.quantity) || price * quantity
-    const { customsCode, originCountry, weightGrams } = findVariant(shop, line.variant).variant ?? {}
+    const { customsCode, originCountry, weightGrams } =
+      shop.node.catalog.lines.getForLine(line.variant)?.variants[0] ?? {}
     const { digits } = order.conversion ?? shop.node.catalog.currency()
     const sku = getCurrentSku(shop, line)
     return { title: line.title, sku, quantity, value, digits, customsCode, originCountry, weightGrams }

@@ -16,8 +16,7 @@ import { mapConcurrently } from '#util/concurrency.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
-import type { VariantId } from '#util/ids.ts'
-import { ascending, findBy, pluck, unique } from '#util/lists.ts'
+import { ascending, pluck, unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 
 /**
@@ -37,6 +36,7 @@ export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean
  * carrier's file has such an order only if staff select it.
  */
 export function awaitsRelease({ node }: AppContext, order: OrderRecord): boolean {
+  node.catalog.lines.preload(order.lines)
   return listUndeliveredLines(order).some(({ variant }) => node.orders.findRelease(variant))
 }
 
@@ -51,13 +51,6 @@ export function getCurrentSku(
 ): PickItem['sku'] {
   const label = node.catalog.variantLabel(line.variant)
   return label.title === '' ? line.sku : label.sku
-}
-
-/** Returns a variant as the catalog has it today, unless it was deleted, and its product's other variants. */
-export function findVariant({ node: { catalog } }: AppContext, id: VariantId) {
-  const info = catalog.variant(id)
-  const variants = (info && catalog.product(info.handle))?.variants ?? []
-  return { variant: findBy(variants, 'id', id), others: variants.filter((one) => one.id !== id) }
 }
 
 /**

@@ -49,6 +49,7 @@ export function toReference(tables: OrderRows, { variant, sku }: VariantReferenc
 export function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
   const currency = tables.currency.findOffered(intent.currency)
   if (currency === null) return { reason: 'cart-changed' }
+  tables.products.preload(intent.lines)
   const changes: PriceChange[] = []
   for (const line of intent.lines) {
     if (changes.some(({ variant }) => variant === line.variant)) continue

@@ -1,12 +1,15 @@
 /** A request does not read a large product again for each line of a cart or an order, or for each link. */
 
 import { describe, expect, test, vi } from 'vitest'
+import { Dictionary } from '#features/languages/dictionary.ts'
 import { returnsSetting } from '#features/withdrawals/schemas.ts'
+import { Connection } from '#node/core/sqlite/connection.ts'
 import { ProductTable } from '#node/shop/catalog/products-table.ts'
 import { callAdmin, contact, euros, startCardShop } from '#test/features/gift-cards/card-shop.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
 import { fetchFrom, guest } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
+import { pageLengthMax } from '#util/batches.ts'
 import type { Handle, OrderId } from '#util/ids.ts'
 
 const handle = 'rug' as Handle
@@ -81,6 +84,72 @@ describe('an order of many variants of a large product', () => {
   })
 })
 
+test('lines that alternate among large products read each once, and parse none', async () => {
+  const { app } = await start()
+  await app.node.settings.write(returnsSetting, { days: 30, address: 'Loom' }, 0)
+  const names = ['a', 'b', 'c']
+  for (const name of names) {
+    const own = variants.map((one, index) => ({
+      ...one,
+      id: `${name}-${index}`,
+      sku: `${100 + index}${name}`,
+    }))
+    await callAdmin(app, `products/${name}`, { title: 'Rug', variants: own }, 'PUT')
+  }
+  const { token } = await guest(app)
+  for (let index = 0; index < 12; index += 1)
+    await fetchFrom(app, '/api/cart/items', {
+      token,
+      json: { variant: `${names[index % 3]}-${index}`, quantity: 1 },
+    })
+  const clerk = await AdminClient.at(app)
+  /** Empties the caches by changing another product, and returns how often SQLite then searches a product. */
+  const countSearches = async (work: () => Promise<unknown>): Promise<number> => {
+    await callAdmin(app, 'products/rug', { seoTitle: String(app.node.catalog.version()) }, 'PATCH')
+    using wholeReads = vi.spyOn(ProductTable.prototype, 'text')
+    using values = vi.spyOn(Connection.prototype, 'oneValue')
+    using siblings = vi.spyOn(app.node.catalog.lines, 'listSiblings')
+    await work()
+    expect(wholeReads.mock.calls.filter(([read]) => names.includes(read))).toEqual([])
+    const lists = new Set(siblings.mock.results.map(({ value }) => value as unknown))
+    return values.mock.calls.filter(([sql]) => sql.includes('jsonb_each')).length + lists.size
+  }
+  const visit = (path: string, text: string) =>
+    countSearches(async () => expect((await fetchFrom(app, path, { token })).text).toContain(text))
+  expect(await visit('/fr/cart', 'Tapis – 111 cm')).toBe(3)
+  expect(await visit('/fr/checkout', 'Tapis – 111 cm')).toBe(3)
+  let id!: OrderId
+  const place = async () => {
+    const request = { token, headers: { 'idempotency-key': 'k' }, json: { hash: '*', contact } }
+    id = String((await fetchFrom(app, '/api/orders?language=fr', request)).json['id']) as OrderId
+  }
+  expect(await countSearches(place)).toBe(3)
+  const { number } = await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
+  expect(await visit(`/fr/orders/${id}`, 'Tapis – 111 cm')).toBe(3)
+  expect(await countSearches(() => clerk.get(`/admin/orders/${id}`))).toBe(3)
+  // Packing also needs the codes of each product's other variants.
+  const pack = async () =>
+    expect((await clerk.get(`/admin/orders/pack?order=${number}`)).text).toContain('Scan each item.')
+  expect(await countSearches(pack)).toBe(6)
+  expect(
+    await countSearches(() => callAdmin(app, 'shipments/addresses?customs=true', undefined, 'GET')),
+  ).toBe(3)
+  await app.node.orders.change(id, { to: 'shipped' })
+  // The form needs the lines, the ids of the other variants, and the titles of those that it offers.
+  expect(await visit(`/fr/orders/${id}/return`, 'Tapis – 150 cm')).toBe(9)
+})
+
+test('the sitemap links to a language without translating its theme', async () => {
+  const { app } = await start()
+  await callAdmin(app, 'theme/draft', { home: [{ type: 'text', heading: 'Woven' }] }, 'PATCH')
+  await callAdmin(app, 'theme/publish', undefined, 'POST')
+  await translate(app, 'fr', { Woven: 'Tissé' })
+  using lookups = vi.spyOn(Dictionary.prototype, 'find')
+  expect((await fetchFrom(app, '/sitemap.xml')).text).toContain('/fr/sitemap.xml')
+  expect(lookups.mock.calls.flat()).not.toContain('Woven')
+  expect((await fetchFrom(app, '/fr/')).text).toContain('Tissé')
+})
+
 test('a large product that was read is current after a dry run, a change and a deletion', async () => {
   const { app } = await start()
   const readStatus = () => app.node.catalog.product(handle)?.status
@@ -132,6 +201,17 @@ describe('several products of 600 kB', () => {
     })
     expect(json['updated']).toBe(3)
     expect(app.node.catalog.version() - before).toBe(3)
+  })
+
+  test.each([
+    { type: 'products', products: handles },
+    { type: 'collection', collection: null, limit: 3 },
+  ])('end the sections of a page at the length of a list’s page: $type', async (section) => {
+    const app = await startWithProducts()
+    await callAdmin(app, 'theme/draft', { home: Array(20).fill(section) }, 'PATCH')
+    await callAdmin(app, 'theme/publish', undefined, 'POST')
+    const { text } = await fetchFrom(app, '/')
+    expect(text.match(/class="product-card"/g)).toHaveLength(Math.floor(pageLengthMax / 600_000))
   })
 
   test('are all in the lists of a language, which loads them in separate steps', async () => {

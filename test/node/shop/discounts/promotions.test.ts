@@ -333,10 +333,10 @@ test('an order with 25 promotions of 50 collections reads each collection and pr
   const rows = shop.voter.shop
   const lines = names.map((name) => ({ variant: variantId(name), quantity: 1, unitPrice: 100 }))
   using readCollection = vi.spyOn(rows.records, 'getJson')
-  using readProduct = vi.spyOn(rows.products, 'get')
+  using readValue = vi.spyOn(rows['connection'], 'oneValue')
   using price = vi.spyOn(rows.pricing, 'quote')
   expect(listPromotions(rows, createScope(rows, lines), '2027')).toHaveLength(automaticDiscountsMax)
-  expect(readProduct).toHaveBeenCalledTimes(names.length)
+  expect(readValue.mock.calls.filter(([sql]) => sql.includes('FROM products'))).toHaveLength(names.length)
   readCollection.mockClear()
   const order = shop.checkOut(Object.fromEntries(names.map((name) => [name, 1])))
   expect(summarize(order)).toEqual({ total: 4_690, P0: 2_000 })

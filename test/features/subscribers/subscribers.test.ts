@@ -49,7 +49,7 @@ test('confirmation and unsubscribe links act only when their button is pressed, 
   expect((await readAdmin(app, 'events?limit=100')).text).not.toContain(link.split('.').at(-1))
   await shopper.send('/subscribe/confirm')
   expect(await find(app)).toMatchObject({ status: 'subscribed', source: 'footer', wording })
-  expect((await shopper.post('/subscribe', { email })).text).toBe(first)
+  expect((await new Shopper(app).post('/subscribe', { email })).text).toBe(first)
   const leaveLink = /\/unsubscribe\?token=[\w.]+/.exec((await readAdmin(app, 'subscribers/export')).text)![0]
   await shopper.open(leaveLink)
   expect(await find(app)).toMatchObject({ status: 'subscribed' })

@@ -26,6 +26,7 @@ import {
   generationsSchema,
   type Generations,
 } from '#util/generations.ts'
+import { text } from '#util/id-schemas.ts'
 import { ascending, pluck } from '#util/lists.ts'
 import { historiesMax } from './commands.ts'
 
@@ -46,7 +47,7 @@ const recordSchema = z.object({
     .max(historiesMax)
     .readonly(),
   /** The cluster's `Timeline.replaces`, from feature level 4 on. It orders clusters without their clocks. */
-  replaces: z.record(z.string(), z.int()).optional(),
+  replaces: z.record(text(), z.int()).optional(),
 })
 /**
  * The content of a history record, an object in the bucket that lists the generations (the random ids of the

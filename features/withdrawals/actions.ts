@@ -17,7 +17,7 @@ export type Receipt = { readonly id: string; readonly receivedAt: string; readon
 /**
  * Records a withdrawal: a consumer's notice that they withdraw from a purchase. Submitting the same statement
  * with the same idempotency `key` again returns the same withdrawal.
- * @throws `too-many-requests`, and the errors of `WithdrawalService.receive`
+ * @throws `too-many-requests`, and the errors of `withdrawals.receive`
  */
 export async function submitWithdrawal(
   { shop, context }: AppRequest,
@@ -47,7 +47,7 @@ async function requireOrderId({ node }: AppContext, typed: string): Promise<Orde
 
 /**
  * Changes a withdrawal.
- * @throws `invalid-request` for an unknown order, and what `WithdrawalService.update` throws
+ * @throws `invalid-request` for an unknown order, and what `withdrawals.update` throws
  */
 export async function changeWithdrawal(
   shop: AppContext,

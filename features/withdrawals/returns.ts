@@ -89,7 +89,7 @@ export function describeItems(
  * Records a return of the visitor's order, and returns its id. The same `items` with the same idempotency `key`
  * are the same return. The statement has no typed text, and its e-mail goes only to the order's address.
  * @throws `too-many-requests`, `invalid-request` for a size that is not offered, and the errors of
- * `WithdrawalService.requestReturn`
+ * `withdrawals.requestReturn`
  */
 export async function submitReturn(
   { shop, context }: AppRequest,

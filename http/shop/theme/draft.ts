@@ -85,7 +85,7 @@ export async function replaceInDraft<Name extends ThemeField>(
 /**
  * Publishes those changes in the draft that the staff member's role may make. Other changes stay in the
  * draft.
- * @throws the errors of `ThemeService.publishDraft`
+ * @throws the errors of `themes.publishDraft`
  */
 export async function publishDraft(visit: AdminVisit, revision: number | null): Promise<void> {
   const allow = (keys: readonly string[]): void => allowLivePaymentTexts(visit, keys)
@@ -94,7 +94,7 @@ export async function publishDraft(visit: AdminVisit, revision: number | null): 
 
 /**
  * Discards those changes in the draft that the staff member's role may make. Other changes stay in the draft.
- * @throws the errors of `ThemeService.discardDraft`
+ * @throws the errors of `themes.discardDraft`
  */
 export async function discardDraft({ shop, staff }: AdminVisit, revision: number | null): Promise<void> {
   await shop.node.themes.discardDraft(toEditor(staff), revision)

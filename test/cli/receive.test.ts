@@ -14,7 +14,11 @@ const change = { id: 'a'.repeat(32), changes: {}, isUndo: true, skipChecks: [], 
 function receive(body: object, directory = temporaryDirectory()) {
   // It has no methods, so a change that gets as far as the service fails with another message.
   const machine = { configDirectory: join(directory, 'etc') } as Machine
-  return receiveChange(Readable.from([JSON.stringify(body)]), join(directory, 'socket'), () => machine)
+  return receiveChange(
+    Readable.from([Buffer.from(JSON.stringify(body))]),
+    join(directory, 'socket'),
+    () => machine,
+  )
 }
 
 test.for([

@@ -36,7 +36,7 @@ export function findMissingField(original: unknown, copy: unknown): string | nul
 
 /** Like `findMissingField`, but returns the paths of all such fields. */
 export function listMissingFields(original: unknown, copy: unknown): string[] {
-  if (typeof original !== 'object' || original === null || typeof copy !== 'object' || copy === null)
+  if (original === copy || !original || !copy || typeof original !== 'object' || typeof copy !== 'object')
     return []
   const paths: string[] = []
   for (const [name, value] of Object.entries(original)) {

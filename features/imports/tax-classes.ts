@@ -36,7 +36,7 @@ export function createTaxClassRule({ node }: AppContext): TaxClassRule {
       ({ taxClass }) => taxClass && findTaxClass((rated ??= listRatedClasses(node)), taxClass) === undefined,
     )
     if (unrated.length === 0) return { change, warnings: [] }
-    const before = (node.catalog.product(previousHandle) ?? node.catalog.product(handle))?.status
+    const before = node.catalog.productStatus(previousHandle) ?? node.catalog.productStatus(handle)
     const publishes = before !== 'active' && (fields.status ?? before ?? 'active') === 'active'
     const isHeld = isTaxed && publishes && unrated.some(({ taxable }) => taxable !== false)
     const names = unique(unrated.map(({ taxClass }) => quote(taxClass!)))

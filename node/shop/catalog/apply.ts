@@ -11,6 +11,7 @@ import { withValues, type Message } from '#util/message.ts'
 import { describeUnknownField } from '#util/stored.ts'
 import {
   decodeProduct,
+  encodeFields,
   encodeProduct,
   haveSameContent,
   readPriceHistories,
@@ -124,11 +125,8 @@ function checkIfMatch(change: ProductChange, before: Product | null): Rejection 
  * Refuses to change a product that has a field written by a newer release, because `encodeProduct` would drop
  * that field.
  */
-function checkKnownFields({ product, stored }: Row): Rejection | null {
-  const field = findMissingField(
-    stored,
-    encodeProduct(product, stored.imageCopies, readPriceHistories(stored)),
-  )
+function checkKnownFields({ stored }: Row): Rejection | null {
+  const field = findMissingField(stored, encodeFields(stored))
   return field === null ? null : { code: 'conflict', reason: describeUnknownField(field) }
 }
 
@@ -289,15 +287,12 @@ function put(
   return { handle, outcome, ...(isRenamed && { previousHandle }), ...counts, ...surprises }
 }
 
-function parseRow(text: string): Row {
-  const stored = parseStoredProduct(text)
-  return { product: decodeProduct(stored), stored, text }
-}
-
 function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
   const read = (handle: Handle): Row | null => {
     const text = batch.tables.products.text(handle)
-    return text === null ? null : parseRow(text)
+    if (text === null) return null
+    const stored = parseStoredProduct(text)
+    return { product: decodeProduct(stored), stored, text }
   }
   const { handle } = change
   const previousHandle = (change.op === 'merge' && change.previousHandle) || handle
@@ -338,11 +333,11 @@ function notify(
 function buildHistory(batch: Batch, diff = diffProducts): CatalogHistoryEntry[] {
   const { body } = batch
   const stamps = { version: batch.version, at: batch.updatedAt, by: body.by, node: body.node ?? null }
-  return [...batch.touched].flatMap(([handle, { before, after }]): CatalogHistoryEntry[] => {
-    if (after === null) return before === null ? [] : [{ ...stamps, handle, change: 'deleted', fields: [] }]
-    if (before === null) return [{ ...stamps, handle, change: 'created', fields: [] }]
-    return [{ ...stamps, handle, change: 'updated', fields: diff(before, after.product) }]
-  })
+  return [...batch.touched].map(([handle, { before, after }]) =>
+    before && after
+      ? { ...stamps, handle, change: 'updated', fields: diff(before, after.product) }
+      : { ...stamps, handle, change: after ? 'created' : 'deleted', fields: [] },
+  )
 }
 
 /**
@@ -379,9 +374,12 @@ export function applyCatalogChange(
     body.changes.map((change) => applyChange(batch, change)),
   )
   if (batch.toCopy.size > 0) tables.copyRequests.append([...batch.toCopy], tables.clusterTimeMs())
-  const changes = [...batch.touched]
-    .filter(([, { before, after }]) => before !== null || after !== null)
-    .map(([handle, { after }]) => ({ handle, product: after?.stored ?? null }))
+  // A product that the batch has both created and deleted is no change.
+  for (const [handle, { before, after }] of batch.touched) if (!before && !after) batch.touched.delete(handle)
+  const changes = [...batch.touched].map(([handle, { after }]) => ({
+    handle,
+    product: after?.stored ?? null,
+  }))
   if (changes.length === 0) return succeeded({ version: own.version, outcomes })
   const digest = batch.digest.toDigest()
   const record = { version: batch.version, previousDigest: own.digest, digest, changes }

@@ -62,17 +62,22 @@ function createEncoder(schema: z.core.$ZodType): (value: unknown) => unknown {
   }
 }
 
-const encodeFields = createEncoder(storedProductSchema)
+/** Copies a stored product, without the fields that this release doesn't know. */
+export const encodeFields = createEncoder(storedProductSchema)
 
-/** Sorts a variant's options in the product's option order, followed by unknown options by name. */
+/**
+ * Sorts a variant's options in the product's option order, followed by unknown options by name. Options that
+ * are already sorted are not copied, so that a diff can skip them by their identity.
+ */
 function canonicalOptions(
   options: Variant['options'],
   positions: ReadonlyMap<string, number>,
-): { [name: string]: string } {
+): Variant['options'] {
   const position = (name: string): number => positions.get(name) ?? positions.size
-  const byPosition = (a: string, b: string): number =>
-    position(a) - position(b) || (a < b ? -1 : a > b ? 1 : 0)
-  return fromKeys(Object.keys(options).sort(byPosition), (name) => options[name] ?? '')
+  const byPosition = (a: string, b: string): number => position(a) - position(b) || (a < b ? -1 : 1)
+  const names = Object.keys(options)
+  const sorted = names.toSorted(byPosition)
+  return sorted.every((name, at) => name === names[at]) ? options : fromKeys(sorted, (name) => options[name]!)
 }
 
 /**

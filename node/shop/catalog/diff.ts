@@ -47,6 +47,7 @@ function* fieldChanges(
     // Skip the prior price and its date, because the state machine sets them and staff don't. Metadata and
     // attributes follow by key.
     if (['priorPrice', 'reducedAt', 'metadata', 'attributes'].includes(name)) continue
+    if (before[name] === after[name]) continue
     const was = formatValue(before[name], name)
     const is = formatValue(after[name], name)
     if (was !== is) yield fieldChange(prefix + name, was, is)
@@ -86,17 +87,14 @@ function* variantChanges(before: ProductFields, after: ProductFields): Generator
     if (!now.has(id)) yield fieldChange(`variants.${getName(id)}`, formatVariant(variant), null)
   for (const [id, variant] of now) {
     const earlier = old.get(id)
-    if (earlier === undefined) {
-      yield fieldChange(`variants.${getName(id)}`, null, formatVariant(variant))
-      continue
-    }
-    if (!isIdenticalJson(earlier, variant))
+    if (earlier === undefined) yield fieldChange(`variants.${getName(id)}`, null, formatVariant(variant))
+    else if (!isIdenticalJson(earlier, variant))
       yield* fieldChanges(variantRules, `variants.${getName(id)}.`, earlier, variant)
   }
   const orderBefore = [...old.keys()].filter((id) => now.has(id))
   const orderAfter = [...now.keys()].filter((id) => old.has(id))
   const formatOrder = (ids: readonly VariantId[]): string => JSON.stringify(ids.map(getName))
-  if (orderBefore.join('\0') !== orderAfter.join('\0'))
+  if (!isIdenticalJson(orderBefore, orderAfter))
     yield fieldChange('variants', formatOrder(orderBefore), formatOrder(orderAfter))
 }
 

@@ -57,7 +57,9 @@ export class HistoryTable extends PublishingTable<typeof productEventTypes> {
     const where = handle === undefined ? '' : 'handle = ? AND '
     const rows = this.connection.all<Row>(
       `SELECT id, json FROM catalog_history WHERE ${where}id < ? ORDER BY id DESC LIMIT ?`,
-      ...(handle === undefined ? [before, limit + 1] : [handle, before, limit + 1]),
+      ...(handle === undefined ? [] : [handle]),
+      before,
+      limit + 1,
     )
     const items: CatalogHistoryEntry[] = []
     let sizeBytes = 0

@@ -54,7 +54,8 @@ export function keepsOtherVariants(change: ProductChange): boolean {
 export function deriveOptions(variants: readonly VariantPatch[], existing: Readonly<Options> = []): Options {
   const values = new Map(existing.map((option) => [option.name, new Set(option.values)]))
   for (const { options = {} } of variants)
-    for (const [name, value] of Object.entries(options)) values.getOrInsert(name, new Set()).add(value)
+    for (const [name, value] of Object.entries(options))
+      values.getOrInsertComputed(name, () => new Set()).add(value)
   return [...values].map(([name, known]) => ({ name, values: [...known] }))
 }
 

@@ -47,12 +47,11 @@ export function matchVariants(
   patches: readonly VariantPatch[],
   variants: readonly Variant[],
 ): (Variant | undefined)[] {
-  if (variants.length === 0) return patches.map(() => undefined)
   const byId = indexBy(variants, 'id')
   const matches = patches.map(({ id }) => (id === undefined ? undefined : byId.get(id)))
   const unmatched = new Set(variants).difference(new Set(matches))
   for (const { getKey, mustBeUnique } of rules) {
-    if (unmatched.size === 0) break
+    if (unmatched.size === 0 || patches.every(({ id }, index) => id ?? matches[index])) break
     const variantsByKey = Map.groupBy(variants, getKey)
     for (const [key, group] of Map.groupBy(patches.entries(), ([, patch]) => getKey(patch))) {
       const candidates = key === null ? [] : (variantsByKey.get(key) ?? [])

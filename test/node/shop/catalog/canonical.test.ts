@@ -1,8 +1,14 @@
 /** The stored form of a product. Nodes compare its hash, so it must be the same in every release. */
 
-import { expect, test } from 'vitest'
-import { decodeProduct, encodeProduct, readPriceHistories } from '#node/shop/catalog/canonical.ts'
+import { expect, test, vi } from 'vitest'
+import {
+  decodeProduct,
+  encodeFields,
+  encodeProduct,
+  readPriceHistories,
+} from '#node/shop/catalog/canonical.ts'
 import type { StoredProduct } from '#node/shop/catalog/product.ts'
+import { findMissingField } from '#util/json.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 const stamps = { catalogVersion: 3, updatedAt: '2026-01-01T00:00:00.000Z' }
@@ -61,3 +67,20 @@ test.for(Object.entries({ plain, full }))(
     expect(JSON.stringify(encoded)).toBe(text)
   },
 )
+
+test('encoding copies a variant’s options only if they are out of order', () => {
+  const countCopies = (stored: StoredProduct): number =>
+    encodeProduct(decodeProduct(stored)).variants.filter(
+      ({ options }, at) => options !== stored.variants[at]!.options,
+    ).length
+  const text = JSON.stringify(full)
+  expect(countCopies(JSON.parse(text) as StoredProduct)).toBe(0)
+  expect(countCopies(parseReversed(text))).toBe(1)
+})
+
+test('the search for unknown fields does not walk through a variant’s options', () => {
+  const stored = JSON.parse(JSON.stringify(full)) as StoredProduct
+  using entries = vi.spyOn(Object, 'entries')
+  expect(findMissingField(stored, encodeFields(stored))).toBeNull()
+  expect(entries.mock.calls.filter(([object]) => object === stored.variants[0]!.options)).toEqual([])
+})

@@ -139,8 +139,8 @@ type BulkBody = z.output<typeof bulkBody>
 type VariantChange = Exclude<BulkBody['change'], { kind: 'status' | 'attribute' }>
 type PriceChange = Extract<VariantChange, { kind: `price-${string}` }>
 
-/** How many products a bulk change processes before it yields to the event loop. */
-const productsPerTick = 50
+/** The most products that a bulk change processes before it yields to the event loop. */
+const productsPerSlice = 50
 
 /** Returns the changed price in minor units, rounding percentages half up, or null if it is out of range. */
 export function applyPriceChange(amount: number, change: PriceChange): number | null {
@@ -345,8 +345,10 @@ export async function applyBulkChange(
   const handles = await matchedHandles(shop, body)
   const tally = new ImportTally(seen, needsPriorPrice(shop.node))
   const lines = async function* (): AsyncGenerator<string> {
+    // A skipped product gets no batch, after which `sendAll` would yield, but reading it can take 20 ms.
+    const slice = shop.node.createTimeSlice(productsPerSlice)
     for (const [line, handle] of handles.entries()) {
-      if (line % productsPerTick === 0) await setImmediate()
+      await slice.step()
       const product = shop.node.catalog.product(handle)
       const changed = toProductChange(shop, product, seen, change)
       if (product !== null && !isMessage(changed) && setsSalePrice(product, change))

@@ -1,6 +1,7 @@
 /** Bulk product changes in the admin UI: choose an action in the list, preview it, then confirm. */
 
 import { randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import { previewRowsMax, differenceTable, warningTable } from '#features/imports/admin/report.ts'
@@ -217,24 +218,20 @@ function describeAction(shop: AppContext, action: string, value: string): string
   return t(actions.find(([name]) => name === action)?.[1] ?? msg('Set tax class'))
 }
 
-/** Returns the fields of a form that say which products to change: the filter, and the selected rows. */
-function readTargetFields(form: FormValues): FormValues {
-  return filterKeys(form, (name) => !Object.hasOwn(formSchema.shape, name))
-}
-
-function readFilter(form: FormValues): FormValues {
-  return filterKeys(readTargetFields(form), (name) => !name.startsWith('pick.'))
+/** Returns whether a form's field says which products to change. It is then a filter or a selected row. */
+function isTargetField(name: string): boolean {
+  return !Object.hasOwn(formSchema.shape, name)
 }
 
 /**
- * Parses the form of a bulk product change.
+ * Parses the form of a bulk product change. `filterFields` are those of its fields that filter the list.
  * @throws `invalid-request`
  */
-function parseBulkForm(shop: AppContext, form: FormValues) {
+function parseBulkForm(shop: AppContext, form: FormValues, filterFields: FormValues) {
   const { scope, version, key, ...inputs } = check(formSchema, form, 'form')
   const handles = selectedIds(form)
   if (scope === 'ticked' && handles.length === 0) throw invalidRequest(t('select at least one product'))
-  const filter = mapValues(readFilter(form), (text, name) => filterParsers.get(name)?.(text) ?? text)
+  const filter = mapValues(filterFields, (text, name) => filterParsers.get(name)?.(text) ?? text)
   const selection = scope === 'ticked' ? { handles } : { filter }
   const seen = version && { catalogVersion: Number(version) }
   return {
@@ -276,7 +273,7 @@ function correctionForm(shop: AppContext, form: FormValues): Html | '' {
   if (scope === 'ticked' && selectedIds(form).length === 0) return ''
   return postForm(
     '/admin/bulk',
-    html`${hidden({ ...readTargetFields(form), scope })}
+    html`${hidden(filterKeys(form, isTargetField))} ${hidden({ scope })}
     ${actionBar(actionInputs(shop, form), submitButton(t('Update preview')))}`,
     'correction',
   )
@@ -284,10 +281,12 @@ function correctionForm(shop: AppContext, form: FormValues): Html | '' {
 
 async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
   const form = await readForm(context)
-  const listHref = `/admin/products${toQueryString(readFilter(form))}`
-  const back = paragraph(textLink(listHref, t('Back to products')))
+  // Yield to the event loop, because reading, checking and rendering 20,000 fields each take up to 100 ms.
+  await setImmediate()
+  const filterFields = filterKeys(form, (name) => isTargetField(name) && !name.startsWith('pick.'))
+  const back = paragraph(textLink(`/admin/products${toQueryString(filterFields)}`, t('Back to products')))
   try {
-    const { body, label, scope, isPreview, key } = parseBulkForm(shop, form)
+    const { body, label, scope, isPreview, key } = parseBulkForm(shop, form, filterFields)
     const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
     const { updated, catalogVersion } = report
     const confirmed = { ...form, scope, version: String(catalogVersion), key: randomUUID() }
@@ -308,11 +307,14 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
         ${differenceTable(shop, report)} ${back}`,
     }
   } catch (error) {
+    await setImmediate()
     const isInvalid = hasErrorCode(error, 'invalid-request')
     // Retrying with the same idempotency key resumes the change and applies nothing twice.
-    const retryForm = buttonForm('/admin/bulk', t('Try again'), '', hidden(form))
+    const nextForm = isInvalid
+      ? correctionForm(shop, form)
+      : buttonForm('/admin/bulk', t('Try again'), '', hidden(form))
     const body = html`<h1>${t('Bulk update')}</h1>
-      ${alert(describeError(error))} ${isInvalid ? correctionForm(shop, form) : retryForm} ${back}`
+      ${alert(describeError(error))} ${nextForm} ${back}`
     return { title: t('Products'), body, status: isInvalid ? 400 : 503 }
   }
 }

@@ -297,6 +297,9 @@ async function* splitIntoBatches(
       yield batch
       // Let other requests run, because a dry run computes its batches without waiting for anything.
       await setImmediate()
+      // Let the search load a product that has filled a batch. That takes up to 100 ms, which would otherwise
+      // add to the turn that evaluates the next batch.
+      if (batch.length === 1) await node.search.preparingLists()
       batch = []
       sizeBytes = 0
       variantsCount = 0

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { SharedContext, AppContext, SharedNode } from '#http/core/context.ts'
@@ -34,9 +35,14 @@ export async function commitProductChange(
   id?: CommandId,
   stock: ImportedProduct['stock'] = [],
 ): Promise<ProductOutcome & { readonly version: number }> {
-  const { outcomes, version } = await (stock.some((one) => one !== null)
-    ? shop.node.stock.import([{ change, stock }], id, { by, importId: 0, copiesImages: false })
-    : shop.node.catalog.change([change], by, id))
+  // Yield to the event loop before and after the commit. For a large product, validating the request,
+  // committing and rendering the response are each slow, and should not block the node in one stretch.
+  await setImmediate()
+  const { outcomes, version } = await (
+    stock.some(Boolean)
+      ? shop.node.stock.import([{ change, stock }], id, { by, importId: 0, copiesImages: false })
+      : shop.node.catalog.change([change], by, id)
+  ).finally(setImmediate)
   const outcome = outcomes[0]!
   if (outcome.outcome !== 'rejected') return { ...outcome, version }
   throw new SoukError(outcome.code ?? 'invalid-request', outcome.reason ?? 'the change was rejected')

@@ -3,6 +3,7 @@
  * here. For a saved filter, the page only lists the matching products.
  */
 
+import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax, largeForm } from '#http/core/limits.ts'
@@ -94,11 +95,13 @@ function matchingProducts(shop: AppContext, collection: Collection, { cursor }: 
   )
 }
 
-function chosenProducts(visit: AdminVisit, collection: Collection, place: Place, typed: FormValues): Html {
+async function chosenProducts(visit: AdminVisit, collection: Collection, place: Place, typed: FormValues) {
   const { products, sort } = collection
   if (products.length === 0) return emptyState(t('No products yet. Select some below.'))
   const { first, shown, turns } = paginate(visit, pageHref(collection), products, place)
-  const rows = shown.map((handle, index) => {
+  const rows = await Array.fromAsync(shown, async (handle, index) => {
+    // Yield to the event loop for each row, because it reads a product of up to 2 MB.
+    await setImmediate()
     const product = visit.shop.node.catalog.product(handle as Handle)
     const title = product?.title ?? handle
     const position = String(first + index + 1)
@@ -173,7 +176,7 @@ async function productsView(visit: AdminVisit, message: Html | '', typed: FormVa
   const place = readPlace(visit)
   const products =
     collection.filter === null
-      ? [chosenProducts(visit, collection, place, typed), productPicker(shop, collection, place, typed)]
+      ? [await chosenProducts(visit, collection, place, typed), productPicker(shop, collection, place, typed)]
       : matchingProducts(shop, collection, place)
   return settingsView(
     collection.title,

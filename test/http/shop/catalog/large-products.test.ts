@@ -1,6 +1,7 @@
 /** A request does not read a large product again for each line of a cart or an order, or for each link. */
 
-import { describe, expect, test, vi } from 'vitest'
+import { setTimeout } from 'node:timers/promises'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Dictionary } from '#features/languages/dictionary.ts'
 import { returnsSetting } from '#features/withdrawals/schemas.ts'
 import { Connection } from '#node/core/sqlite/connection.ts'
@@ -203,6 +204,18 @@ describe('several products of 600 kB', () => {
     expect(app.node.catalog.version() - before).toBe(3)
   })
 
+  test('are loaded by the search before a bulk edit sends the next', async () => {
+    const app = await startWithProducts()
+    const changes = vi.spyOn(app.node.catalog, 'change')
+    const sentCounts: number[] = []
+    vi.spyOn(app.node.search, 'preparingLists').mockImplementation(async () => {
+      await setTimeout(10)
+      sentCounts.push(changes.mock.calls.length)
+    })
+    await callAdmin(app, 'products/bulk', { handles, change: { kind: 'status', status: 'draft' } })
+    expect(sentCounts.slice(-2)).toEqual([1, 2])
+  })
+
   test.each([
     { type: 'products', products: handles },
     { type: 'collection', collection: null, limit: 3 },
@@ -220,5 +233,98 @@ describe('several products of 600 kB', () => {
     await translate(app, 'fr', { a: 'un' })
     const { text } = await fetchFrom(app, '/fr/products')
     for (const name of handles) expect(text).toContain(`/fr/products/${name}"`)
+  })
+})
+
+describe('the admin lets the event loop turn', () => {
+  const handles = ['a', 'b', 'c']
+
+  async function startWithProducts() {
+    const { app } = await startCardShop()
+    for (const name of handles)
+      await callAdmin(app, `products/${name}`, { title: name, variants: [{ price: euros(100) }] }, 'PUT')
+    return { app, clerk: await AdminClient.at(app) }
+  }
+
+  /** `note` records the current turn of the event loop. `count` counts the turns from the first to the last. */
+  function watchTurns() {
+    const noted = new Set<number>()
+    let turn = 0
+    let timer = setImmediate(function advance() {
+      turn += 1
+      timer = setImmediate(advance)
+    })
+    onTestFinished(() => clearImmediate(timer))
+    return { note: () => void noted.add(turn), count: () => Math.max(...noted) - Math.min(...noted) + 1 }
+  }
+
+  /** Calls `listener` before each call of a method. */
+  function listen<Name extends string>(
+    object: Record<Name, unknown>,
+    name: Name,
+    listener: () => void,
+  ): void {
+    const method = object[name] as (...values: unknown[]) => unknown
+    object[name] = (...values: unknown[]) => {
+      listener()
+      return method.apply(object, values)
+    }
+  }
+
+  test('between the products of a collection', async () => {
+    const { app, clerk } = await startWithProducts()
+    await callAdmin(app, 'collections/all-three', { title: 'Three', products: handles }, 'PUT')
+    const turns = watchTurns()
+    listen(app.node.catalog, 'product', turns.note)
+    expect((await clerk.get('/admin/collections/all-three/products')).text).toContain('Position of c')
+    expect(turns.count()).toBe(3)
+  })
+
+  test('between slow products that a bulk edit skips', async () => {
+    const { app } = await startWithProducts()
+    const { clock } = app.host.parts
+    const readMs = clock.monotonicMs.bind(clock)
+    let spentMs = 0
+    vi.spyOn(clock, 'monotonicMs').mockImplementation(() => readMs() + spentMs)
+    const defers = vi.spyOn(clock, 'defer')
+    const deferCounts = new Set<number>()
+    listen(app.node.catalog, 'product', () => {
+      deferCounts.add(defers.mock.calls.length)
+      spentMs += 20
+    })
+    const body = { handles, change: { kind: 'price-add', amount: -200 } }
+    expect((await callAdmin(app, 'products/bulk?dryRun=true', body)).json['rejected']).toHaveLength(3)
+    expect(deferCounts.size).toBe(3)
+  })
+
+  test('between the commit of a product and the response of the API', async () => {
+    const { app } = await startWithProducts()
+    const turns = watchTurns()
+    const { catalog } = app.node
+    const change = catalog.change.bind(catalog)
+    vi.spyOn(catalog, 'change').mockImplementation((...values) => change(...values).finally(turns.note))
+    listen(catalog, 'productAt', turns.note)
+    await callAdmin(app, 'products/a', { title: 'Another' }, 'PATCH')
+    expect(turns.count()).toBe(2)
+  })
+
+  test('between checking a bulk edit and rendering its form again', async () => {
+    const { app, clerk } = await startWithProducts()
+    const turns = watchTurns()
+    listen(app.node.catalog, 'currency', turns.note)
+    listen(app.node.quotes, 'taxClasses', turns.note)
+    const form = { action: 'price-add', value: 'x' }
+    expect((await clerk.post('/admin/bulk', form)).text).toContain('Update preview')
+    expect(turns.count()).toBeGreaterThan(1)
+  })
+
+  test('between loading a product, reading its form, validating it and rendering its preview', async () => {
+    const { app, clerk } = await startWithProducts()
+    const form = { baseVersion: String(app.node.catalog.version()), title: 'Another' }
+    const turns = watchTurns()
+    listen(app.node.catalog, 'product', turns.note)
+    listen(app.node.search, 'related', turns.note)
+    expect((await clerk.post('/admin/products/a/preview', form)).text).toContain('Another')
+    expect(turns.count()).toBeGreaterThanOrEqual(4)
   })
 })

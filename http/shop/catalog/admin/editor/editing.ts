@@ -109,10 +109,11 @@ export async function readEditing(visit: AdminVisit, handle: Handle | null): Pro
   const { shop } = visit
   const { form, uploaded, remark } = await readProductForm(visit)
   const source = await findSource(shop, handle, form)
+  // Yield to the event loop twice. With 2,048 variants, loading the product, reading the form, and validating
+  // or rendering it afterward each take up to 100 ms.
+  await setImmediate()
   const draft = readSubmission(form, source.stored, uploaded)
   const result = applySteps(draft, form, getAmountFormat(shop))
-  // Yield to the event loop. With 2,048 variants, reading the form takes tens of milliseconds, and so do
-  // validating and rendering it afterward.
   await setImmediate()
   return { ...result, form, source, remark }
 }
@@ -145,11 +146,8 @@ export async function save(
   const { op, handle } = change
   for (let { ifMatch } = change, retries = 0; ; retries += 1) {
     const id = computeCommandId('office', [op, handle, form, ...(retries === 0 ? [] : [ifMatch])])
-    // Yield to the event loop before and after the commit. For a large product, validating, committing and
-    // rendering an error page are each slow, and should not block the node in one stretch.
-    await setImmediate()
     try {
-      await commitProductChange(shop, { ...change, ifMatch }, staff.name, id, stock).finally(setImmediate)
+      await commitProductChange(shop, { ...change, ifMatch }, staff.name, id, stock)
       return
     } catch (error) {
       const isConflict = hasErrorCode(error, 'precondition-failed')

@@ -338,6 +338,8 @@ async function previewProduct(visit: AdminVisit): Promise<Response | View> {
   }
   const fields = applyPatch(handle, read.fields, editing.source.base)
   const product = { ...fields, handle, catalogVersion: 0, updatedAt: toIsoTime(shop.now()) }
+  // Yield to the event loop, because validating and rendering 2,048 variants each take over 100 ms.
+  await setImmediate()
   return await serveVisitor(shop, context, () => productPage({ shop, query: {} }, product))
 }
 

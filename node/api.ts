@@ -56,7 +56,7 @@ export function createApi({ parts, services }: ClusterNode<EssentialModules>) {
     /** Returns whether the cluster has reached a feature level, so that no node runs an older release. */
     supports: (feature: { readonly level: number }) => parts.log.supports(feature),
     /** Creates a `TimeSlice`, with which a long loop takes turns with the node's other work. */
-    createTimeSlice: (stepsMax: number) => new TimeSlice(parts.clock, stepsMax),
+    createTimeSlice: (stepsMax?: number) => new TimeSlice(parts.clock, stepsMax),
     /**
      * Returns whether this shop is a copy: a restored cluster that runs beside the live shop, such as for
      * testing. A copy sends nothing to the outside, and must not be mistaken for the live shop.

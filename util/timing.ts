@@ -122,6 +122,16 @@ export class TimeSlice {
     }
     this.#steps += 1
   }
+
+  /** Like `Array.map`, with a `step` before each item. */
+  async map<Item, Result>(items: Iterable<Item>, convert: (item: Item, index: number) => Result) {
+    const results: Result[] = []
+    for (const item of items) {
+      await this.step()
+      results.push(convert(item, results.length))
+    }
+    return results
+  }
 }
 
 /**

@@ -108,7 +108,7 @@ async function show(
       ...draft,
       shippingMethod: preview.shippingOptions[0]!.name,
     })
-  const view = draftView({
+  const view = await draftView({
     shop,
     task,
     currency,

@@ -165,10 +165,10 @@ function textFields(
     : html`<div class="texts">${hidden({ [`texts-${row}`]: String(origin) })}${fields}</div>`
 }
 
-function linesHtml(page: DraftPage): Html {
+async function linesHtml(page: DraftPage) {
   const { shop, currency, form, rows, preview } = page
   const inputs = createDraftInputs(shop, currency)
-  const items = rows.map((row, index) => {
+  const items = await shop.node.createTimeSlice().map(rows, (row, index) => {
     const { variant, title, sku, unitPrice, isGift } = preview.lines[index]!
     const price = inputs.price(formatPriceField(shop, unitPrice, currency))
     return html`${photo(shop, variant)}<span>${title}<small>${sku} ${isGift && t('Gift')}</small></span>
@@ -363,7 +363,7 @@ function summaryHtml(page: DraftPage): Html {
 }
 
 /** Renders the page of the form. */
-export function draftView(page: DraftPage): View {
+export async function draftView(page: DraftPage): Promise<View> {
   const { task, form, message } = page
   const { kind, order } = task
   const title = { create: t('Create order'), edit: t('Edit items'), exchange: t('Exchange items') }[kind]
@@ -383,7 +383,7 @@ export function draftView(page: DraftPage): View {
         <div>
           ${kind === 'edit' && packingHtml(page, order)}
           ${kind === 'exchange' && priced(returnsHtml(page, order))}
-          ${section(itemsTitle, [currencyHtml(page), priced(linesHtml(page)), searchHtml(page)])}
+          ${section(itemsTitle, [currencyHtml(page), priced(await linesHtml(page)), searchHtml(page)])}
           ${priced([order === null ? customerHtml(page) : '', termsHtml(page)])}
         </div>
         ${summaryHtml(page)}

@@ -30,6 +30,7 @@ import {
   describeWish,
   getReturnAddress,
   listOffered,
+  listReturnable,
   listOfOrder,
   listShown,
   submitReturn,
@@ -55,7 +56,7 @@ export function orderReturnsHtml(shop: AppContext, access: OrderAccess, all: rea
           </div>`
         : '',
     ),
-    listOffered(shop, access.found.order, all).length > 0 ? button('withdraw.returnTitle') : '',
+    listReturnable(shop, access.found.order, all).length > 0 ? button('withdraw.returnTitle') : '',
   ]
 }
 
@@ -83,8 +84,8 @@ async function formView(shop: AppContext, access: OrderAccess, typed: FormValues
   const { lines } = translateOrder(shop, order)
   const state = { typed }
   const reasons = returnReasons.map((reason) => [reason, i18n.t(`withdraw.reason.${reason}`)] as const)
-  const offered = listOffered(shop, order, await listOfOrder(shop, order))
-  shop.node.catalog.lines.preload(
+  const offered = await listOffered(shop, order, await listOfOrder(shop, order))
+  await shop.node.catalog.preloadInSlices(
     offered.flatMap(({ exchangeFor }) => exchangeFor.map((variant) => ({ variant }))),
   )
   const groups = offered.map(({ line, quantity, exchangeFor }) =>

@@ -45,14 +45,22 @@ function listSizes(shop: AppContext, { lines }: OrderRecord, line: number): Vari
     .flatMap(({ id }) => (id === variant || stock.isSoldOut(id) ? [] : id))
 }
 
-/** Returns the lines that can be returned, with their units and other sizes. `withdrawals` are those of the order. */
-export function listOffered(shop: AppContext, order: OrderRecord, withdrawals: readonly Withdrawal[]) {
+/** Returns the lines that can be returned, with their units. `withdrawals` are those of the order. */
+export function listReturnable(shop: AppContext, order: OrderRecord, withdrawals: readonly Withdrawal[]) {
   const { settings, clusterTime } = shop.node
   const { days } = settings.read(returnsSetting).value
   if (days === 0) return []
   return countOffered(order, withdrawals, days, clusterTime.calendarMs()).flatMap((quantity, line) =>
-    quantity > 0 ? { line, quantity, exchangeFor: listSizes(shop, order, line) } : [],
+    quantity > 0 ? { line, quantity } : [],
   )
+}
+
+/** Like `listReturnable`, with each line's other sizes. It yields, because each line may read a large product. */
+export function listOffered(shop: AppContext, order: OrderRecord, withdrawals: readonly Withdrawal[]) {
+  return shop.node.createTimeSlice().map(listReturnable(shop, order, withdrawals), (one) => ({
+    ...one,
+    exchangeFor: listSizes(shop, order, one.line),
+  }))
 }
 
 /** Returns the items to list under a return's state. Under “declined”, those are only the unsettled ones. */
@@ -101,17 +109,17 @@ export async function submitReturn(
   const id = `o${hash('sha256', JSON.stringify([order.id, key, items])).slice(0, 32)}`
   // Answer a retry before checking the sizes, because one may have sold out since the first request.
   if ((await listOfOrder(shop, order)).some((one) => one.id === id)) return id
-  for (const [index, { line, exchangeFor }] of items.entries())
+  await shop.node.createTimeSlice().map(items, ({ line, exchangeFor }, index) => {
     if (exchangeFor && order.lines[line] && !listSizes(shop, order, line).includes(exchangeFor))
       throw invalidField(`items.${index}.exchangeFor`, 'the item can’t be exchanged for this variant')
+  })
   const { name, email = '-' } = order.contact ?? {}
   const described = describeItems(inLanguage(shop, order.locale), order, items).map((one) => one.join(': '))
-  const cut = (text: string, max: number): string => truncate(text, max)
   const statement = {
-    name: cut(name || email, statementLengthsMax.name),
+    name: truncate(name || email, statementLengthsMax.name),
     email,
     order: order.number ?? '-',
-    items: cut(described.join('\n'), statementLengthsMax.items),
+    items: truncate(described.join('\n'), statementLengthsMax.items),
   }
   const { days } = shop.node.settings.read(returnsSetting).value
   await withdrawalsOf(shop).requestReturn({ id, order: order.id, statement, items, days })

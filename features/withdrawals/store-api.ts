@@ -42,7 +42,7 @@ export const withdrawalRoutes = [
       const { order } = await requireOrder(shop, user, pathOrder(context))
       const all = await listOfOrder(shop, order)
       const items = all.flatMap((one) => serializeReturn(one) ?? [])
-      return { items, offered: listOffered(shop, order, all), address: getReturnAddress(shop) }
+      return { items, offered: await listOffered(shop, order, all), address: getReturnAddress(shop) }
     },
   }),
   shopper.post('/api/orders/{id}/returns', {

@@ -3,6 +3,7 @@ import { toLineId, type LineKey } from '#crdt/lines.ts'
 import type { CartLine, OrderIntent, OrderOutcome, CartEdit } from '#crdt/types.ts'
 import { notHome } from '#node/core/homes/retry-policy.ts'
 import { Emitter } from '#util/emitter.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import type { LogIndex, MemberId, OrderId, UserId } from '#util/ids.ts'
 import type { Lock } from '#util/keyed-mutex.ts'
 import { pluck } from '#util/lists.ts'
@@ -184,14 +185,19 @@ export class CartService {
     // them, so the request could not be forwarded anywhere.
     if (isOverdueGuest(user, clusterTime.nowMs(), nodeConfig.guestCartDays) || stores.local.isErased(user))
       return buildCartView(this.#context, user, null, { complete: true })
-    return (await this.#callView({ user, purpose }, { kind: 'read' })).cart
+    return (await this.#preload(await this.#callView({ user, purpose }, { kind: 'read' }))).cart
+  }
+
+  /** Loads the variants of a result's cart in time slices, because its readers look up each synchronously. */
+  async #preload<Result extends { cart: CartView }>(result: Result): Promise<Result> {
+    await this.#context.stores.shop.products.preloadInSlices(result.cart.items, this.#context.clock)
+    return result
   }
 
   /** Changes the cart on its home server. Idempotent per `key`. Throws like `HomeCaller`. */
-  change(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
-    const request = { user, change }
-    if (key === undefined) return this.#callChange(request, { kind: 'unkeyed' })
-    return this.#callChange({ ...request, key }, { kind: 'keyed' })
+  async change(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
+    const kind = key === undefined ? 'unkeyed' : 'keyed'
+    return await this.#preload(await this.#callChange(omitUndefined({ user, change, key }), { kind }))
   }
 
   /** Merges the guest's cart into the account's at login, even if their home servers differ. */

@@ -21,7 +21,7 @@ import {
   type ProductChange,
   type CatalogVersionRecord,
 } from './product.ts'
-import type { ProductTable } from './products-table.ts'
+import type { Lines, ProductTable } from './products-table.ts'
 import type { CatalogHistoryPage, CatalogHistoryQuery, VariantInfo, VariantLabel } from './queries.ts'
 import type { CatalogReplicator } from './replicator.ts'
 import type { CatalogRows } from './rows.ts'
@@ -69,6 +69,8 @@ export class CatalogService {
   readonly #products: ProductTable
   /** The reads for the lines of a cart or an order. The response cache does not track them. */
   readonly lines: Pick<ProductTable, 'getForLine' | 'preload' | 'listSiblings'>
+  /** See `ProductTable.preloadInSlices`. */
+  readonly preloadInSlices = (lines: Lines) => this.#products.preloadInSlices(lines, this.#options.clock)
   readonly version = trackValue(() => this.#options.replicator.state().version)
   /**
    * Returns a local counter that increases whenever the products may have changed. Use it to invalidate

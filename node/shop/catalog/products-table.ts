@@ -2,10 +2,12 @@ import { hash } from 'node:crypto'
 import type { Database } from '#node/core/module.ts'
 import { readPages } from '#node/core/sqlite/cursor.ts'
 import { Table } from '#node/core/state/table.ts'
+import type { Clock } from '#util/clock.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
 import { pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
+import { TimeSlice } from '#util/timing.ts'
 import { encodeProduct, parseProduct, isNoGiftCard, needsNoShipping } from './canonical.ts'
 import { titleKey } from './normalize.ts'
 import type { Product } from './product.ts'
@@ -35,6 +37,8 @@ export function hashProductRow(row: ProductRow): number {
 const largeLengthMin = 16 * 1024
 /** The most characters of JSON that the kept products have together, and that the kept lines have. */
 const largeLengthTotalMax = 8 * 1024 * 1024
+/** `preloadInSlices` reads this many products without yielding. Ten of the largest products take 60 ms. */
+const productsAtOnceMax = 10
 
 /**
  * Selects a product's JSON with only some variants, and without the long fields that no line needs. SQLite does
@@ -48,6 +52,9 @@ const linesSql = `SELECT json_set(
   FROM products WHERE handle = ?`
 const siblingsSql = `SELECT value ->> 'id' AS id, value ->> 'sku' AS sku, value ->> 'barcode' AS barcode
   FROM products, jsonb_each(products.json, '$.variants') WHERE handle = ?`
+
+/** The lines of a cart or an order. */
+export type Lines = readonly { variant: VariantId }[]
 
 /** A product, and the stored JSON from which it was parsed. */
 type ParsedProduct = { readonly text: string; readonly product: Product }
@@ -138,11 +145,27 @@ export class ProductTable extends Table {
     return this.#lines.get(variant) ?? null
   }
 
+  /** Returns the lines that `getForLine` has not cached, by the handle of their product. */
+  #groupMissing(lines: Lines) {
+    const missing = lines.filter(({ variant }) => !this.#lines.get(variant))
+    return Map.groupBy(missing, ({ variant }) => this.#variants.get(variant)?.handle)
+  }
+
+  /**
+   * Like `preload`, but yields to the event loop between many products, because 500 of the largest take 3 s.
+   * If any product changes meanwhile, the cache loses what was read before that change.
+   */
+  async preloadInSlices(lines: Lines, clock: Clock): Promise<void> {
+    const groups = this.#groupMissing(lines)
+    if (groups.size <= productsAtOnceMax) this.preload(lines)
+    else await new TimeSlice(clock).map(groups.values(), (group) => this.preload(group))
+  }
+
   /** Prepares `getForLine` for many lines. It reads each product at most once, whatever their order. */
-  preload(lines: readonly { variant: VariantId }[]): void {
-    const missing = pluck(lines, 'variant').filter((id) => !this.#lines.get(id))
-    for (const [handle, ids] of Map.groupBy(missing, (id) => this.#variants.get(id)?.handle)) {
-      const text = handle && this.connection.oneValue<string>(linesSql, JSON.stringify(ids), handle)
+  preload(lines: Lines): void {
+    for (const [handle, group] of this.#groupMissing(lines)) {
+      const ids = JSON.stringify(pluck(group, 'variant'))
+      const text = handle && this.connection.oneValue<string>(linesSql, ids, handle)
       if (!text) continue
       const product = parseProduct(text)
       // The variants share the product's fields. The 500 stands for the defaults that the JSON omits.

@@ -4,6 +4,7 @@ import type { AppliedEntry } from '#node/core/log/commands.ts'
 import { collectEffects } from '#node/core/module.ts'
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { CartService } from '#node/shop/carts/carts.ts'
+import type { Lines } from '#node/shop/catalog/products-table.ts'
 import type { QuoteService } from '#node/shop/quotes/quotes.ts'
 import { batches } from '#util/batches.ts'
 import { Emitter } from '#util/emitter.ts'
@@ -219,6 +220,7 @@ export class OrderService {
         { kind: 'keyed', workMs: nodeConfig.orderWaitMs, fencingCode: 'out-of-stock' },
       )
       this.#checkQuote(result.order)
+      await this.#preload(result.order.lines)
       return isCardChanged ? { order: { ...result.order, reason: 'gift-card-changed' } } : result
     }
     try {
@@ -231,6 +233,7 @@ export class OrderService {
   }
 
   async #placeAtHome(user: UserId, request: RoutedOrderRequest): Promise<PlaceOrderResult> {
+    await this.#preload(this.#carts.peek(user)?.contents().lines)
     const found = await this.#checkout.checkOut(user, request)
     if (!isSameRequest(found.bodyHash, request)) throw keyReused()
     // Flush the list of sold cart entries to disk. Otherwise the purchased items could reappear in the cart
@@ -263,9 +266,13 @@ export class OrderService {
       await this.#reads.find(id, user ?? this.#outbox.getIntents(id)?.[0]?.user),
       'there is no such order',
     )
-    // An order's pages look up each line's variant.
-    this.#context.shop.products.preload(found.order.lines)
+    await this.#preload(found.order.lines)
     return found
+  }
+
+  /** Loads the lines' variants in time slices, because pricing, pages and e-mails look up each synchronously. */
+  #preload(lines: Lines = []): Promise<void> {
+    return this.#context.shop.products.preloadInSlices(lines, this.#context.clock)
   }
 
   /**

@@ -7,7 +7,7 @@ import { Emitter } from '#util/emitter.ts'
 import { hasErrorCode, rethrowUnless } from '#util/errors.ts'
 import { boundedText, emptySchema, text } from '#util/id-schemas.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
+import { compact, pluck } from '#util/lists.ts'
 import { TimeSlice, Watermark } from '#util/timing.ts'
 import { Batch, type Follower } from './batch.ts'
 import { writeRecords, type RecordsWrite } from './commands.ts'
@@ -161,15 +161,9 @@ export class RecordService {
    */
   async readAll<Value>(kind: RecordKind<Value>): Promise<Stored<Value[]>> {
     const revision = this.revision(kind)
-    const summaries = this.list(kind)
     const slice = new TimeSlice(this.#core.clock, recordsPerTick)
-    const value: Value[] = []
-    for (const summary of summaries) {
-      await slice.step()
-      const found = this.find(kind, getId(kind, summary))
-      if (found !== null) value.push(found.value)
-    }
-    return { value, revision }
+    const found = await slice.map(this.list(kind), (summary) => this.find(kind, getId(kind, summary)))
+    return { value: pluck(compact(found), 'value'), revision }
   }
 
   /** Returns the log index of the kind's last change, or 0 if it never had a record. */

@@ -46,6 +46,7 @@ import { getConfirmationDeadline, getDeadline } from '#node/shop/orders/ledger/l
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
 import type { OrderPage, OrderPageQuery } from '#node/shop/orders/requests.ts'
+import { listUndeliveredLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { pluck } from '#util/lists.ts'
 import { filterKeys, hasFields } from '#util/objects.ts'
 import { carrierPath } from './carrier-files.ts'
@@ -372,6 +373,7 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const everywhere = filter['q'] !== undefined && isInTab ? listHref(filter, noTab) : null
   if (everywhere !== null && found.items.length === 0 && found.next === null && given['cursor'] === undefined)
     return seeOther(shop, everywhere)
+  await shop.node.catalog.preloadInSlices(found.items.flatMap(listUndeliveredLines))
   const labels = { user: t('Customer filter'), discount: filter['discount'] }
   const activeFilters = Object.entries(labels).flatMap(([name, label]) =>
     name in filter

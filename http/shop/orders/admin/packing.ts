@@ -7,7 +7,7 @@ import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { paragraph, quietNotice, smallText, table, textLink } from '#http/core/ui/components.ts'
 import { blankForm, type Content, flagBox, type FormState } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import type { View } from '#http/core/ui/layouts/layout.ts'
 import { parseProducts, toProductQuery } from '#http/shop/catalog/actions.ts'
 import { toGtin } from '#http/shop/catalog/storefront/structured-data.ts'
 import { lineMetadataHtml, orderFieldsHtml } from '#http/shop/orders/metadata.ts'
@@ -40,9 +40,8 @@ import { deliveryHtml, nameAction, trackingFields, collectionCard } from './ship
 export const packingPath = '/admin/orders/pack'
 
 /** Renders a row for each line that is left to ship, with the codes by which the script recognizes it. */
-function itemsTable(shop: AppContext, order: OrderRecord, state: FormState): Html {
-  shop.node.catalog.lines.preload(order.lines)
-  const rows = countUnshipped(order).flatMap((units, index) => {
+async function itemsTable(shop: AppContext, order: OrderRecord, state: FormState) {
+  const rows = await shop.node.createTimeSlice().map(countUnshipped(order), (units, index) => {
     if (units === 0) return []
     const line = order.lines[index]!
     const siblings = shop.node.catalog.lines.listSiblings(line.variant)
@@ -67,7 +66,7 @@ function itemsTable(shop: AppContext, order: OrderRecord, state: FormState): Htm
       ${remark && smallText(remark, 'error')}`
     return [[item, unitsInput({ ...state, typed: { [name]: '0', ...state.typed } }, name, line.title, units)]]
   })
-  return table('list amounts lines returns', [], rows)
+  return table('list amounts lines returns', [], rows.flat())
 }
 
 /** Renders the page. `order` is the number of the order whose items are to be scanned, if any. */
@@ -113,6 +112,7 @@ async function orderView(
   error?: string,
 ): Promise<View> {
   const { shop } = visit
+  await shop.node.catalog.preloadInSlices(order.lines)
   const collection = collectionCard(visit, order)
   const requested = await scannedReturns.render(visit, order)
   const returns = compact([...returnCards(visit, order), ...requested.flat()])
@@ -130,7 +130,7 @@ async function orderView(
     shop,
     order,
     'shipped',
-    itemsTable(shop, order, state),
+    await itemsTable(shop, order, state),
     html`<div class="partial">${flagBox('isPartial', t('Ship only the packed items'))}</div>`,
     isPickup(order) ? '' : [trackingFields(state, await suggestCarrier(shop, [order])), carrierList()],
     html`<button formaction="${orderHref(order.id)}/pack">${nameAction(order, false)}</button>`,

@@ -36,8 +36,9 @@ export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean
  * carrier's file has such an order only if staff select it.
  */
 export function awaitsRelease({ node }: AppContext, order: OrderRecord): boolean {
-  node.catalog.lines.preload(order.lines)
-  return listUndeliveredLines(order).some(({ variant }) => node.orders.findRelease(variant))
+  const lines = listUndeliveredLines(order)
+  node.catalog.lines.preload(lines)
+  return lines.some(({ variant }) => node.orders.findRelease(variant))
 }
 
 /**
@@ -73,6 +74,7 @@ export async function readOrdersToShip(shop: AppContext, cursor?: string): Promi
   const query = toOrderQuery(shop, { open: 'to-ship', sort: 'oldest', limit: listLimitMax, cursor })
   const page = await shop.node.orders.list(query)
   if (page.stale) throw new SoukError('no-primary', 'no quorum confirms which orders are left to ship')
+  await shop.node.catalog.preloadInSlices(page.items.flatMap(listUndeliveredLines))
   return page
 }
 

@@ -8,10 +8,11 @@ import { Connection } from '#node/core/sqlite/connection.ts'
 import { ProductTable } from '#node/shop/catalog/products-table.ts'
 import { callAdmin, contact, euros, startCardShop } from '#test/features/gift-cards/card-shop.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
-import { fetchFrom, guest } from '#test/fixtures/shop.ts'
+import { fetchFrom, guest, type TestResponse } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { pageLengthMax } from '#util/batches.ts'
 import type { Handle, OrderId } from '#util/ids.ts'
+import { TimeSlice } from '#util/timing.ts'
 
 const handle = 'rug' as Handle
 const lineCount = 25
@@ -138,6 +139,46 @@ test('lines that alternate among large products read each once, and parse none',
   await app.node.orders.change(id, { to: 'shipped' })
   // The form needs the lines, the ids of the other variants, and the titles of those that it offers.
   expect(await visit(`/fr/orders/${id}/return`, 'Tapis – 150 cm')).toBe(9)
+})
+
+test('lines of many distinct products can yield to the event loop before each product', async () => {
+  const { app } = await start()
+  await app.node.settings.write(returnsSetting, { days: 30, address: 'Loom' }, 0)
+  const { token } = await guest(app)
+  for (let index = 0; index < 12; index += 1) {
+    const own = ['S', 'M'].map((Size) => ({ id: `${Size}-${index}`, price: euros(100), options: { Size } }))
+    await callAdmin(app, `products/mat-${index}`, { title: 'Mat', variants: own }, 'PUT')
+    await fetchFrom(app, '/api/cart/items', { token, json: { variant: `S-${index}`, quantity: 1 } })
+  }
+  const clerk = await AdminClient.at(app)
+  /** Empties the caches, and expects that SQLite then searches one product in each step of a time slice. */
+  const expectSlices = async (work: () => Promise<TestResponse>): Promise<TestResponse> => {
+    await callAdmin(app, 'products/rug', { seoTitle: String(app.node.catalog.version()) }, 'PATCH')
+    using steps = vi.spyOn(TimeSlice.prototype, 'step')
+    using values = vi.spyOn(Connection.prototype, 'oneValue')
+    using lists = vi.spyOn(Connection.prototype, 'all')
+    const response = await work()
+    expect(response.status).toBeLessThan(300)
+    const searches = [values, lists].flatMap(({ mock }) =>
+      mock.invocationCallOrder.filter((_, at) => mock.calls[at]![0].includes('jsonb_each')),
+    )
+    const lastSteps = searches.map((search) => steps.mock.invocationCallOrder.findLast((one) => one < search))
+    expect(searches.length).toBeGreaterThanOrEqual(12)
+    expect(new Set(lastSteps).size).toBe(searches.length)
+    return response
+  }
+  const visit = (path: string, more = {}) => expectSlices(() => fetchFrom(app, path, { token, ...more }))
+  await visit('/api/cart/items', { json: { variant: 'S-0', quantity: 1 } })
+  for (const path of ['/api/cart', '/fr/cart', '/fr/checkout']) await visit(path)
+  const request = { headers: { 'idempotency-key': 'k' }, json: { hash: '*', contact } }
+  const id = String((await visit('/api/orders?language=fr', request)).json['id']) as OrderId
+  const { number } = await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
+  for (const path of ['?open=to-ship', `/${id}`, `/${id}/edit`, `/pack?order=${number}`])
+    await expectSlices(() => clerk.get(`/admin/orders${path}`))
+  await expectSlices(() => callAdmin(app, 'shipments/addresses?customs=true', undefined, 'GET'))
+  await app.node.orders.change(id, { to: 'shipped' })
+  for (const path of [`/fr/orders/${id}`, `/fr/orders/${id}/return`, `/api/orders/${id}/returns`])
+    await visit(path)
 })
 
 test('the sitemap links to a language without translating its theme', async () => {

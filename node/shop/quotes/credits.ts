@@ -6,10 +6,19 @@
 
 import { z } from 'zod'
 import { optionalInt, nullableInt } from '#util/id-schemas.ts'
-import { findBy, pluck, sum, sumBy, sumOf } from '#util/lists.ts'
+import { findBy, indexBy, pluck, sum, sumBy, sumOf } from '#util/lists.ts'
 import { clamp } from '#util/numbers.ts'
 import { allocate, scale } from './rounding.ts'
-import { computeTaxes, sumGross, taxLineSchema, withSums, type TaxLine, type Totals } from './totals.ts'
+import {
+  computeTaxes,
+  getDiscounted,
+  sumGross,
+  taxLineSchema,
+  withSums,
+  type TaxLine,
+  type Totals,
+  type TotalsLine,
+} from './totals.ts'
 
 /**
  * A credit: a reduction of what the shopper owes. Amounts outside the tax lines and `total` include tax only
@@ -145,7 +154,7 @@ function takeLike(available: Amounts, wanted: Amounts, further = 0): Amounts {
 /** Returns what remains of an order after the credits. */
 export function computeRemainder(totals: Totals, credits: readonly Credit[]): Remainder {
   const quantities = pluck(totals.lines, 'quantity')
-  const values = totals.lines.map(({ amount, discount }) => amount - discount)
+  const values = totals.lines.map(getDiscounted)
   const shipping = pluck(totals.shipping, 'amount')
   const sumCredited = (field: 'taxes' | 'unassigned'): Amounts =>
     toAmounts(
@@ -282,7 +291,7 @@ export function requestAll({ quantities, shipping, hasShipping, taxes }: Remaind
 /** A charge: the units and shipping that an edit adds to an order. */
 export type Charge = {
   /** `line` is the index of the line to increase. For a new line, it is the next free index. */
-  readonly lines: readonly (Totals['lines'][number] & { readonly line: number })[]
+  readonly lines: readonly (TotalsLine & { readonly line: number })[]
   readonly shipping: Totals['shipping']
   /** Supplies the named taxes of any rates that the order does not have yet. */
   readonly taxes: readonly TaxLine[]
@@ -322,9 +331,10 @@ export function addCharge(totals: Totals, credits: readonly Credit[], charge: Ch
 
 /** Recomputes an order's totals for new lines and shipping, as if nothing had been credited. */
 export function restate(totals: Totals, { lines, shipping }: Pick<Totals, 'lines' | 'shipping'>): Totals {
-  const taxes = totals.taxes.filter(({ rate }) => [...lines, ...shipping].some((one) => one.rate === rate))
+  const used = indexBy([...lines, ...shipping], 'rate')
+  const taxes = totals.taxes.filter(({ rate }) => used.has(rate))
   const kept = { ...totals, lines, shipping, taxes }
-  const values = lines.map(({ amount, discount }) => amount - discount)
+  const values = lines.map(getDiscounted)
   const amounts = computeAmounts(kept, values, pluck(shipping, 'amount'))
   return withSums(totals, { lines, shipping, taxes: toTaxLines(kept, amounts) })
 }

@@ -11,7 +11,7 @@ import { computeRemainder, type Credit } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { scale } from '#node/shop/quotes/rounding.ts'
 import { sumByRate, withSums, type Totals } from '#node/shop/quotes/totals.ts'
-import { pluck, sum } from '#util/lists.ts'
+import { indexBy, pluck, sum } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { clamp } from '#util/numbers.ts'
 import { getQuote, listStoredCredits } from './credits.ts'
@@ -68,10 +68,8 @@ export function deductCredits(order: Items, credits: readonly Credit[]): Current
   })
   const shares = charged.shipping.map(({ rate }, index) => ({ rate, amount: left.shipping[index]! }))
   const shipping = sumByRate(shares).filter(({ amount }) => amount !== 0)
-  const taxes = left.taxes.filter(
-    ({ rate, net, tax }) =>
-      net !== 0 || tax !== 0 || [...priced, ...shipping].some((one) => one.rate === rate),
-  )
+  const used = indexBy([...priced, ...shipping], 'rate')
+  const taxes = left.taxes.filter(({ rate, net, tax }) => net !== 0 || tax !== 0 || used.has(rate))
   const price = sum(left.shipping)
   const method = lines.length + price === 0 ? null : charged.shippingMethod
   const totals = withSums(charged, { lines: priced, shipping, taxes })

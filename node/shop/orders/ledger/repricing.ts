@@ -6,7 +6,7 @@
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { addCharge, computeRemainder } from '#node/shop/quotes/credits.ts'
-import { computeTaxes, sumGross } from '#node/shop/quotes/totals.ts'
+import { computeTaxes, sumGross, toTaxable } from '#node/shop/quotes/totals.ts'
 import type { OrderId } from '#util/ids.ts'
 import { findBy, sumBy } from '#util/lists.ts'
 import { getQuote, listStoredCredits, sumCredits } from './credits.ts'
@@ -59,10 +59,7 @@ export function sumTotals(orders: readonly OrderRecord[]): number {
  */
 function priceAsOne(orders: readonly OrderRecord[], agreed: readonly HeldLine[]): number {
   const quotes = orders.map((order) => getCurrent(order).quote)
-  const taxable = quotes.flatMap(({ lines, shipping }) => [
-    ...lines.map(({ rate, amount, discount }) => ({ rate, amount: amount - discount })),
-    ...shipping,
-  ])
+  const taxable = quotes.flatMap(({ lines, shipping }) => [...lines.map(toTaxable), ...shipping])
   const step = quotes[0]?.amountStep
   const byCode = Map.groupBy(orders, ({ quote }) => (quote?.discountCode ?? quote?.inheritedCode)?.id)
   for (const sharing of byCode.values()) {

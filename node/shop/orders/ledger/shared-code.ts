@@ -5,9 +5,9 @@
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { scale, allocate } from '#node/shop/quotes/rounding.ts'
-import { computeDiscount, type Reduction, sumByRate } from '#node/shop/quotes/totals.ts'
+import { computeDiscount, type Reduction, sumByRate, toTaxable } from '#node/shop/quotes/totals.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending, findBy, pluck, sumOf, unique } from '#util/lists.ts'
+import { ascending, indexBy, pluck, sumOf, unique } from '#util/lists.ts'
 import { clamp } from '#util/numbers.ts'
 import { getCurrent } from './current.ts'
 import { listEventsOf, listEvents, getCredit } from './events.ts'
@@ -65,16 +65,15 @@ export function listHeld(order: OrderRecord): HeldLine[] {
   const { lines, quote } = getCurrent(order)
   const code = quote.discountCode ?? quote.inheritedCode
   const step = quote.amountStep ?? 1
-  const values = sumByRate(
-    quote.lines.map(({ rate, amount, discount }) => ({ rate, amount: amount - discount })),
-  )
+  const values = indexBy(sumByRate(quote.lines.map(toTaxable)), 'rate')
+  const taxes = indexBy(quote.taxes, 'rate')
   // Limit how much more discount a line can take, so that the amount owed can't become negative. After a
   // credit that names no items, such as goodwill, the customer owes less at a tax rate than the lines with
   // that rate are worth. The limit then shrinks in the same proportion.
   const limit = (value: number, rate: string): number => {
-    const { net = 0, tax = 0 } = findBy(quote.taxes, 'rate', rate) ?? {}
+    const { net = 0, tax = 0 } = taxes.get(rate) ?? {}
     const owed = net + (quote.pricesIncludeTax ? tax : 0)
-    const worth = findBy(values, 'rate', rate)!.amount
+    const worth = values.get(rate)!.amount
     return owed >= worth ? value : Math.max(0, scale(value, Math.max(0, owed), worth, step) - step)
   }
   return lines.flatMap(({ line, variant, quantity }, index) => {

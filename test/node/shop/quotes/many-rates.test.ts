@@ -2,8 +2,9 @@ import { expect, test, vi } from 'vitest'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { addToTotals } from '#node/shop/invoices/invoice-totals.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
+import { listHeld } from '#node/shop/orders/ledger/shared-code.ts'
 import { planEntryVoid } from '#node/shop/orders/ledger/voids.ts'
-import { computeCredit, computeRemainder } from '#node/shop/quotes/credits.ts'
+import { computeCredit, computeRemainder, restate } from '#node/shop/quotes/credits.ts'
 import { findTaxClass } from '#node/shop/quotes/tax-rate.ts'
 import { allocateTaxes, computeTotals } from '#node/shop/quotes/totals.ts'
 import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
@@ -50,6 +51,31 @@ test('looking up 500 tax classes among 500 folds each name once', () => {
   const found = known.map((name) => findTaxClass(known, name.toUpperCase()))
   expect(folds.mock.calls.length).toBe(1_000)
   expect(found).toEqual(known)
+})
+
+test('restating 500 lines with 500 rates does not read all lines for each rate', () => {
+  const totals = computeTotals({
+    pricesIncludeTax: false,
+    lines: Array.from({ length: 500 }, (_, at) => ({ unitPrice: 100, quantity: 1, rate: String(at / 100) })),
+  })
+  let reads = 0
+  const lines = totals.lines.map(
+    (line) => new Proxy(line, { get: (...read) => ((reads += 1), Reflect.get(...read) as unknown) }),
+  )
+  expect(restate(totals, { lines, shipping: [] }).taxes).toEqual(totals.taxes)
+  expect(reads).toBeLessThan(500 * 20)
+})
+
+test('listing the lines that a code covers does not read all rates for each line', () => {
+  const shop = new LedgerShop()
+  const order = shop.get(shop.create({ mug: 1 }))
+  const lines = Array.from({ length: 500 }, (_, at) => ({ ...order.lines[0]!, rate: String(at / 100) }))
+  const totals = computeTotals({ pricesIncludeTax: false, lines, discount: { percent: '10' } })
+  let reads = 0
+  const taxes = new Proxy(totals.taxes, { get: (...read) => ((reads += 1), Reflect.get(...read) as unknown) })
+  const quote = { ...totals, taxes, shippingMethod: null, discountCode: null }
+  expect(listHeld({ ...order, lines, quote })).toHaveLength(500)
+  expect(reads).toBeLessThan(500 * 5)
 })
 
 test('booking an invoice with 500 rates does not read all rates for each rate', () => {

@@ -55,7 +55,7 @@ export const attendCard = command('gift-card.attend', {
 /** Returns the body of `gift-card.attend` for a card. */
 export function toAttendBody({ giftCards, pricing }: GiftCardRows, id: OrderId) {
   const { sendDay } = giftCards.get(id)!
-  return { id, dayStart: sendDay && findDayStart(sendDay, pricing.settings().value.timeZone) }
+  return { id, dayStart: sendDay && findDayStart(sendDay, pricing.checkoutSettings.timeZone) }
 }
 
 /** While this node is the primary, proposes `gift-card.attend` for the cards that are due. */

@@ -11,6 +11,7 @@ import {
   mayHaveDiscount,
   parseOrder,
   parsePlainOrder,
+  periodSql,
   plainOrder,
 } from '#node/shop/orders/stored-order.ts'
 import { invalidRequest } from '#util/field-errors.ts'
@@ -28,8 +29,7 @@ export const periodOrdersMax = 500_000
 /** A block of orders is read in one step, and is cached until one of them changes. */
 const ordersPerBlock = 250
 
-const indexesSql = `SELECT log_index FROM orders INDEXED BY orders_by_created
-  WHERE ${createdAt} >= ? AND ${createdAt} < ? ORDER BY ${createdAt} LIMIT ?`
+const indexesSql = `${periodSql} ORDER BY ${createdAt} LIMIT ?`
 /**
  * Selects a whole order only if its history matters, or if the caller asks for the orders with a discount.
  * Parsing every order in full would double the cost. A canceled order matters only if a parcel has left

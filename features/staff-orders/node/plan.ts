@@ -24,9 +24,10 @@ import { toCustomer } from '#node/shop/orders/placing/pricing.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
+import { sumValue } from '#node/shop/quotes/promotions.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
 import type { OrderId, VariantId } from '#util/ids.ts'
-import { sum, sumBy } from '#util/lists.ts'
+import { sum } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { addTo } from '#util/numbers.ts'
@@ -171,10 +172,6 @@ function checkLines(
   return null
 }
 
-function sumPrices({ lines }: PricedDraft): number {
-  return sumBy(lines, ({ unitPrice, quantity }) => unitPrice * quantity)
-}
-
 const refusalMessages: Record<DiscountRefusal['reason'], string> = {
   unknown: 'there is no such discount code',
   'not-started': 'the code is not valid yet',
@@ -213,7 +210,7 @@ function findDiscount(
     ? { ...stored, ...agreed, isEnabled: true, endsAt: null, subtotalMin: null }
     : discounts.findCode(code, at, subject.conversion)
   if ('reason' in discount) return discount
-  const refusal = checkConditions(discount, sumPrices(priceDraft(tables, subject, undefined)), at)
+  const refusal = checkConditions(discount, sumValue(priceDraft(tables, subject, undefined).lines), at)
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount
   const customer = toCustomer(tables, subject)
   if (customer.email === undefined) return { reason: 'email-required' }

@@ -24,7 +24,13 @@ import {
 } from '#node/shop/quotes/credits.ts'
 import { type Quote, type QuoteResult, getBuyerExemption } from '#node/shop/quotes/quote.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
-import { computeTotals, sumGross, totalsSchema, type Totals } from '#node/shop/quotes/totals.ts'
+import {
+  computeTotals,
+  getDiscounted,
+  sumGross,
+  totalsSchema,
+  type Totals,
+} from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { findBy, sum, sumOf } from '#util/lists.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
@@ -403,7 +409,7 @@ function amend(order: OrderRecord, { parts, lines, start, wanted }: ReturnType<t
   const targets = parts.map(({ origin, staying }) => (staying > 0 ? origin : count++))
   const going = before.quantities.map((units, line) => units - (parts[targets.indexOf(line)]?.staying ?? 0))
   const stayingValues = valueKept(start, before, going)
-  const values = wanted.lines.map(({ amount, discount }) => amount - discount)
+  const values = wanted.lines.map(getDiscounted)
   const charges = wanted.lines.map((priced, index) => {
     const line = targets[index]!
     const { staying } = parts[index]!
@@ -469,7 +475,7 @@ export function priceDraft(
  */
 export function deductShortfall(totals: Quote, credit: Credit): Quote {
   const goods = restate(totals, { lines: totals.lines, shipping: [] })
-  const values = totals.lines.map(({ amount, discount }) => amount - discount)
+  const values = totals.lines.map(getDiscounted)
   const shortfall = Math.max(0, -sumGross(credit.unassigned ?? []))
   const shares = allocate(
     Math.min(sum(values), scale(shortfall, sum(values), goods.total, totals.amountStep)),
@@ -492,6 +498,6 @@ export function deductShortfall(totals: Quote, credit: Credit): Quote {
 export function toStoredItems({ pricing }: OrderRows, { quote, ...items }: PricedDraft['items']): OrderItems {
   const isSum =
     quote.discount === 0 && quote.shipping.length === 0 && quote.taxes.every(({ rate }) => rate === '0')
-  const isPlain = isSum && !hasRates(pricing.settings().value) && !quote.discountCode && !quote.shippingMethod
+  const isPlain = isSum && !hasRates(pricing.checkoutSettings) && !quote.discountCode && !quote.shippingMethod
   return isPlain && !quote.isBuyerExempt && !quote.promotions ? items : { ...items, quote }
 }

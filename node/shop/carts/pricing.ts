@@ -2,9 +2,10 @@ import { hash as hashOnce } from 'node:crypto'
 import { compareLines } from '#crdt/lines.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { convertItemPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
+import { sumValue } from '#node/shop/quotes/promotions.ts'
 import { SoukError, notFound } from '#util/errors.ts'
 import type { VariantId, Sku } from '#util/ids.ts'
-import { ascending, sumBy } from '#util/lists.ts'
+import { ascending } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { priceAmountMax, type Money } from '#util/money.ts'
@@ -124,8 +125,7 @@ export function atShownPrices<Line extends HashedLine>(
  * Returns the total in minor units, capped at `Number.MAX_SAFE_INTEGER`. A cart at the cap can't be ordered.
  */
 export function cartTotal(lines: readonly Omit<HashedLine, 'variant'>[]): number {
-  const sum = sumBy(lines, ({ quantity, unitPrice }) => quantity * unitPrice)
-  return Math.min(sum, Number.MAX_SAFE_INTEGER)
+  return Math.min(sumValue(lines), Number.MAX_SAFE_INTEGER)
 }
 
 /** Adds the price that the shopper `agreed` to in a refused order to an item that is priced in `currency`. */

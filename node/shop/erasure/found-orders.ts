@@ -62,7 +62,7 @@ export async function visitOrders(
     }
     afterIndex = next
   }
-  const settings = pricing.settings().value
+  const settings = pricing.checkoutSettings
   const invoicesRetainedUntil = report.invoices === 0 ? null : getRetainedUntil(lastIssuedAt, settings)
   return { ...report, pending, unpaid, invoicesRetainedUntil }
 }

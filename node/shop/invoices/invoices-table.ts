@@ -310,7 +310,7 @@ export class InvoiceTable extends PublishingTable<typeof invoiceEventTypes> {
    * deleted now. The name and postal address then stay until `deleteExpiredBuyers` deletes them.
    */
   eraseBuyers(order: OrderId): void {
-    const isRetained = this.#rows.pricing.settings().value.invoiceRetentionYears > 0
+    const isRetained = this.#rows.pricing.checkoutSettings.invoiceRetentionYears > 0
     const sql = isRetained
       ? `UPDATE invoice_buyers SET is_erased = 1, email = NULL WHERE ${ofOrder}`
       : `DELETE FROM invoice_buyers WHERE ${ofOrder}`

@@ -60,6 +60,10 @@ export function typeOf(field: keyof OrderRecord): string {
 /** The SQL for the time at which an order was placed. */
 export const createdAt = valueOf('createdAt')
 
+/** Selects the log indexes of the orders that were placed from one instant, and before another. */
+export const periodSql = `SELECT log_index FROM orders INDEXED BY orders_by_created
+  WHERE ${createdAt} >= ? AND ${createdAt} < ?`
+
 /** The SQL for the `conversion` of an order as JSON. It is null for an order in the shop's own currency. */
 export const conversion = `iif(json GLOB '*version":{*', json -> 'conversion', NULL)`
 

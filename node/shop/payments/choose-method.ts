@@ -30,7 +30,7 @@ function moveDeadline(
 ): Pick<OrderRecord, 'payBy' | 'confirmBy'> {
   const { id, payBy } = order
   const { deadlines, orders, payments, pricing, unpaid } = tables
-  const withinMs = getTimeToPayMs(pricing.settings().value, 'bank-transfer')
+  const withinMs = getTimeToPayMs(pricing.checkoutSettings, 'bank-transfer')
   // As at the checkout, an order that is paid on delivery expires only if it takes limited stock or codes.
   if (withinMs === null || (method === 'on-delivery' && !unpaid.hasItems(orders.getHead(id)!.index))) {
     deadlines.delete(id)

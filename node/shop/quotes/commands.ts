@@ -40,7 +40,7 @@ export const configureCheckout = command('checkout.configure', {
     pricing.putSettings(settings, index, postalRates)
     return succeeded({ revision: index })
   },
-  audit: ({ pricing }) => watch('setting', 'checkout', () => pricing.settings().value),
+  audit: ({ pricing }) => watch('setting', 'checkout', () => pricing.checkoutSettings),
 })
 
 /** Submits `checkout.configure`, and returns the new revision. Throws like `LogClient.submit`. */
@@ -48,7 +48,11 @@ export async function submitSettings(
   { log, logger, shop }: Core<QuoteRows>,
   body: z.infer<typeof configureCheckout.body>,
 ): Promise<number> {
-  const { value } = shop.pricing.settings()
-  warnOfUnknownField(logger, { kind: 'settings', id: 'checkout' }, checkoutSettingsSchema, value)
+  warnOfUnknownField(
+    logger,
+    { kind: 'settings', id: 'checkout' },
+    checkoutSettingsSchema,
+    shop.pricing.checkoutSettings,
+  )
   return (await log.submit(configureCheckout, body)).revision
 }

@@ -23,7 +23,7 @@ export const quotesModule = defineModule({
       /** The current checkout settings. */
       checkoutSettings: checkoutSettingsSchema,
     },
-    load: ({ pricing }) => ({ checkoutSettings: pricing.settings().value }),
+    load: ({ pricing }) => ({ checkoutSettings: pricing.checkoutSettings }),
   },
   create: (core, { settings, discounts }) => ({ quotes: new QuoteService(core, settings, discounts) }),
 })

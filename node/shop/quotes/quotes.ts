@@ -185,7 +185,7 @@ export class QuoteService {
    * nothing is shipped.
    */
   listCountries(cart: CartView): string[] | null {
-    const countries = listShippingCountries(this.#context.shop.pricing.settings().value)
+    const countries = listShippingCountries(this.#context.shop.pricing.checkoutSettings)
     return countries !== null && this.requiresShipping(cart) ? countries : null
   }
 

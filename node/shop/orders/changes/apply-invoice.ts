@@ -27,7 +27,7 @@ export function applyInvoice(
   const order = tables.orders.get(id)
   if (order === null) return noSuchOrder
   if (order.number === null) return failed('conflict', 'the order was never placed', { status: order.status })
-  const seller = tables.pricing.settings().value.seller ?? {
+  const seller = tables.pricing.checkoutSettings.seller ?? {
     name: shopName,
     address: '',
     taxId: '',
@@ -61,7 +61,7 @@ export function applyHeldInvoice(
 ): ApplyOutcome<boolean> {
   if (tables.calendar().isDoubted || !tables.invoices.release(id)) return succeeded(false)
   const order = tables.orders.get(id)!
-  const { seller } = tables.pricing.settings().value
+  const { seller } = tables.pricing.checkoutSettings
   issueDocuments(tables, order, listDueDocuments(tables, order, true), seller, formatInstant(atMs))
   completeErasure(tables, order, index)
   return succeeded(true)

@@ -77,7 +77,7 @@ export function reissueInvoice(
   { index, atMs }: EntryPosition,
 ): OrderRecord {
   const { invoices, orders, pricing } = tables
-  const { seller, timeZone } = pricing.settings().value
+  const { seller, timeZone } = pricing.checkoutSettings
   const issuedAt = formatInstant(atMs)
   const [invoice, ...creditNotes] = listDocuments(tables, order).map((number) => invoices.get(number)!)
   if (invoice === undefined) return order

@@ -119,7 +119,7 @@ export function recordChange(
   const isAwaited = awaitsPickup(given) && tables.supports({ level: 4 })
   const changed = withInvoicedRevision(tables, isAwaited ? { ...marked, awaitsPickup: true } : marked)
   const { withheldDocuments: withheld = [] } = changed
-  const { seller } = tables.pricing.settings().value
+  const { seller } = tables.pricing.checkoutSettings
   const due = listDueDocuments(tables, changed, seller !== null && isDueForInvoice(before, changed))
   // After a restore, the lost data may already have had this order's documents. So issue none while the order
   // is in review. If its invoice is already withheld (listed as 0), withhold its credit notes too, because

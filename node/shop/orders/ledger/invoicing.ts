@@ -286,7 +286,7 @@ export function issueDocuments(
   if (due.length === 0) return
   const { invoices, pricing } = tables
   const numbers = listDocuments(tables, order)
-  const settings = pricing.settings().value
+  const settings = pricing.checkoutSettings
   const invoice = numbers[0] === undefined ? null : invoices.get(numbers[0])
   const issuer = invoice === null ? seller : (settings.seller ?? invoice.seller)
   if (issuer === null) return

@@ -23,7 +23,7 @@ export function startDeadline(
   total: number,
   atMs: number,
 ): Pick<OrderRecord, 'payBy'> {
-  const withinMs = getTimeToPayMs(tables.pricing.settings().value, terms.paymentMethod)
+  const withinMs = getTimeToPayMs(tables.pricing.checkoutSettings, terms.paymentMethod)
   return withinMs === null || total === 0 ? {} : { payBy: putDeadline(tables, id, withinMs, atMs) }
 }
 
@@ -36,7 +36,7 @@ export function startConfirmation(
   id: OrderId,
   atMs: number,
 ): Pick<OrderRecord, 'confirmBy'> {
-  const withinMs = getTimeToPayMs(tables.pricing.settings().value, 'bank-transfer')
+  const withinMs = getTimeToPayMs(tables.pricing.checkoutSettings, 'bank-transfer')
   if (withinMs === null) tables.deadlines.delete(id)
   return withinMs === null ? {} : { confirmBy: putDeadline(tables, id, withinMs, atMs) }
 }

@@ -72,7 +72,7 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
   const basket = { lines, promotions, countStock }
   const offer = getOffer(intent)
   const choices = { destination: intent.contact, shippingMethod, discount: entered, offer, currency }
-  const isRated = isForCards || offer !== undefined || hasRates(tables.pricing.settings().value)
+  const isRated = isForCards || offer !== undefined || hasRates(tables.pricing.checkoutSettings)
   const isPlain = !isRated && entered === undefined && promotions.length === 0
   const best = isPlain ? null : findShownQuote(tables, basket, choices, shown)
   if (best === null || (!isRated && best.quote.discountCode === null && !best.quote.promotions))

@@ -13,7 +13,7 @@ let known = { key: '', day: '' }
 /** Returns today as `YYYY-MM-DD`. No command may call this, because runtimes differ in their time zone rules. */
 export function readToday({ shop, clusterTime }: Context): string {
   const startMs = Math.floor(clusterTime.calendarMs() / quarterHourMs) * quarterHourMs
-  const { timeZone } = shop.pricing.settings().value
+  const { timeZone } = shop.pricing.checkoutSettings
   const key = `${startMs} ${timeZone}`
   if (key !== known.key) {
     const start = Temporal.Instant.fromEpochMilliseconds(startMs).toZonedDateTimeISO(timeZone)

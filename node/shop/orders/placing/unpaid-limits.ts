@@ -38,7 +38,7 @@ export function checkUnpaidUnits(tables: OrderRows, intent: OrderIntent): Unpaid
   if (client === undefined) return null
   const wanted = sumOf(listUnpaidItems(tables, intent), 'count')
   if (wanted === 0) return null
-  const { unpaidUnitsMax: max } = tables.pricing.settings().value
+  const { unpaidUnitsMax: max } = tables.pricing.checkoutSettings
   const taken = tables.unpaid.countUnits(client)
   return taken + wanted > max ? { limit: 'units', max } : null
 }
@@ -54,7 +54,7 @@ export function checkUnpaidShares(
 ): UnpaidLimit | null {
   const { client } = intent.terms
   if (client === undefined) return null
-  const { unpaidScarceVariantsMax, unpaidCodeUsesMax } = tables.pricing.settings().value
+  const { unpaidScarceVariantsMax, unpaidCodeUsesMax } = tables.pricing.checkoutSettings
   const items = listUnpaidItems(tables, intent, discount)
   const code = findBy(items, 'kind', 'discount')
   if (code !== undefined && tables.unpaid.getTotal(client, 'discount', code.item) >= unpaidCodeUsesMax)

@@ -1,7 +1,7 @@
 import type { Reader, Report, Steps } from '#node/core/state/reports/report.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderStatus } from '#node/shop/orders/order.ts'
-import { createdAt, parseOrder, typeOf } from '#node/shop/orders/stored-order.ts'
+import { createdAt, parseOrder, periodSql, typeOf } from '#node/shop/orders/stored-order.ts'
 import { chunks } from '#util/batches.ts'
 import { hourLength, toHourSums } from './order-hours.ts'
 import { countOrders } from './order-pages.ts'
@@ -13,13 +13,12 @@ const ordersPerStep = 1_000
 
 type Hour = OrderSummary['hours'][number]
 
-const indexesSql = `SELECT log_index FROM orders INDEXED BY orders_by_created WHERE ${createdAt} >= ? AND ${createdAt} < ?`
 const ordersSql = 'SELECT json FROM orders WHERE log_index IN (SELECT value FROM json_each(?))'
 
 /** Takes the orders from `minute` on out of the sums of their hour, and returns the sums of those orders. */
 function* splitHour(reader: Reader, whole: Hour, minute: string): Steps<Hour> {
   const rest = { hour: minute, placed: 0, refused: 0, total: 0 }
-  const indexes = reader.numbers(indexesSql, minute, `${whole.hour}:60`)
+  const indexes = reader.numbers(periodSql, minute, `${whole.hour}:60`)
   for (const step of chunks(indexes, ordersPerStep)) {
     for (const json of reader.column<string>(ordersSql, JSON.stringify(step))) {
       const sums = toHourSums(parseOrder(json))

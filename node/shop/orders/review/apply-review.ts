@@ -72,7 +72,7 @@ export function applyRelease(
   const { publishedRevision = 0, withheldDocuments, ...rest } = withHold(before, 'restored', false)
   const isNew = listCardShares([before]).length > 0 && tables.orders.review.isNew(id)
   const due = isNew || release.issueDocuments ? (withheldDocuments ?? []) : []
-  const { seller } = tables.pricing.settings().value
+  const { seller } = tables.pricing.checkoutSettings
   if (due.length > 0 && seller === null && listDocuments(tables, before).length === 0)
     return failed('conflict', 'the checkout settings name no seller for the invoice', {
       status: before.status,

@@ -233,7 +233,6 @@ export class OrderService {
   }
 
   async #placeAtHome(user: UserId, request: RoutedOrderRequest): Promise<PlaceOrderResult> {
-    await this.#preload(this.#carts.peek(user)?.contents().lines)
     const found = await this.#checkout.checkOut(user, request)
     if (!isSameRequest(found.bodyHash, request)) throw keyReused()
     // Flush the list of sold cart entries to disk. Otherwise the purchased items could reappear in the cart
@@ -271,7 +270,7 @@ export class OrderService {
   }
 
   /** Loads the lines' variants in time slices, because pricing, pages and e-mails look up each synchronously. */
-  #preload(lines: Lines = []): Promise<void> {
+  #preload(lines: Lines): Promise<void> {
     return this.#context.shop.products.preloadInSlices(lines, this.#context.clock)
   }
 

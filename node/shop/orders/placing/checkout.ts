@@ -142,7 +142,6 @@ function priceAsShown(lines: readonly CartLine[], input: CheckoutInput): PricedC
 /** Returns null if the shopper agreed to this cart, but the order was checked against an outdated copy of it. */
 function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
   const whole = document.checkout()
-  input.catalog.products.preload(whole.lines)
   const isCard = (variant: VariantId): boolean => input.catalog.pricing.isGiftCard(variant)
   // Gift cards are ordered first, and on their own. The other entries stay in the cart.
   const { lines, tags, dots } = whole.lines.some(({ variant }) => isCard(variant))

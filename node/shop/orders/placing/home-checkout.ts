@@ -55,7 +55,7 @@ export class HomeCheckout {
    * `isRefreshed` is true if the cart was already read from its replicas for this request.
    */
   async checkOut(user: UserId, request: RoutedOrderRequest, isRefreshed = false): Promise<OrderRecord> {
-    const { clock, homes, nodeConfig } = this.#context
+    const { clock, homes, nodeConfig, shop } = this.#context
     const id = computeOrderId(user, request.key)
     const deadlineMs = clock.monotonicMs() + nodeConfig.orderWaitMs
     const tracked = this.#outbox.getIntents(id)
@@ -64,6 +64,7 @@ export class HomeCheckout {
     // 1. Lock the cart. If it contains the order request (intent) of an earlier attempt, perhaps from another
     //    node, wait for that attempt's result.
     using lock = await this.#carts.lock(user)
+    await shop.products.preloadInSlices(this.#carts.peek(user)?.contents().lines ?? [], clock)
     const document = this.#carts.read(user)
     const pending = document.pendingIntents().filter((intent) => intent.id === id)
     if (pending.length > 0) {

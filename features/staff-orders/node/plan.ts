@@ -1,6 +1,7 @@
 /** Prices and checks a draft. The same function serves its preview and the state machine. */
 
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { sumValue } from '#node/shop/carts/pricing.ts'
 import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '#node/shop/discounts/discount.ts'
 import type { Rejection } from '#node/shop/orders/changes/order-change.ts'
 import { findReissueProblem, checkRepricing } from '#node/shop/orders/changes/reissue.ts'
@@ -24,7 +25,6 @@ import { toCustomer } from '#node/shop/orders/placing/pricing.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
-import { sumValue } from '#node/shop/quotes/promotions.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
 import type { OrderId, VariantId } from '#util/ids.ts'
 import { sum } from '#util/lists.ts'

@@ -2,10 +2,9 @@ import { hash as hashOnce } from 'node:crypto'
 import { compareLines } from '#crdt/lines.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { convertItemPrice, type SellingCurrency } from '#node/shop/currency/conversion.ts'
-import { sumValue } from '#node/shop/quotes/promotions.ts'
 import { SoukError, notFound } from '#util/errors.ts'
 import type { VariantId, Sku } from '#util/ids.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { priceAmountMax, type Money } from '#util/money.ts'
@@ -119,6 +118,14 @@ export function atShownPrices<Line extends HashedLine>(
 ): Line[] | null {
   if (prices?.length !== lines.length) return null
   return sortByVariant(lines).map((line, index) => ({ ...line, unitPrice: prices[index] ?? line.unitPrice }))
+}
+
+/** Some units of one price. */
+export type Units = { readonly unitPrice: number; readonly quantity: number }
+
+/** Returns the value of lines before any discount. */
+export function sumValue(lines: readonly Units[]): number {
+  return sumBy(lines, ({ unitPrice, quantity }) => unitPrice * quantity)
 }
 
 /**

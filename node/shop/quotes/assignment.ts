@@ -3,9 +3,10 @@
  * that are still free. This file searches for the sequence of turns that saves most.
  */
 
+import { sumValue } from '#node/shop/carts/pricing.ts'
 import type { Discount } from '#node/shop/discounts/discount.ts'
 import { descending } from '#util/lists.ts'
-import { computeSaving, sumValue, type CartLine } from './promotions.ts'
+import { computeSaving, type CartLine } from './promotions.ts'
 
 /** A promotion or a code, with the lines that it covers. */
 export type Rival = { readonly discount: Pick<Discount, 'value'>; readonly covered: readonly CartLine[] }

@@ -4,12 +4,12 @@ import { offerLengthMax } from '#crdt/intents.ts'
 import { lineMetadataSchema, orderDetailsSchema } from '#crdt/order-details.ts'
 import type { OrderIntent } from '#crdt/types.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { sumValue } from '#node/shop/carts/pricing.ts'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { discountCodeSchema, giftsSchema } from '#node/shop/discounts/discount.ts'
 import { cardPaymentsMax } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema, type PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { offerSchema, type Offer } from '#node/shop/quotes/offer.ts'
-import { sumValue } from '#node/shop/quotes/promotions.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import {
   boundedText,

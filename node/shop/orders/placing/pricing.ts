@@ -1,6 +1,7 @@
 /** Prices an intent in the state machine, with its promotions and its discount code. */
 
 import type { OrderIntent } from '#crdt/types.ts'
+import { sumValue } from '#node/shop/carts/pricing.ts'
 import {
   checkConditions,
   type AppliedDiscount,
@@ -14,7 +15,7 @@ import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { findShownQuote, listLostGifts } from '#node/shop/quotes/best-quote.ts'
 import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
-import { listPromotions, sumValue } from '#node/shop/quotes/promotions.ts'
+import { listPromotions } from '#node/shop/quotes/promotions.ts'
 import { isGuest, type VariantId } from '#util/ids.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { checkCart, type Refusal } from './cart-checks.ts'

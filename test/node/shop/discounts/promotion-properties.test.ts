@@ -2,10 +2,11 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { sumValue } from '#node/shop/carts/pricing.ts'
 import type { AppliedDiscount, Discount } from '#node/shop/discounts/discount.ts'
 import { createScope } from '#node/shop/discounts/scope.ts'
 import { listQuotes } from '#node/shop/quotes/best-quote.ts'
-import { listPromotions, sumValue } from '#node/shop/quotes/promotions.ts'
+import { listPromotions } from '#node/shop/quotes/promotions.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { SockShop, sockPrices } from '#test/fixtures/sock-shop.ts'
 import { variantId } from '#test/fixtures/stores.ts'

@@ -74,14 +74,18 @@ const languageResponse = responseObject('Language', { locale: z.string(), home: 
  * Returns the changes that one item of a request stands for. An item without a context translates its
  * original in every context in which the shop has it and the staff member may translate it.
  */
-function toChanges(progress: Progress, staff: Staff, item: z.output<typeof changesBody>['items'][number]) {
+async function toChanges(
+  progress: Progress,
+  staff: Staff,
+  item: z.output<typeof changesBody>['items'][number],
+) {
   const { source, translation } = item
   const context = item.context?.replace(/^option:.*/s, (whole) => whole.toLowerCase()) ?? ''
   const id = progress.toId(source, context)
-  const all = context === '' ? progress.findAll(id) : []
+  const all = context === '' ? await progress.findAll(id) : []
   const allowed = all.filter(({ permission }) => hasPermission(staff, permission))
   // A text that the shop does not have yet can be translated in advance.
-  const texts = allowed.length > 0 ? allowed : [all[0] ?? progress.find(id)]
+  const texts = allowed.length > 0 ? allowed : [all[0] ?? (await progress.find(id))]
   const permission = getPermission(context)
   return texts.map((known): Change => ({ source, context, place: '', permission, ...known, translation }))
 }
@@ -129,16 +133,16 @@ export const languageRoutes = [
     handler: async (request) => {
       const locale = requireLocale(request)
       const progress = await readProgress(request.shop, locale)
-      const changes = request.body.items.flatMap((item, index) =>
-        toChanges(progress, request.staff, item).map((change) => {
+      const changes: Change[] = []
+      for (const [index, item] of request.body.items.entries())
+        for (const change of await toChanges(progress, request.staff, item)) {
           const path = `items.${index}`
           const refusal = checkPermission(request.staff, change)
           if (refusal !== null) throw forbidden(atField(path, refusal))
           const reason = checkTranslation(change)
           if (reason !== null) throw invalidField(`${path}.translation`, reason)
-          return change
-        }),
-      )
+          changes.push(change)
+        }
       return { changed: await saveChanges(request, locale, changes) }
     },
   }),

@@ -125,11 +125,11 @@ export async function readTranslations(progress: Progress, staff: Staff, file: T
     const [id = '', locale = progress.locale, exported = toFingerprint('')] = readCell(
       row.cell(idColumn),
     ).split('/')
-    const check = (): Message | null => {
+    const check = async (): Promise<Message | null> => {
       if (translation === '') return null
       if (locale !== progress.locale) return withValues('the row is for the language {locale}', { locale })
       if (toFingerprint(translation) === exported) return null
-      const text = progress.find(id)
+      const text = await progress.find(id)
       if (text === null || text.state === 'unused') return originalChanged
       // The id of a built-in message is its key, so the id does not show that the message was reworded.
       if (source && !isOriginal(source, text.source))
@@ -145,7 +145,7 @@ export async function readTranslations(progress: Progress, staff: Staff, file: T
       if (reason === null) changes.set(text.id, change)
       return reason
     }
-    const reason = checkRow(file, row) ?? check()
+    const reason = checkRow(file, row) ?? (await check())
     if (reason !== null) problems.push({ line: row.line, reason })
   }
   return { changes: [...changes.values()], problems, ignored: file.header.listIgnored() }

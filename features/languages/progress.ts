@@ -7,7 +7,7 @@ import { withVendorAttributes } from '#http/shop/catalog/attributes.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import { pageLengthMax } from '#util/batches.ts'
 import type { Handle } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
+import { compact, unique } from '#util/lists.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import type { TimeSlice } from '#util/timing.ts'
 import { dictionariesOf } from './dictionary.ts'
@@ -97,7 +97,7 @@ export async function readProgress(shop: AppContext, locale: string): Promise<Pr
  */
 export class Progress {
   readonly locale: string
-  /** Await its `step` for each text. One text can cost the reading of a large product. */
+  /** Await its `step` before any long work on a text. */
   readonly slice: TimeSlice
   readonly #shop: AppContext
   readonly #table
@@ -149,8 +149,16 @@ export class Progress {
     return text && id.endsWith(':product') && !suffix ? { ...text, context: 'product' } : text
   }
 
-  /** Returns the text with this id, or else the unused entry with this id, or null. */
-  find(id: string, product?: string): Text | null {
+  /**
+   * Returns the text with this id, or else the unused entry with this id, or null. It may first yield to the
+   * event loop, because one text can cost the reading of a large product.
+   */
+  async find(id: string, product?: string): Promise<Text | null> {
+    await this.slice.step()
+    return this.#find(id, product)
+  }
+
+  #find(id: string, product?: string): Text | null {
     const shop = this.#shop
     const original = this.#others.get(id) ?? this.#findInProduct(id, product)
     if (original !== undefined) return readText(shop, this.locale, original)
@@ -180,9 +188,10 @@ export class Progress {
   }
 
   /** Returns the texts that have the same original as the general entry with this id, in any context. */
-  findAll(generalId: string): Text[] {
+  async findAll(generalId: string): Promise<Text[]> {
     const others = this.#othersByGeneralId.get(generalId) ?? []
-    return unique([...others, ...this.#products.listIds(generalId)]).flatMap((id) => this.find(id) ?? [])
+    const ids = unique([...others, ...this.#products.listIds(generalId)])
+    return compact(await Array.fromAsync(ids, (id) => this.find(id)))
   }
 
   /** Returns the texts that match a filter in all but their state. */
@@ -242,7 +251,7 @@ export class Progress {
     const unused = entries.values().filter(({ slot, value }) => isUsed[slot] === 0 && value !== 1)
     for (const id of unused.map((row) => row.id!).toArray()) {
       if (position % 100 === 0) await this.slice.step()
-      add(id, 'unused', () => findKind(this.find(id)?.place ?? ''))
+      add(id, 'unused', () => findKind(this.#find(id)?.place ?? ''))
     }
     return listed
   }
@@ -288,8 +297,7 @@ function isSelected({ state: wanted }: Filter, state: State): boolean {
 export async function* filterTexts(progress: Progress, filter: Filter): AsyncGenerator<Text> {
   for (const { id, state, product } of await progress.list(filter)) {
     if (!isSelected(filter, state)) continue
-    await progress.slice.step()
-    const text = progress.find(id, product)
+    const text = await progress.find(id, product)
     if (text) yield text
   }
 }
@@ -305,8 +313,7 @@ export async function readPage(progress: Progress, query: Filter & { limit: numb
     if (!isSelected(query, state) || position < Number(query.cursor)) continue
     if (items.length === query.limit || length >= pageLengthMax) next ??= String(position)
     else {
-      await progress.slice.step()
-      const text = progress.find(id, product)
+      const text = await progress.find(id, product)
       if (text) items.push(text)
       length += JSON.stringify(text).length
     }

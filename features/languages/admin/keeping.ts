@@ -21,6 +21,7 @@ import { checkbox, listChecked } from '#http/core/ui/forms/fields.ts'
 import { nameLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { conflict } from '#util/errors.ts'
+import { LruMap } from '#util/lru.ts'
 import { listPath, toTextsHref } from './languages.ts'
 
 /** The most texts that one notice lists. */
@@ -39,10 +40,14 @@ export function toExcerpt(text: string, isHtml = false): string {
  * text has the context of that product, so its state is what the product's page shows.
  */
 export function createFinder(shop: AppContext) {
-  const indexes = new Map<string, Map<string, ShopText>>()
+  const slice = shop.node.createTimeSlice(listedMax)
+  // The edits of a product follow each other, and the index of a large product takes megabytes.
+  const indexes = new LruMap<string, Map<string, ShopText>>(4)
   const index = (product: string) => (product ? indexProduct(shop, product) : indexTexts(listShopTexts(shop)))
-  return ({ id, product = '' }: Pick<Edit, 'id' | 'product'>): ShopText | undefined =>
-    indexes.getOrInsertComputed(product, index).get(toSharedId(id))
+  return async ({ id, product = '' }: Pick<Edit, 'id' | 'product'>): Promise<ShopText | undefined> => {
+    await slice.step()
+    return indexes.getOrInsertComputed(product, () => index(product)).get(toSharedId(id))
+  }
 }
 
 /** Returns a text in each language in which its translation is outdated. */
@@ -102,9 +107,12 @@ export async function keepNotice(
   const edits = locales.flatMap((locale) =>
     dictionariesOf(shop).listOpenEdits(locale, listedMax + 1, [Number(first), Number(last), by]),
   )
-  const outdated = [...new Map(edits.map((edit) => [find(edit), edit]))]
-    .map(([original, edit]) => ({ ...edit, texts: original ? listOutdated(shop, original) : [] }))
-    .filter(({ texts }) => texts.length > 0)
+  const outdated: (Edit & { texts: ReturnType<typeof listOutdated> })[] = []
+  for (const edit of new Map(edits.map((one) => [`${toSharedId(one.id)}/${one.product}`, one])).values()) {
+    const original = await find(edit)
+    const texts = original ? listOutdated(shop, original) : []
+    if (texts.length > 0) outdated.push({ ...edit, texts })
+  }
   if (outdated.length === 0) return ''
   const canKeep = ({ texts }: (typeof outdated)[number]) => texts.some((text) => toKept(staff, text))
   const items = outdated.slice(0, listedMax).map((edit) => {
@@ -146,7 +154,7 @@ export const keepPage = adminPage('catalog:write').post(keepPath, largeForm, asy
   const kept: (Change & { locale: string })[] = []
   for (const name of listChecked(typed, 'keep.').slice(0, listedMax)) {
     const [id = '', fingerprint, handle = ''] = name.split('/')
-    const original = find({ id, product: new URLSearchParams(`p=${handle}`).get('p')! })
+    const original = await find({ id, product: new URLSearchParams(`p=${handle}`).get('p')! })
     if (!original || toFingerprint(original.source) !== fingerprint) throw conflict(originalChanged)
     for (const text of listOutdated(shop, original)) {
       const change = toKept(staff, text)

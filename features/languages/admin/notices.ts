@@ -36,19 +36,21 @@ export const outdatedNotices = dashboardNotices.fill({
   permission: 'catalog:write',
   render({ shop, staff }) {
     const find = createFinder(shop)
-    return listPublished(shop).map((locale) => {
-      const lost = dictionariesOf(shop)
-        .listOpenEdits(locale, checkedEditsMax)
-        .values()
-        .flatMap((edit) => [find(edit) ?? []].flat())
-        .map((original) => readText(shop, locale, original))
-        .find((text) => text.state === 'outdated' && !text.translation && !checkPermission(staff, text))
-      if (lost === undefined) return ''
-      const text = t('{language}: shoppers read the original of texts that have changed, such as “{text}”.', {
-        language: nameLanguage(locale),
-        text: toExcerpt(lost.source, lost.isHtml),
-      })
-      return warningNotice(textLink(toTextsHref(locale, { state: 'outdated' }), text))
+    return Array.fromAsync(listPublished(shop), async (locale) => {
+      for (const edit of dictionariesOf(shop).listOpenEdits(locale, checkedEditsMax)) {
+        const original = await find(edit)
+        const lost = original && readText(shop, locale, original)
+        if (lost?.state !== 'outdated' || lost.translation || checkPermission(staff, lost)) continue
+        const text = t(
+          '{language}: shoppers read the original of texts that have changed, such as “{text}”.',
+          {
+            language: nameLanguage(locale),
+            text: toExcerpt(lost.source, lost.isHtml),
+          },
+        )
+        return warningNotice(textLink(toTextsHref(locale, { state: 'outdated' }), text))
+      }
+      return ''
     })
   },
 })

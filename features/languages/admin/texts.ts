@@ -164,7 +164,10 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
   const { shop, locale, path, filter, cursor, progress } = page
   const { items, next, counts } = await readPage(progress, page.query)
   const texts = submitted
-    ? listChecked(submitted.typed, 'was.').map((id) => progress.find(id, filter.product) ?? toRemovedText(id))
+    ? await Array.fromAsync(
+        listChecked(submitted.typed, 'was.'),
+        async (id) => (await progress.find(id, filter.product)) ?? toRemovedText(id),
+      )
     : items
   const cards: Html[] = []
   for (const text of texts) {
@@ -292,9 +295,8 @@ async function save(visit: AdminVisit): Promise<View | Response> {
   const errors: { [name: string]: string } = {}
   const changes: Change[] = []
   for (const id of listChecked(typed, 'text.')) {
-    await page.progress.slice.step()
     const given = normalizeCell(typed[`text.${id}`]!)
-    const text = page.progress.find(id, page.filter.product)
+    const text = await page.progress.find(id, page.filter.product)
     const isSame = given === '' && `same.${id}` in typed
     const isForAll = `all.${id}` in typed
     const isEdited = toFingerprint(given) !== typed[`was.${id}`] || isSame

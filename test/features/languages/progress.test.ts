@@ -7,7 +7,7 @@ import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { publishTheme } from '#test/http/shop/theme/client.ts'
 import { TimeSlice } from '#util/timing.ts'
-import { editLamp, putLanguages, readTexts, startWithFrench, writeTexts } from './translator.ts'
+import { editLamp, preview, putLanguages, readTexts, startWithFrench, writeTexts } from './translator.ts'
 
 const path = '/admin/languages/fr/texts'
 
@@ -124,14 +124,17 @@ test('after a product has changed, the list parses only that product again', asy
   expect(read.mock.calls).toEqual([['lamp']])
 })
 
-test('the editor can yield to the event loop before each text that it reads, because its product may be large', async () => {
-  const { client } = await start()
+test('the editor, the API and an import can yield before each text, whose product may be large', async () => {
+  const { app, client } = await start()
   const { text } = await client.get(path)
+  const file = `ID,Translation\n${toEntryId('Stool', 'product')},Tabouret\n`
   using steps = vi.spyOn(TimeSlice.prototype, 'step')
   using finds = vi.spyOn(Progress.prototype, 'find')
   for (const query of ['?kind=products', '?product=lamp']) await client.get(path + query)
   await client.post(path, readFormFields(text, 'translations'))
+  await preview(app, client, file)
+  await writeTexts(app, [{ source: 'Handmade', translation: 'Fait main' }])
   const stepCalls = new Set(steps.mock.invocationCallOrder)
   expect(finds.mock.calls.length).toBeGreaterThan(5)
-  expect(finds.mock.invocationCallOrder.filter((call) => !stepCalls.has(call - 1))).toEqual([])
+  expect(finds.mock.invocationCallOrder.filter((call) => !stepCalls.has(call + 1))).toEqual([])
 })

@@ -18,7 +18,7 @@ import {
   type FieldValues,
 } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
-import { takePage } from '#util/batches.ts'
+import { pageLengthMax, takePage } from '#util/batches.ts'
 import type { Currency } from '#util/currencies.ts'
 import { isMoney, type Money } from '#util/money.ts'
 import { chooseVariant, toProductQuery } from './actions.ts'
@@ -91,10 +91,18 @@ export function toApiProduct(shop: SharedContext, product: Product, audience: Au
   return buildApiProduct(shown, audience, getCurrency(shop), stock.wasAnySoldOut() ? stock : alwaysAvailable)
 }
 
-/** Returns the length of an item's JSON as the endpoint at `path` sends it, with its translations. */
+/** In another language, a page has at most this many strings, because each may need a translation. */
+export const translatedStringsMax = 10_000
+
+/**
+ * Returns how much of `pageLengthMax` an item's JSON takes as the endpoint at `path` sends it. In another
+ * language, that is its length with the translations, or its share of `translatedStringsMax` if that is more.
+ */
 export function measureSent(shop: SharedContext, json: string, path = ''): number {
   const translator = shop.inOwnLanguage && languageProviders.list(shop)[0]
-  return (translator?.translateJson(shop, json, path) ?? json).length
+  if (!translator) return json.length
+  const share = (json.split('","').length / translatedStringsMax) * pageLengthMax
+  return share > pageLengthMax ? share : Math.max(share, translator.translateJson(shop, json, path).length)
 }
 
 /**

@@ -49,6 +49,16 @@ describe('a page ends at its length limit, and the next page continues it', () =
     expect(longest).toBeLessThan(pageLengthMax)
   })
 
+  test('if the products have very many short texts to translate', async () => {
+    const { app } = await startShop()
+    const many = names(50).map((name) => ({ name, values: names(20) }))
+    for (const name of names(12)) await put(app, name, {}, { attributes: many })
+    await setLanguages(app, { fr: true })
+    expect((await readAll(app, '/api/products?', 'handle')).pages).toBe(1)
+    const { values, pages } = await readAll(app, '/api/products?language=fr', 'handle')
+    expect({ values, pages }).toEqual({ values: names(12), pages: 2 })
+  })
+
   test('in the list of collections', async () => {
     const { app } = await startShop()
     for (const name of names(50))

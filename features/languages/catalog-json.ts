@@ -2,6 +2,7 @@
 
 import type { SharedContext } from '#http/core/context.ts'
 import { createFilterTranslator } from '#http/shop/catalog/storefront/translated-filters.ts'
+import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import type { ProductFacets, ProductQuery, VariantFacets } from '#node/shop/search/product-query.ts'
@@ -26,6 +27,11 @@ const contextsByPath: readonly (readonly [RegExp, TextContext])[] = [
   [/^\/api\/collections(\/[^/]+)?$/, 'collection'],
   [/^\/api\/categories$/, 'category'],
 ]
+
+/** Returns an empty object in which any name, even `__proto__`, is an ordinary key. */
+function createLabels<Value>(): Record<string, Value> {
+  return Object.create(null) as Record<string, Value>
+}
 
 /** Returns the filters that the facets only repeat from the request, because no listed product matches them. */
 function toUnmatchedQuery(facets: Facets = {}): ProductQuery {
@@ -56,39 +62,39 @@ export function translateJson(shop: SharedContext, json: string, path: string): 
   const original = JSON.parse(json) as { facets?: Facets }
   const translateName = createFilterTranslator(shop, toUnmatchedQuery(original.facets))
   const context = contextsByPath.find(([pattern]) => pattern.test(path))?.[1] ?? 'product'
-  const labels = new Map<string, string>()
-  const optionLabels = new Map<string, Map<string, string>>()
+  const labels = createLabels<string>()
+  const optionLabels = createLabels<Record<string, string>>()
   const addLabel = (name: string, { field, option }: Position): void => {
     const nameContext = findNameContext(field, option)
     const label = nameContext === undefined ? name : translateName(name, nameContext)
-    if (label !== name || !labels.has(name)) labels.set(name, label)
-    if (option !== undefined) optionLabels.getOrInsertComputed(option, () => new Map()).set(name, label)
+    if (label !== name || !(name in labels)) labels[name] = label
+    if (option !== undefined) (optionLabels[option] ??= createLabels())[name] = label
   }
   const translate = (value: unknown, key: string, parent: Fields, outer: Position): unknown => {
+    const kind = kindsByKey.get(key)
+    if (typeof value === 'string' ? kind === undefined : typeof value !== 'object' || value === null)
+      return value
+    // Skip the `options` of a variant. Their keys are the merchant's option names, so a key such as `title`
+    // is no text field. The product's own `options` lists the same names and values.
+    if (key === 'options' && 'sku' in parent) return value
     if (Array.isArray(value)) return value.map((one) => translate(one, key, parent, outer))
-    if (typeof value === 'number' || typeof value === 'boolean' || value === null) return value
+    if (key === 'options' && 'handle' in parent) i18n.preload?.(value as Attribute)
     const option = key === 'values' ? String(parent['name']) : outer.option
     const { handle = outer.handle } = context === 'product' ? (parent as { handle?: string }) : {}
     const position = { field: findNameContext(key) || key === 'vendor' ? key : outer.field, option, handle }
-    // Skip the `options` of a variant. Their keys are the merchant's option names, so a key such as `title`
-    // is no text field. The product's own `options` lists the same names and values.
-    if (typeof value === 'object' && !(key === 'options' && 'sku' in parent)) {
+    if (typeof value !== 'string') {
       const fields = value as { [name: string]: unknown }
       for (const name of Object.keys(fields)) fields[name] = translate(fields[name], name, fields, position)
+      return fields
     }
-    if (typeof value !== 'string') return value
-    const kind = kindsByKey.get(key)
-    if (kind === 'name') addLabel(value, position)
-    if (kind === 'name' || kind === undefined) return value
+    if (kind === 'name') {
+      addLabel(value, position)
+      return value
+    }
     const own = handle === undefined ? context : toProductContext({ handle })
     const isVariantTitle = key === 'title' && 'sku' in parent
     return isVariantTitle ? translateVariantTitle(i18n, parent as Variant, own) : i18n.translate(value, own)
   }
   const body = translate(original, '', {}, { field: context }) as Fields
-  const byOption = [...optionLabels].map(([name, values]) => [name, Object.fromEntries(values)] as const)
-  return JSON.stringify({
-    ...body,
-    labels: Object.fromEntries(labels),
-    optionLabels: Object.fromEntries(byOption),
-  })
+  return JSON.stringify({ ...body, labels, optionLabels })
 }

@@ -6,11 +6,13 @@
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import type { NodeApi } from '#node/api.ts'
+import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
 import { nonEmptyText, optionalTrue, text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
+import { toValueContext } from '#util/text-contexts.ts'
 import { type editsKind, editSchema } from './node/entries.ts'
 import { toKindName } from './node/entry-ids.ts'
 import { languagesModule } from './node/module.ts'
@@ -24,6 +26,10 @@ const cacheLengthMax = 4_000_000
  * texts, which would evict the short ones.
  */
 const cachedSourceLengthMax = 200
+/** The values of a smaller option go through the cache, because other products often share them. */
+const preloadedValuesMin = 100
+/** How many preloaded options are kept. That is enough for any one product. */
+const preloadedOptionsMax = 10
 
 /** The schema of a stored entry. */
 export const entrySchema = z.object({
@@ -74,6 +80,8 @@ export class Dictionary {
   readonly locale: string
   readonly #records: NodeApi['records']
   readonly #cache = new LruMap<string, string>(cacheLengthMax)
+  /** The translations of the options that were preloaded last, by context. They would flood `#cache`. */
+  readonly #preloaded = new LruMap<string, Map<string, string | null>>(preloadedOptionsMax)
   #cachedRevision = 0
 
   constructor(node: Pick<NodeApi, 'records' | 'servicesOf'>, locale: string) {
@@ -110,9 +118,9 @@ export class Dictionary {
 
   /** Returns the translation of a merchant's text that shoppers read, or null if they read the original. */
   find(source: string, context: string): string | null {
-    const revision = this.revision()
-    if (revision !== this.#cachedRevision) this.#cache.clear()
-    this.#cachedRevision = revision
+    this.#dropOutdated()
+    const preloaded = this.#preloaded.peek(context)?.get(source)
+    if (preloaded !== undefined) return preloaded
     const key = `${context}\0${source}`
     let translation = this.#cache.get(key)
     if (translation === undefined) {
@@ -121,5 +129,21 @@ export class Dictionary {
         this.#cache.set(key, translation, 100 + key.length + translation.length)
     }
     return translation || null
+  }
+
+  /** Reads the translations of an option's values in one query, if they are many. */
+  preload({ name, values }: Attribute): void {
+    if (values.length < preloadedValuesMin) return
+    this.#dropOutdated()
+    const context = toValueContext(name)
+    this.#preloaded.set(context, this.table.findEach(this.locale, values, context))
+  }
+
+  #dropOutdated(): void {
+    const revision = this.revision()
+    if (revision === this.#cachedRevision) return
+    this.#cachedRevision = revision
+    this.#cache.clear()
+    this.#preloaded.clear()
   }
 }

@@ -153,6 +153,7 @@ function createContext(shop: AppContext, locale: string): AppContext {
   const isPublished = (): boolean => listPublished(shop).includes(locale)
   const translator: Translator = {
     translate: (text, context) => dictionary.find(text, context) ?? text,
+    preload: (option) => dictionary.preload(option),
     toPath: (href) => (isLocalized(shop, href) === true && isPublished() ? toPrefix(locale) + href : href),
   }
   const createSearch = () =>

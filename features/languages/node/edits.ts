@@ -12,7 +12,7 @@ import { settingsKind, type RecordsWrite } from '#node/shop/records/commands.ts'
 import { changesMax } from '#node/shop/records/messages.ts'
 import { renameRowsMax } from '#node/shop/records/product-ids.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
+import { pluck, sumBy } from '#util/lists.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import type { DictionaryTable } from './dictionary-table.ts'
 import { editsKind, type Edit } from './entries.ts'
@@ -32,6 +32,9 @@ import {
 
 /** The most earlier wordings of a text that an edit names. Each language may have translated another. */
 const earlierMax = 10
+/** If a product's options have more values than this, only the first `firstValuesMax` of each are compared. */
+const allValuesMax = 2_500
+const firstValuesMax = 20
 
 /** The texts of a product, a record or a setting, before and after a command. */
 type Change = {
@@ -48,6 +51,17 @@ function listBrandTexts(brand: { readonly texts?: object }): Original[] {
     ...listLookTexts('brand', brand),
     ...wordings.map(([key, source]) => ({ source, context: key, place: `messages/${key}` })),
   ]
+}
+
+/**
+ * Returns the texts of a product that a command compares. A product's options can have 20,000 values if each
+ * only repeats another. Comparing them would take too long, so only the first of such values count.
+ */
+function listComparedTexts(product: Product): Original[] {
+  const count = sumBy(product.options, ({ values }) => values.length)
+  const end = count > allValuesMax ? firstValuesMax : undefined
+  const options = product.options.map(({ name, values }) => ({ name, values: values.slice(0, end) }))
+  return listProductTexts({ ...product, options })
 }
 
 /** Lists the texts of a stored value, by the kind of its record or the name of its setting. */
@@ -152,12 +166,12 @@ export class EditRecorder {
     return this.#products.flatMap(([own, after]) => {
       const before = own ?? earlier.get(renames.get(after?.handle ?? '') ?? '')
       if (!before || (after === null && renamed.has(before.handle))) return []
-      // Most changes, such as of prices, leave the texts alone. Comparing 20,000 texts takes 150 ms.
+      // Most changes, such as of prices, leave the texts alone.
       if (JSON.stringify(before, textKeys) === JSON.stringify(after, textKeys)) return []
       const { handle } = after ?? before
-      const texts = after === null ? [] : listProductTexts(after)
+      const texts = after === null ? [] : listComparedTexts(after)
       return {
-        before: listProductTexts({ ...before, handle }),
+        before: listComparedTexts({ ...before, handle }),
         after: texts,
         handles: [before.handle, handle] as const,
       }
@@ -223,10 +237,9 @@ export class EditRecorder {
   #listEarlier(id: string, previous: string, locales: string[]) {
     const dictionaries = this.#dictionaries
     const { earlier: older = [], corrected = [] } = dictionaries.getEdit(previous) ?? {}
-    const translated = new Set(dictionaries.listHaving(locales, id))
-    const lacking = locales.filter((locale) => !translated.has(locale))
-    const isMissed = (one: string): boolean => dictionaries.listHaving(lacking, one).length > 0
-    const missed = [previous, ...older].filter(isMissed).slice(0, earlierMax)
+    const missed = [previous, ...older]
+      .filter((one) => dictionaries.hasOnlyEarlier(locales, one, id))
+      .slice(0, earlierMax)
     // Another product may already read its translations through an edit to the same wording.
     const earlier = missed.length > 0 && dictionaries.getEdit(id)?.corrected.length ? [] : missed
     return { earlier, reformatted: earlier.filter((one) => one === previous || corrected.includes(one)) }

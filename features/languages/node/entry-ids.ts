@@ -1,6 +1,7 @@
 /** Where the entries of a dictionary are stored. */
 
 import { hash } from 'node:crypto'
+import { LruMap } from '#util/lru.ts'
 
 /** The start of the name of each kind of records that holds a dictionary. */
 export const kindPrefix = 'translations-'
@@ -14,6 +15,9 @@ export function toKindName(locale: string): string {
 export function hashText(text: string): string {
   return hash('sha256', text, 'base64url').slice(0, 22)
 }
+
+/** The ends of the ids of option values, by context. One option can have thousands of values. */
+const valueSuffixes = new LruMap<string, string>(100)
 
 /** Returns whether a context is that of an option's values, such as `option:color`. */
 export function isValueContext(context: string): boolean {
@@ -47,7 +51,9 @@ export function toEntryId(source: string, context = ''): string {
   if (isMessageContext(context)) return context
   if (context === '' || context === 'payment') return hashText(`${context}\0${source}`)
   if (findProduct(context) !== undefined) return toEntryId(source, 'product') + toOwnSuffix(context)
-  const suffix = isValueContext(context) ? `option-${hashText(context).slice(0, 8)}` : context
+  const suffix = isValueContext(context)
+    ? valueSuffixes.getOrInsertComputed(context, () => `option-${hashText(context).slice(0, 8)}`)
+    : context
   return `${toEntryId(source)}:${suffix}`
 }
 

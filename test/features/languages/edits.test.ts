@@ -373,7 +373,7 @@ describe('the queries for renamed values', () => {
     const translations = Object.fromEntries(names('First', count / 2).map((name) => [name, 'x']))
     for (const locale of locales) await translate(app, locale, translations)
     using each = vi.spyOn(DictionaryTable.prototype, 'findId')
-    using all = vi.spyOn(DictionaryTable.prototype, 'listHaving')
+    using all = vi.spyOn(DictionaryTable.prototype, 'hasOnlyEarlier')
     using edits = vi.spyOn(DictionaryTable.prototype, 'getEdit')
     await rename('Second')
     return each.mock.calls.length + all.mock.calls.length + edits.mock.calls.length
@@ -390,7 +390,11 @@ describe('the queries for renamed values', () => {
   })
 
   test('end when the log entry has no room for more edits', async () => {
-    expect(await countQueries(changesMax + 200, ['de'])).toBe(4 * changesMax)
+    expect(await countQueries(changesMax + 200, ['de'])).toBe(3 * changesMax)
+  })
+
+  test('cover only the first values of each option if a product has too many', async () => {
+    expect(await countQueries(2_600, ['de'])).toBe(await countQueries(40, ['de']))
   })
 })
 

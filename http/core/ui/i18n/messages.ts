@@ -37,6 +37,7 @@ function overridesMost(own: Partial<Messages>, prefix: string): boolean {
 /** Formats the storefront's messages, money and dates for one locale, and translates the merchant's texts. */
 export class I18n implements Translator {
   readonly translate: Translator['translate']
+  readonly preload: Translator['preload']
   readonly toPath: Translator['toPath']
   /** The locale of this language, such as `en` or `de-AT`. */
   readonly locale: string
@@ -68,9 +69,10 @@ export class I18n implements Translator {
     own: Partial<Messages> = {},
     shopCountry: () => string | null = () => null,
     timeZone = 'UTC',
-    { translate, toPath } = untranslated,
+    { translate, preload, toPath } = untranslated,
   ) {
     this.translate = translate
+    this.preload = preload
     this.toPath = toPath
     this.shopCountry = shopCountry
     this.locale = locale

@@ -1,5 +1,6 @@
 /** How the merchant's own texts and the shop's URLs appear in one of the shop's languages. */
 
+import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import type { Translate } from '#util/text-contexts.ts'
 
 /**
@@ -15,6 +16,8 @@ export type Translator = {
    * The context is the kind of the text, and must be the one under which the text is listed for translators.
    */
   readonly translate: Translate
+  /** Makes `translate` faster for the values of an option, of which a product can have 20,000 in all. */
+  readonly preload?: ((option: Attribute) => void) | undefined
   /**
    * Returns the path of a storefront page in this language, such as `/fr/cart` for `/cart`. Any other URL is
    * returned unchanged.

@@ -110,6 +110,7 @@ function variantChoice(
 ) {
   const chooser = (option: OptionChoice) => (option.values.length > buttonsMax ? menu : buttons)(i18n, option)
   if (product.variants.length === 1) return hidden({ variant: variant.id })
+  for (const option of product.options) i18n.preload?.(option)
   if (options !== null) return [hidden({ product: product.handle }), options.map(chooser)]
   const values = product.variants.map((one) => ({
     value: one.id,

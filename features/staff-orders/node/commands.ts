@@ -207,6 +207,7 @@ function payByReturn(
 export const createOrder = command('order.create', {
   level: 1,
   body: createBody,
+  prepare: (rows, { draft }, clock) => rows.products.preloadInSlices(draft.lines, clock),
   apply(tables: OrderRows, body, position): Changed {
     const known = tables.orders.get(body.id)
     if (known?.bodyHash === body.hash) return succeeded(omitPersonalData(known))
@@ -309,6 +310,7 @@ function applyEdit(
 export const editOrder = command('order.edit', {
   level: 1,
   body: editBody,
+  prepare: (rows, { draft }, clock) => rows.products.preloadInSlices(draft.lines, clock),
   apply(tables: OrderRows, body, position): Changed {
     const draft = { ...body.draft, exchange: undefined }
     const subject = draft.edit === undefined ? null : loadSubject(tables, draft)

@@ -37,7 +37,8 @@ function hashDraft({
 export function createStaffOrderService(context: Core<OrderRows>) {
   const { clusterTime, log, stores } = context
   const withDay = (draft: Draft) => ({ ...draft, ...findCommandDay(context) })
-  log.handleQuery(previewQuery, (draft) => {
+  log.handleQuery(previewQuery, async (draft) => {
+    await stores.shop.products.preloadInSlices(draft.lines, context.clock)
     const subject = loadSubject(stores.shop, draft)
     if (subject === null) return null
     const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))

@@ -360,12 +360,15 @@ export class LogClient {
     if (sizeBytes > commandSizeBytesMax) {
       return Promise.reject(new SoukError('too-large', 'the change is too large for one command'))
     }
-    const command: Command = { id, ...clusterTime.stamp(), actor, body }
     metrics.add('commands_proposed_total')
     const startMs = clock.monotonicMs()
-    const appended = raftDriver
-      .propose({ command, sizeBytes, fingerprint: crc32(json) })
-      .then((entry) => this.#waitForCommit(entry))
+    const propose = (): Promise<Committed> => {
+      const command: Command = { id, ...clusterTime.stamp(), actor, body }
+      return raftDriver
+        .propose({ command, sizeBytes, fingerprint: crc32(json) })
+        .then((entry) => this.#waitForCommit(entry))
+    }
+    const appended = checks.prepare(body, clock)?.then(propose, propose) ?? propose()
     this.#inFlight.set(id, appended)
     const forget = () => this.#inFlight.delete(id)
     appended.then(() => {

@@ -2,6 +2,7 @@ import type { z } from 'zod'
 import type { Raft } from '#node/core/raft/raft.ts'
 import type { Actor } from '#util/actor.ts'
 import type { Describe } from '#util/audit.ts'
+import type { Clock } from '#util/clock.ts'
 import { SoukError, conflict } from '#util/errors.ts'
 import type { CommandId, LogIndex, Term } from '#util/ids.ts'
 import type { Calendar } from './calendar.ts'
@@ -69,6 +70,11 @@ type Definition<Rows, Body, Value, Stored> = {
    * because the change may never commit, and it must use no clock, randomness or I/O.
    */
   readonly apply: (rows: Rows, body: Body, position: EntryPosition) => ApplyOutcome<Value>
+  /**
+   * Fills the caches that `apply` reads, because `apply` can't yield to the event loop. The primary awaits it
+   * before it queues the command, and ignores a failure. It must not affect what `apply` does.
+   */
+  prepare?(rows: NoInfer<Rows>, body: NoInfer<Body>, clock: Clock): Promise<void>
   /**
    * Set this to store the result for 24 hours, for clients that retry with an Idempotency-Key. Other commands
    * are retried only by nodes, for at most a minute.
@@ -147,6 +153,8 @@ export type CommandChecks = {
    * expired.
    */
   storedResult(command: Pick<Command, 'id' | 'body'>): CommandResult | null
+  /** Calls the command's `prepare`, if it has one. */
+  prepare(body: CommandBody, clock: Clock): Promise<void> | undefined
 }
 
 /** An applied log entry. */

@@ -91,6 +91,7 @@ export class CommandTable {
           return noPrimary('the upgrade is not finalized yet')
         return rows.supports(this.get(body)) ? null : unsupported(body)
       },
+      prepare: (body, clock) => this.get(body).prepare?.(rows, body as never, clock),
       storedResult: (command) => {
         try {
           return this.findStoredResult(rows, command)

@@ -6,9 +6,10 @@ import { Dictionary } from '#features/languages/dictionary.ts'
 import { returnsSetting } from '#features/withdrawals/schemas.ts'
 import { Connection } from '#node/core/sqlite/connection.ts'
 import { ProductTable } from '#node/shop/catalog/products-table.ts'
+import { application } from '#server/modules.ts'
 import { callAdmin, contact, euros, startCardShop } from '#test/features/gift-cards/card-shop.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
-import { fetchFrom, guest, type TestResponse } from '#test/fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, type TestResponse } from '#test/fixtures/shop.ts'
 import { AdminClient } from '#test/http/admin-client.ts'
 import { pageLengthMax } from '#util/batches.ts'
 import type { Handle, OrderId } from '#util/ids.ts'
@@ -176,10 +177,38 @@ test('lines of many distinct products can yield to the event loop before each pr
   for (const path of ['?open=to-ship', `/${id}`, `/${id}/edit`, `/pack?order=${number}`])
     await expectSlices(() => clerk.get(`/admin/orders${path}`))
   await expectSlices(() => callAdmin(app, 'shipments/addresses?customs=true', undefined, 'GET'))
+  const lines = Array.from({ length: 12 }, (_, index) => ({ variant: `S-${index}`, quantity: 1 }))
+  const byStaff = { headers: { ...asAdmin, 'idempotency-key': 'staff' }, json: { lines, contact } }
+  for (const query of ['?dryRun=true', ''])
+    await expectSlices(() => fetchFrom(app, `/api/admin/orders${query}`, byStaff))
   await app.node.orders.change(id, { to: 'shipped' })
   for (const path of [`/fr/orders/${id}`, `/fr/orders/${id}/return`, `/api/orders/${id}/returns`])
     await visit(path)
 })
+
+test.for(['succeeds', 'fails'])(
+  'an order is placed after its preloading %s on the primary',
+  async (outcome) => {
+    const { app } = await start()
+    const { token } = await guest(app)
+    await fetchFrom(app, '/api/cart/items', { token, json: { variant: 'rug-100', quantity: 1 } })
+    const loading = Promise.withResolvers<void>()
+    const placeOrder = application.commands.byKind.get('order.place')!
+    using prepare = vi.spyOn(placeOrder, 'prepare').mockReturnValue(loading.promise)
+    using apply = vi.spyOn(placeOrder, 'apply')
+    const request = { token, headers: { 'idempotency-key': 'k' }, json: { hash: '*', contact } }
+    const placing = fetchFrom(app, '/api/orders', request)
+    await expect.poll(() => prepare.mock.calls.length).toBe(1)
+    await callAdmin(app, 'products/mat', { title: 'Mat', variants: [{ price: euros(100) }] }, 'PUT')
+    expect(apply).not.toHaveBeenCalled()
+    if (outcome === 'fails') loading.reject(new Error('unreadable'))
+    else loading.resolve()
+    const id = String((await placing).json['id'])
+    const readStatus = async () => (await fetchFrom(app, `/api/orders/${id}`, { token })).json['status']
+    await expect.poll(readStatus).toBe('placed')
+    expect(apply).toHaveBeenCalledOnce()
+  },
+)
 
 test('the sitemap links to a language without translating its theme', async () => {
   const { app } = await start()

@@ -216,7 +216,7 @@ test('a pending command whose log index is overtaken by an installed snapshot ha
     raftDriver,
     rpc: { handle: () => undefined },
     metrics: new Metrics(),
-    checks: { refusal: () => null, storedResult: () => null },
+    checks: { refusal: () => null, storedResult: () => null, prepare: () => undefined },
     clusterTime: { stamp: () => ({ atMs: 0, clusterTimeMs: 0 }) },
     shop: { replaced },
     primaryTracker: { changed: new Emitter() },

@@ -12,12 +12,13 @@ import { settingsKind, type RecordsWrite } from '#node/shop/records/commands.ts'
 import { changesMax } from '#node/shop/records/messages.ts'
 import { renameRowsMax } from '#node/shop/records/product-ids.ts'
 import type { LogIndex } from '#util/ids.ts'
+import { isIdenticalJson } from '#util/json.ts'
 import { pluck, sumBy } from '#util/lists.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import type { DictionaryTable } from './dictionary-table.ts'
 import { editsKind, type Edit } from './entries.ts'
 import { hashText, isMessageContext } from './entry-ids.ts'
-import { listProductTexts, textKeys } from './product-texts.ts'
+import { listProductTexts } from './product-texts.ts'
 import { compareTexts, findReplaced } from './replacements.ts'
 import { isSameText } from './same-text.ts'
 import {
@@ -166,15 +167,12 @@ export class EditRecorder {
     return this.#products.flatMap(([own, after]) => {
       const before = own ?? earlier.get(renames.get(after?.handle ?? '') ?? '')
       if (!before || (after === null && renamed.has(before.handle))) return []
-      // Most changes, such as of prices, leave the texts alone.
-      if (JSON.stringify(before, textKeys) === JSON.stringify(after, textKeys)) return []
       const { handle } = after ?? before
+      const old = listComparedTexts({ ...before, handle })
       const texts = after === null ? [] : listComparedTexts(after)
-      return {
-        before: listComparedTexts({ ...before, handle }),
-        after: texts,
-        handles: [before.handle, handle] as const,
-      }
+      // Most changes, such as of prices, leave the texts alone.
+      if (handle === before.handle && isIdenticalJson(old, texts)) return []
+      return { before: old, after: texts, handles: [before.handle, handle] as const }
     })
   }
 

@@ -3,7 +3,6 @@
 import { productRules, variantRules, type FieldRules, type FieldValues } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { variantTitle } from '#node/shop/catalog/variant.ts'
-import { pluck } from '#util/lists.ts'
 import type { ByName } from '#util/objects.ts'
 import { toValueContext, type TextContext } from '#util/text-contexts.ts'
 import type { Original } from './texts.ts'
@@ -33,9 +32,6 @@ const allFields = [...productFields, ...variantFields]
 
 /** How the catalog's API translates a string, by the key under which the string appears in JSON. */
 export const kindsByKey = new Map(allFields.flatMap(({ kinds }) => kinds))
-
-/** The keys of a product's JSON on which its texts depend. */
-export const textKeys = ['handle', 'variants', ...pluck(allFields, 'field'), ...kindsByKey.keys()]
 
 /** The context of the names in each field, by the field's name in a product or in the facets of a list. */
 const nameContexts: ByName<TextContext> = {

@@ -85,17 +85,15 @@ export class DictionaryTable extends Table {
   }
 
   /**
-   * Returns whether any of the lowercase `locales` has an entry for `earlierId` and none for `id`, as `findId`
-   * finds them. It takes one query, however many they are.
+   * Returns whether any of the `locales` has an entry for `earlierId` and none for `id`, as `findId` finds
+   * them. It takes one query, however many they are.
    */
   hasOnlyEarlier(locales: readonly string[], earlierId: string, id: string): boolean {
-    const entry = `EXISTS (SELECT 1 FROM records WHERE kind = '${kindPrefix}' || value AND id IN (?, ?))`
+    const sql = `SELECT 1 FROM json_each(?)
+      WHERE EXISTS (SELECT 1 FROM records WHERE kind = value AND id IN (?, ?))
+        AND NOT EXISTS (SELECT 1 FROM records WHERE kind = value AND id IN (?, ?))`
     const ids = [earlierId, id].flatMap((one) => [one, toFallbackId(one)])
-    return this.connection.exists(
-      `SELECT 1 FROM json_each(?) WHERE ${entry} AND NOT ${entry}`,
-      JSON.stringify(locales),
-      ...ids,
-    )
+    return this.connection.exists(sql, JSON.stringify(locales.map(toKindName)), ...ids)
   }
 
   /**

@@ -21,6 +21,7 @@ import type { UserId, VariantId } from '#util/ids.ts'
 import { pluck, findBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
+import { TimeSlice } from '#util/timing.ts'
 import { listQuotes, type BestQuoteRows } from './best-quote.ts'
 import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { submitSettings } from './commands.ts'
@@ -212,12 +213,12 @@ export class QuoteService {
 
   /**
    * Prices a cart without a code, but with the shop's promotions. With no choices, it estimates the
-   * first shipping method to the shop's own location.
+   * first shipping method to the shop's own location. The other methods are listed with the same discounts.
    */
   estimate(whole: CartView, choices: Omit<QuoteRequest, 'discountCode'> = {}): CartQuote {
     const cart = this.selectNextOrder(whole)
     const orderable = this.#omitUnavailable(cart)
-    return toCartQuote(cart, orderable, this.#price(orderable, choices))
+    return toCartQuote(cart, orderable, this.#price(orderable, choices).priced)
   }
 
   /**
@@ -317,10 +318,32 @@ export class QuoteService {
   }
 
   async #quoteLocally(cart: CartView, { discountCode, ...choices }: QuoteRequest): Promise<PricedCart> {
-    if (discountCode === undefined) return this.#price(cart, choices)
-    const currency = this.#context.shop.currency.resolve(cart.currency)
-    const found = await this.#discounts.check(discountCode, cart.total, cart.user, currency)
-    return this.#price(cart, choices, found)
+    const { clock, shop } = this.#context
+    const found =
+      discountCode === undefined
+        ? undefined
+        : await this.#discounts.check(
+            discountCode,
+            cart.total,
+            cart.user,
+            shop.currency.resolve(cart.currency),
+          )
+    const { priced, isDiscounted, findPayable } = this.#price(cart, choices, found)
+    if (!isDiscounted || choices.destination === undefined) return priced
+    // If an extension replaces the merchant's rates, a method that only a discount makes free is
+    // missing from a quote without that discount. List that method too, so that the shopper can return to it.
+    const byDefault = choices.offer?.replacesRates ? findPayable(undefined) : priced
+    const missing = byDefault.shippingOptions.filter(({ name }) => !hasOption(priced.shippingOptions, name))
+    // Price each other shipping option as if the shopper had chosen it. Whether a code is used can differ
+    // by method: a free-shipping code saves nothing on a method that it does not cover.
+    const shippingOptions = await new TimeSlice(clock).map(
+      [...missing, ...priced.shippingOptions],
+      (option) =>
+        option.name === priced.quote.shippingMethod?.name
+          ? option
+          : (findBy(findPayable(option.name).shippingOptions, 'name', option.name) ?? option),
+    )
+    return { ...priced, shippingOptions }
   }
 
   #listActive(): Discount[] {
@@ -348,8 +371,11 @@ export class QuoteService {
     return availability.getBackorderThreshold(variant) ?? Infinity
   }
 
-  /** Prices a cart. `code` is the result of checking the entered code, if there is one. */
-  #price(cart: CartView, choices: QuoteChoices, code?: AppliedDiscount | DiscountRefusal): PricedCart {
+  /**
+   * Prices a cart. `code` is the result of checking the entered code, if there is one. `findPayable` prices
+   * the same cart with another shipping method.
+   */
+  #price(cart: CartView, choices: QuoteChoices, code?: AppliedDiscount | DiscountRefusal) {
     const { shop, clusterTime } = this.#context
     const currency = shop.currency.resolve(cart.currency)
     const scope = createScope(shop, cart.items, currency)
@@ -357,7 +383,7 @@ export class QuoteService {
       code && ('reason' in code ? code : (scope.apply(code) ?? ({ reason: 'no-eligible-items' } as const)))
     const [discount, discountRefusal] = found && 'reason' in found ? [undefined, found] : [found, null]
     const promotions = listPromotions(shop, scope, formatInstant(clusterTime.calendarMs()), currency)
-    const basket = { lines: cart.items, promotions, countStock: this.#countStock }
+    const basket = { lines: cart.items, promotions, countStock: this.#countStock, ways: new Map() }
     const isPayable = ({ quote: { total } }: QuoteResult): boolean =>
       this.#isPayable({ total, requiresShipping: this.requiresShipping(cart), currency: cart.currency })
     const findPayable = (shippingMethod: string | undefined) => {
@@ -374,23 +400,7 @@ export class QuoteService {
       return other === undefined ? best : { ...other, unpayableTotal: best.quote.total }
     }
     const result = findPayable(choices.shippingMethod)
-    // Price each other shipping option as if the shopper had chosen it. Whether a code is used can differ
-    // by method: a free-shipping code saves nothing on a method that it does not cover.
-    const isChoosing = (promotions.length > 0 || discount !== undefined) && choices.destination !== undefined
-    // If an extension replaces the merchant's rates, a method that only a discount makes free is
-    // missing from a quote without that discount. List that method too, so that the shopper can return to it.
-    const byDefault = isChoosing && choices.offer?.replacesRates ? findPayable(undefined) : result
-    const missing = byDefault.shippingOptions.filter(({ name }) => !hasOption(result.shippingOptions, name))
-    const shippingOptions = [...missing, ...result.shippingOptions].map((option) =>
-      isChoosing && option.name !== result.quote.shippingMethod?.name
-        ? (findBy(findPayable(option.name).shippingOptions, 'name', option.name) ?? option)
-        : option,
-    )
-    return {
-      ...result,
-      shippingOptions,
-      hash: toHash(cart, result.quote),
-      discountRefusal,
-    }
+    const priced: PricedCart = { ...result, hash: toHash(cart, result.quote), discountRefusal }
+    return { priced, isDiscounted: promotions.length > 0 || discount !== undefined, findPayable }
   }
 }

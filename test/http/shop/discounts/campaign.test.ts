@@ -2,6 +2,7 @@
 
 import { describe, expect, test, vi } from 'vitest'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
+import { PricingTable } from '#node/shop/quotes/pricing-table.ts'
 import { buy, startShop as startFrenchShop } from '#test/features/languages/order-shop.ts'
 import { configure, putCode, shippingRate } from '#test/fixtures/checkout.ts'
 import { translate } from '#test/fixtures/languages.ts'
@@ -12,6 +13,7 @@ import { readMails } from '#test/http/shop/mail/mailbox.ts'
 import { createKey, skip } from '#test/http/staff.ts'
 import { hourMs } from '#util/durations.ts'
 import type { Sku } from '#util/ids.ts'
+import { TimeSlice } from '#util/timing.ts'
 
 const twoForOne = { title: 'Two for one', value: { type: 'multi-buy', buy: 2, pay: 1 } } as const
 const toText = (html: string): string => html.replaceAll(/<[^>]+>/g, ' ').replaceAll(/\s+/g, ' ')
@@ -37,6 +39,31 @@ async function fillCart(app: TestNode, quantity: number) {
     (await fetchFrom(app, `/api/cart/quote${query}`, { token, json })).json
   return { token, cart: cart.json, quote }
 }
+
+test('a quote assigns its promotions once for all shipping methods, and can yield before each method', async () => {
+  const { app } = await stockedShop()
+  for (const code of ['A', 'B', 'C']) await promote(app, code, twoForOne)
+  const { quote } = await fillCart(app, 2)
+  const countWork = async (methods: number) => {
+    const shippingRates = Array.from({ length: methods }, (_, at) => shippingRate(`Parcel ${at}`, 500 + at))
+    await configure(app.node, { shippingRates })
+    // `assignLines` sorts the rivals, each of which has a `bit`.
+    using sorts = vi.spyOn(Array.prototype, 'toSorted')
+    using steps = vi.spyOn(TimeSlice.prototype, 'step')
+    using quotes = vi.spyOn(PricingTable.prototype, 'quote')
+    expect((await quote({ contact: ada }))['shippingOptions']).toHaveLength(methods)
+    const assignments = sorts.mock.contexts.filter((list) =>
+      Object.hasOwn((list as object[])[0] ?? {}, 'bit'),
+    ).length
+    const turns = Map.groupBy(quotes.mock.invocationCallOrder, (call) =>
+      steps.mock.invocationCallOrder.findLast((step) => step < call),
+    )
+    return { assignments, quotesPerTurn: Math.max(...turns.values().map(({ length }) => length)) }
+  }
+  const withOne = await countWork(1)
+  expect(withOne.assignments).toBeGreaterThan(0)
+  expect(await countWork(20)).toEqual(withOne)
+})
 
 describe('a product’s page', () => {
   const read = async (app: TestNode, handle = 'shirt') =>

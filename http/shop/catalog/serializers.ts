@@ -96,13 +96,13 @@ export const translatedStringsMax = 10_000
 
 /**
  * Returns how much of `pageLengthMax` an item's JSON takes as the endpoint at `path` sends it. In another
- * language, that is its length with the translations, or its share of `translatedStringsMax` if that is more.
+ * language, that is its length with the translations, plus its share of `translatedStringsMax`.
  */
 export function measureSent(shop: SharedContext, json: string, path = ''): number {
   const translator = shop.inOwnLanguage && languageProviders.list(shop)[0]
   if (!translator) return json.length
   const share = (json.split('","').length / translatedStringsMax) * pageLengthMax
-  return share > pageLengthMax ? share : Math.max(share, translator.translateJson(shop, json, path).length)
+  return share > pageLengthMax ? share : share + translator.translateJson(shop, json, path).length
 }
 
 /**

@@ -67,11 +67,16 @@ type Listed = {
   readonly product?: string | undefined
 }
 
-/** Returns texts by their ids. A text that appears in several places gets the first place. */
-export function indexTexts(texts: Iterable<ShopText>): Map<string, ShopText> {
-  const byId = new Map<string, ShopText>()
-  for (const text of texts) byId.getOrInsert(toEntryId(text.source, text.context), text)
-  return byId
+/** Adds a text under its id. A text that appears in several places keeps the first. */
+function addText(byId: Map<string, ShopText>, text: ShopText): void {
+  byId.getOrInsert(toEntryId(text.source, text.context), text)
+}
+
+/** Returns all texts except those of products by their ids. The vendors alone can have 100,000. */
+export async function indexShop(shop: AppContext): Promise<Map<string, ShopText>> {
+  const texts = new Map<string, ShopText>()
+  await shop.node.createTimeSlice(productsPerSlice).map(listShopTexts(shop), (text) => addText(texts, text))
+  return texts
 }
 
 /**
@@ -80,7 +85,9 @@ export function indexTexts(texts: Iterable<ShopText>): Map<string, ShopText> {
  */
 export function indexProduct({ node }: AppContext, handle: string): Map<string, ShopText> {
   const product = node.catalog.product(handle as Handle)
-  const texts = indexTexts(product ? listProductTexts(withVendorAttributes(node, product)) : [])
+  const texts = new Map<string, ShopText>()
+  for (const text of product ? listProductTexts(withVendorAttributes(node, product)) : [])
+    addText(texts, text)
   for (const [id, text] of texts)
     if (text.context === 'product') texts.set(id, { ...text, context: toProductContext({ handle }) })
   return texts
@@ -88,7 +95,7 @@ export function indexProduct({ node }: AppContext, handle: string): Map<string, 
 
 /** Reads the shop's texts, to compare them with the dictionary of `locale`. */
 export async function readProgress(shop: AppContext, locale: string): Promise<Progress> {
-  return new Progress(shop, locale, await readProductTexts(shop))
+  return new Progress(shop, locale, await readProductTexts(shop), await indexShop(shop))
 }
 
 /**
@@ -104,23 +111,20 @@ export class Progress {
   readonly #products: ProductTexts
   /** All texts except those of products. */
   readonly #others: Map<string, ShopText>
-  readonly #othersByGeneralId: Map<string, string[]>
+  /** It is built when it is first needed. */
+  #othersByGeneralId: Map<string, string[]> | undefined
   /** The product that was read last. A product's texts follow each other in a list. */
   #lastProduct = { handle: '', texts: new Map<string, ShopText>() }
   /** The handles by the suffixes of the products' own entries. It is built when it is first needed. */
   #handlesBySuffix: Map<string, Handle> | undefined
 
-  constructor(shop: AppContext, locale: string, products: ProductTexts) {
+  constructor(shop: AppContext, locale: string, products: ProductTexts, others: Map<string, ShopText>) {
     this.locale = locale
     this.slice = shop.node.createTimeSlice(productsPerSlice)
     this.#shop = shop
     this.#table = dictionariesOf(shop)
     this.#products = products
-    this.#others = indexTexts(listShopTexts(shop))
-    this.#othersByGeneralId = Map.groupBy(
-      this.#others.keys().filter((id) => id.includes(':')),
-      toGeneralId,
-    )
+    this.#others = others
   }
 
   /** Returns the id of a text's entry. */
@@ -189,6 +193,7 @@ export class Progress {
 
   /** Returns the texts that have the same original as the general entry with this id, in any context. */
   async findAll(generalId: string): Promise<Text[]> {
+    this.#othersByGeneralId ??= Map.groupBy(this.#others.keys(), toGeneralId)
     const others = this.#othersByGeneralId.get(generalId) ?? []
     const ids = unique([...others, ...this.#products.listIds(generalId)])
     return compact(await Array.fromAsync(ids, (id) => this.find(id)))
@@ -267,8 +272,10 @@ export class Progress {
     const parts = q.split('/').map((part) => JSON.stringify(part).slice(1, -1))
     const mayContain = (json: string): boolean => parts.length > 1 || json.toLowerCase().includes(parts[0]!)
     const ids = new Set<string>()
-    for (const [id, text] of this.#others)
+    for (const [id, text] of this.#others) {
+      await this.slice.step()
       if ([text.source, text.place, readText(shop, this.locale, text).builtIn].some(contains)) ids.add(id)
+    }
     for (const json of shop.node.catalog.allProductJson()) {
       await this.slice.step()
       if (!mayContain(json)) continue

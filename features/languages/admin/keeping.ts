@@ -7,8 +7,8 @@ import { editRecords, dictionariesOf } from '#features/languages/dictionary.ts'
 import { listLocales } from '#features/languages/language.ts'
 import type { Edit } from '#features/languages/node/entries.ts'
 import { toSharedId } from '#features/languages/node/entry-ids.ts'
-import { indexProduct, indexTexts } from '#features/languages/progress.ts'
-import { listShopTexts, readText, type ShopText, type Text } from '#features/languages/texts.ts'
+import { indexProduct, indexShop } from '#features/languages/progress.ts'
+import { readText, type ShopText, type Text } from '#features/languages/texts.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { largeForm } from '#http/core/limits.ts'
@@ -42,11 +42,13 @@ export function toExcerpt(text: string, isHtml = false): string {
 export function createFinder(shop: AppContext) {
   const slice = shop.node.createTimeSlice(listedMax)
   // The edits of a product follow each other, and the index of a large product takes megabytes.
-  const indexes = new LruMap<string, Map<string, ShopText>>(4)
-  const index = (product: string) => (product ? indexProduct(shop, product) : indexTexts(listShopTexts(shop)))
+  const indexes = new LruMap<string, Promise<Map<string, ShopText>>>(4)
   return async ({ id, product = '' }: Pick<Edit, 'id' | 'product'>): Promise<ShopText | undefined> => {
     await slice.step()
-    return indexes.getOrInsertComputed(product, () => index(product)).get(toSharedId(id))
+    const texts = await indexes.getOrInsertComputed(product, async () =>
+      product ? indexProduct(shop, product) : await indexShop(shop),
+    )
+    return texts.get(toSharedId(id))
   }
 }
 

@@ -169,12 +169,8 @@ async function textsView(page: Page, message: Content, submitted?: FormState): P
         async (id) => (await progress.find(id, filter.product)) ?? toRemovedText(id),
       )
     : items
-  const cards: Html[] = []
-  for (const text of texts) {
-    // Sanitizing the longest description takes 100 ms.
-    await progress.slice.step()
-    cards.push(textHtml(page, submitted ?? blankForm, text))
-  }
+  // Sanitizing the longest description takes 100 ms.
+  const cards = await progress.slice.map(texts, (text) => textHtml(page, submitted ?? blankForm, text))
   const withCount = (label: string, count: number): string =>
     `${label} (${count.toLocaleString(getAdminLanguage())})`
   const states: Choice<string | undefined>[] = [

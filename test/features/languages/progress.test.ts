@@ -138,3 +138,19 @@ test('the editor, the API and an import can yield before each text, whose produc
   expect(finds.mock.calls.length).toBeGreaterThan(5)
   expect(finds.mock.invocationCallOrder.filter((call) => !stepCalls.has(call + 1))).toEqual([])
 })
+
+test('reading the shop’s texts can yield before each value of a vendor', async () => {
+  const { app } = await start()
+  const countSteps = async (): Promise<number> => {
+    using steps = vi.spyOn(TimeSlice.prototype, 'step')
+    await writeTexts(app, [])
+    return steps.mock.calls.length
+  }
+  const values = Array.from({ length: 20 }, (_, at) => `Street ${at}`)
+  const putVendor = (attributes: object[]) =>
+    fetchFrom(app, '/api/admin/vendors/Acme', { method: 'PUT', headers: asAdmin, json: { attributes } })
+  await putVendor([{ name: 'Address', values: values.slice(0, 1) }])
+  const withOne = await countSteps()
+  await putVendor([{ name: 'Address', values }])
+  expect(await countSteps()).toBeGreaterThanOrEqual(withOne + 19)
+})

@@ -211,16 +211,12 @@ export class EditRecorder {
     const html = body.kind === 'remote-images.rewrite' ? 'html-text' : 'html'
     const replaced = findReplaced(added, removed)
     const known = new Set(dictionaries.filterKnown(locales, [...replaced.values()]))
-    const linked = new Set<string>()
     for (const [text, old] of replaced) {
-      // A log entry can't store more edits than this.
-      if (linked.size >= changesMax) break
       if (isMessageContext(text.context) || !known.has(old)) continue
       const previousIds = this.#listIds(old, product)
       for (const [at, id] of this.#listIds(text, product).entries()) {
         const { earlier, reformatted } = this.#listEarlier(id, previousIds[at]!, locales)
         if (earlier.length === 0) continue
-        linked.add(id)
         const isSame =
           old.context === text.context && isSameText(old.source, text.source, text.isHtml ? html : 'plain')
         this.#edits.push({ id, earlier, corrected: isSame ? reformatted : [], product, clusterTimeMs })

@@ -14,10 +14,10 @@ function toKey({ context, source }: Original): string {
 }
 
 /**
- * The most added and removed texts of one product or record that a command looks at. A product can have 20,000
- * texts, which would take too long. The others are listed as untranslated.
+ * The most added and removed texts of one product or record that a command looks at. Linking that many
+ * takes about 100 ms. The others are listed as untranslated.
  */
-const comparedMax = 4_000
+const comparedMax = 1_000
 
 /** Returns the texts of the groups that `others` lacks. */
 function subtract(groups: Map<string, Original[]>, others: Map<string, Original[]>): Original[] {

@@ -5,7 +5,6 @@ import { Dictionary, editRecords } from '#features/languages/dictionary.ts'
 import { DictionaryTable } from '#features/languages/node/dictionary-table.ts'
 import { toEntryId } from '#features/languages/node/entry-ids.ts'
 import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
-import { changesMax } from '#node/shop/records/messages.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { configure, shippingRate, taxRate } from '#test/fixtures/checkout.ts'
 import { translate } from '#test/fixtures/languages.ts'
@@ -389,8 +388,8 @@ describe('the queries for renamed values', () => {
     expect(await countQueries(200, ['de', 'es', 'it', 'nl', 'sv', 'pl'])).toBe(withOne)
   })
 
-  test('end when the log entry has no room for more edits', async () => {
-    expect(await countQueries(changesMax + 200, ['de'])).toBe(3 * changesMax)
+  test('end after 1,000 values', async () => {
+    expect(await countQueries(1_200, ['de'])).toBe(3 * 1_000)
   })
 
   test('cover only the first values of each option if a product has too many', async () => {

@@ -47,11 +47,11 @@ test('renaming all values of a product takes linear work', () => {
     expect(Object.keys(pair(list('Old'), list('New')))).toHaveLength(5 * length)
     return reads
   }
-  expect(countReads(400)).toBeLessThanOrEqual(4 * countReads(100))
+  expect(countReads(200)).toBeLessThanOrEqual(4 * countReads(50))
 })
 
-test('only the first 4,000 of a product’s changed texts are paired', () => {
-  const list = (word: string) => warn(...Array.from({ length: 5_000 }, (_, at) => `${word} ${at}`))
+test('only the first 1,000 of a product’s changed texts are paired', () => {
+  const list = (word: string) => warn(...Array.from({ length: 1_500 }, (_, at) => `${word} ${at}`))
   const pairs = Object.entries(pair(list('Old'), list('New')))
-  expect(pairs).toEqual(Array.from({ length: 4_000 }, (_, at) => [`New ${at}`, `Old ${at}`]))
+  expect(pairs).toEqual(Array.from({ length: 1_000 }, (_, at) => [`New ${at}`, `Old ${at}`]))
 })

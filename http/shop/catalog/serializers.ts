@@ -92,7 +92,7 @@ export function toApiProduct(shop: SharedContext, product: Product, audience: Au
 }
 
 /** In another language, a page has at most this many strings, because each may need a translation. */
-export const translatedStringsMax = 10_000
+const translatedStringsMax = 10_000
 
 /**
  * Returns how much of `pageLengthMax` an item's JSON takes as the endpoint at `path` sends it. In another

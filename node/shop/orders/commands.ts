@@ -55,7 +55,6 @@ export const placeOrder = command('order.place', {
   /** `today` comes from `findCommandDay`. */
   body: placeBody.extend({ today: z.iso.date().optional() }),
   result: placeResult,
-  prepare: (rows, { intent }, clock) => rows.products.preloadInSlices(intent.lines, clock),
   apply(rows: OrderRows, { intent, today }, position) {
     const outcome = applyOrderPlace(rows, intent, position, today)
     // Mark a free order that needs no parcel as `shipped` at once. The exception is an order that takes
@@ -69,6 +68,7 @@ export const placeOrder = command('order.place', {
       completeIfReady(rows, rows.orders.get(intent.id)!, position)
     return outcome
   },
+  prepare: (rows, { intent }, clock) => rows.products.preloadInSlices(intent.lines, clock),
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 

@@ -1,6 +1,5 @@
 /** How the merchant's own texts and the shop's URLs appear in one of the shop's languages. */
 
-import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import type { Translate } from '#util/text-contexts.ts'
 
 /**
@@ -17,7 +16,7 @@ export type Translator = {
    */
   readonly translate: Translate
   /** Makes `translate` faster for the values of an option, of which a product can have 20,000 in all. */
-  readonly preload?: ((option: Attribute) => void) | undefined
+  readonly preload?: ((option: { name: string; values: string[] }) => void) | undefined
   /**
    * Returns the path of a storefront page in this language, such as `/fr/cart` for `/cart`. Any other URL is
    * returned unchanged.

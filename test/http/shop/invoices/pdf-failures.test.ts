@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { fonts } from '#http/shop/invoices/pdf/fonts.ts'
 import { drawSheet } from '#http/shop/invoices/pdf/layout.ts'
 import { PdfThread, type PdfRequest } from '#http/shop/invoices/pdf/thread.ts'
-import { lineLengthMax, Typesetter } from '#http/shop/invoices/pdf/typesetter.ts'
+import { lacksLetters, lineLengthMax, Typesetter } from '#http/shop/invoices/pdf/typesetter.ts'
 import { mailSetting } from '#node/shop/mail/mail.ts'
 import { longText } from '#test/fixtures/failed-items.ts'
 import { buyLamps, configure, returnLamp } from '#test/fixtures/invoices.ts'
@@ -73,7 +73,8 @@ test(
     onTestFinished(() => thread.stop())
     const property = fc.asyncProperty(longText, async (text) => {
       const bytes = await thread.render(fillFields(text), 'staff')
-      expect(Buffer.from(bytes).toString('latin1')).toMatch(/%%EOF\s*$/)
+      // No PDF is made of a text with a letter that a font lacks.
+      expect(Buffer.from(bytes).toString('latin1')).toMatch(lacksLetters(text(2_000)) ? /^$/ : /%%EOF\s*$/)
     })
     await fc.assert(property, { numRuns: cases(150, 5), endOnFailure: true })
   },

@@ -276,8 +276,13 @@ test('in random order histories with gift cards, the cards match the orders, get
           if (returned === 0) continue
           returnedCount += 1
           if (!isRefund) story.models.get(id as OrderId)!.held -= returned
-          // Only a cancellation refunds without being asked.
-          const isDue = isRefund ? sumMoney() <= 0 : story.shop.get(id as OrderId).status === 'cancelled'
+          // Only a cancellation refunds without being asked. The same event may have undone it since.
+          const order = story.shop.get(id as OrderId)
+          const history = order.history.slice(
+            0,
+            order.history.findLastIndex(({ status }) => status === 'refunded'),
+          )
+          const isDue = isRefund ? sumMoney() <= 0 : getLedger({ ...order, history }).status === 'cancelled'
           expect(isDue, 'the cards’ turn').toBe(true)
         }
         expect(sumMoney(), 'the money').toBeGreaterThanOrEqual(isRefund ? Math.min(0, money) : -Infinity)

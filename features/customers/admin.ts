@@ -105,7 +105,7 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
 }
 
 function contactHtml({ branding }: AppContext, { email, account, addresses, contact }: Customer): Html {
-  const date = account === null ? '' : branding.admin.day(account.createdAt)
+  const date = account ? branding.admin.day(account.createdAt) : ''
   const status = account?.isEmailVerified
     ? t('Has an account since {date}, and has verified the email address.', { date })
     : t('Has an account since {date}. The email address is not verified.', { date })

@@ -66,6 +66,6 @@ async function lookUp(request: AppRequest, code: string): Promise<Lookup> {
 export function findByCode(request: AppRequest, user: UserId | undefined, code: string): Promise<Lookup> {
   return limitGuesses(request, user, async () => {
     const found = await lookUp(request, code)
-    return { ...found, discountRefusal: found.card === null ? { reason: 'unknown' } : null }
+    return { ...found, discountRefusal: found.card ? null : { reason: 'unknown' } }
   })
 }

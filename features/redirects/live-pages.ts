@@ -73,7 +73,7 @@ export function isPublished(
   if (kind === 'collections') return node.collections.find(handle)?.published
   if (kind === 'pages') return node.content.findPage(handle) === null ? undefined : true
   const product = kind === 'products' ? node.catalog.product(handle as Handle) : null
-  return product === null ? undefined : product.status === 'active'
+  return product ? product.status === 'active' : undefined
 }
 
 /**

@@ -322,7 +322,7 @@ function describeOutcome({ shop, form, task: { kind, order } }: DraftPage): {
   warning: string
   action: string
 } {
-  const email = order === null ? form.typed['email']?.trim() : order.contact?.email
+  const email = order ? order.contact?.email : form.typed['email']?.trim()
   const sendsMail = Boolean(email) && shop.node.mail.isConfigured()
   if (order === null) {
     const warning = sendsMail
@@ -384,7 +384,7 @@ export async function draftView(page: DraftPage): Promise<View> {
           ${kind === 'edit' && packingHtml(page, order)}
           ${kind === 'exchange' && priced(returnsHtml(page, order))}
           ${section(itemsTitle, [currencyHtml(page), priced(await linesHtml(page)), searchHtml(page)])}
-          ${priced([order === null ? customerHtml(page) : '', termsHtml(page)])}
+          ${priced([order ? '' : customerHtml(page), termsHtml(page)])}
         </div>
         ${summaryHtml(page)}
       </div>

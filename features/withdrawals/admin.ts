@@ -108,7 +108,7 @@ export async function scannedReturnCards(visit: AdminVisit, order: OrderRecord):
 function row(shop: AppContext, withdrawal: Withdrawal): Cells {
   const { id, receivedAt, statement, order } = withdrawal
   const name = statement?.name ?? t('Erased customer')
-  const orderCell = order === null ? (statement?.order ?? '') : textLink(orderHref(order.id), order.number)
+  const orderCell = order ? textLink(orderHref(order.id), order.number) : (statement?.order ?? '')
   return [
     rowCheckbox(id, t('the withdrawal of {name}', { name })),
     withDetail(textLink(`${path}/${id}`, name), relativeTime(shop, receivedAt)),

@@ -80,7 +80,7 @@ function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement:
   return {
     subject: title,
     title,
-    intro: i18n.t(order === null ? 'mail.merchant.withdrawalUnmatched' : 'mail.merchant.withdrawalText'),
+    intro: i18n.t(order ? 'mail.merchant.withdrawalText' : 'mail.merchant.withdrawalUnmatched'),
     blocks: [
       ...paragraph(isLate ? i18n.t('mail.merchant.withdrawalLate') : ''),
       receiptPanel(shop, withdrawal, statement),

@@ -6,7 +6,7 @@ import { LineError, unreadable, type Column, type Header, type Row } from '#http
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
 import type { Handle } from '#util/ids.ts'
-import { compact } from '#util/lists.ts'
+import { compact, pluck } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { FileProduct, FileRow, FormatContext, FormatReader, RowOwner, Rows } from './format.ts'
 import {
@@ -277,10 +277,7 @@ function readProduct(
   const { variants, optionNames } = readVariants(reading, row, variations, before, filled)
   if (variants.length === 0 && before === null)
     throw row.toError('the file has no variation of this product that is enabled and has a price')
-  const options = [
-    ...optionNames,
-    ...(variants.length === 0 ? (before?.options ?? []).map(({ name }) => name) : []),
-  ]
+  const options = [...optionNames, ...(variants.length === 0 ? pluck(before?.options ?? [], 'name') : [])]
   const others = attributes.filter(({ name }) => !options.includes(name))
   if (others.some(({ isVisible, values }) => !isVisible && values.length > 0))
     reading.values.warn('unsupported', 'Attributes that are neither options nor visible were not kept.')

@@ -1,5 +1,6 @@
 /** Finds out which new text of a product, a record or a setting has replaced which old text. */
 
+import { pluck } from '#util/lists.ts'
 import { isValueContext } from './entry-ids.ts'
 import type { Original } from './texts.ts'
 
@@ -34,7 +35,7 @@ function subtract(groups: Map<string, Original[]>, others: Map<string, Original[
 export function compareTexts(before: readonly Original[], after: readonly Original[]) {
   const [old, kept] = [Map.groupBy(before, toKey), Map.groupBy(after, toKey)]
   const removed = old.entries().flatMap(([key, texts]) => {
-    const places = kept.get(key)?.map(({ place }) => place) ?? []
+    const places = pluck(kept.get(key) ?? [], 'place')
     if (places.length >= texts.length) return []
     const held = new Set(places)
     return texts.filter(({ place }) => !held.has(place))

@@ -1,6 +1,6 @@
 /** Reads dates and times as people and programs spell them. */
 
-import { times } from '#util/lists.ts'
+import { times, findBy } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { Temporal } from '#util/temporal.ts'
 import { quote } from './cells.ts'
@@ -37,7 +37,7 @@ function findMonth(name: string): number | undefined {
       (['long', 'short'] as const).flatMap((month) => {
         const format = new Intl.DateTimeFormat(language, { day: 'numeric', month, timeZone: 'UTC' })
         return times(12, (at) => {
-          const part = format.formatToParts(Date.UTC(2000, at)).find(({ type }) => type === 'month')
+          const part = findBy(format.formatToParts(Date.UTC(2000, at)), 'type', 'month')
           return [simplify(part!.value).replace('.', ''), at + 1] as const
         })
       }),

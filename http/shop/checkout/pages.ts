@@ -332,7 +332,7 @@ async function update(checkout: Checkout): Promise<View | Response> {
   if (cart.items.length === 0) {
     const order = await bestEffort(findOrderByKey({ shop, user: cart.user, key }))
     if (order === null) requireKnown(cart)
-    return seeOther(shop, order === null ? '/cart' : `/orders/${order.id}`)
+    return seeOther(shop, order ? `/orders/${order.id}` : '/cart')
   }
   const priced = await priceCheckout(restoreWantedMethod(checkout))
   const { codeError } = priced

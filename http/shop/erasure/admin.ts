@@ -73,7 +73,7 @@ function reportHtml(report: ErasureReport): Html {
   const { account, closedOrders, openOrders, pending, unpaid, invoices } = report
   const { withdrawals, subscribers } = report.rowsByModule
   const facts = descriptionList({
-    [t('Account')]: account === null ? t('account|none') : t('yes'),
+    [t('Account')]: account ? t('yes') : t('account|none'),
     [t('Orders that are erased at once')]: closedOrders,
     [t('Orders that are erased later')]: openOrders,
     [t('Invoices')]: invoices,

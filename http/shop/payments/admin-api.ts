@@ -27,7 +27,7 @@ import { bankAccountSchema } from '#util/bank-account.ts'
 import { countryCodes } from '#util/countries.ts'
 import { optionalBoolean } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumOf, findBy } from '#util/lists.ts'
+import { sumOf, findBy, pluck } from '#util/lists.ts'
 import { mapValues } from '#util/objects.ts'
 import { preparePaymentSettings } from './settings.ts'
 
@@ -190,7 +190,7 @@ export const gatewayRoutes = [
     response: stripeStatusResponse,
     handler: async ({ shop }) => {
       const { nodes, backlog } = await readStatus(shop, 'stripe')
-      const unmatchedPayments = backlog?.unmatchedPayments.map(({ payment }) => payment) ?? []
+      const unmatchedPayments = pluck(backlog?.unmatchedPayments ?? [], 'payment')
       const connections = nodes.map(({ gateways, ...node }) => {
         const own = findBy(gateways, 'gateway', 'stripe')
         const { mode = null, acceptsWebhooks = false, lastWebhookAt = null, problems = [] } = own ?? {}

@@ -133,7 +133,7 @@ export class Notifier {
     // troubles lasted throughout the pause.
     const elapsedMs = Math.min(nowMs - this.#tickedAtMs, 2 * tickMs)
     this.#tickedAtMs = nowMs
-    const open = this.#notice?.open.map(({ key }) => key) ?? []
+    const open = pluck(this.#notice?.open ?? [], 'key')
     this.#tracker.observe(new Set([...this.#ownKeys, ...peerKeys]), open, elapsedMs)
     const earlier = [...this.#seenTroubles.values()].filter(
       ({ key }) => this.#tracker.has(key) && !this.#ownKeys.includes(key),

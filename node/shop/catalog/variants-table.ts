@@ -2,7 +2,7 @@ import type { Database } from '#node/core/module.ts'
 import { Table } from '#node/core/state/table.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle, LogIndex, Sku, VariantId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
+import { unique, pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { fullTitle, type Product } from './product.ts'
 import type { VariantInfo, VariantLabel } from './queries.ts'
@@ -127,7 +127,7 @@ export class VariantTable extends Table {
    */
   replace(before: Product | null, after: Product | null): void {
     this.#clearCaches()
-    if (before !== null) this.#deleteOthers(before, new Set(after?.variants.map(({ id }) => id)))
+    if (before !== null) this.#deleteOthers(before, new Set(pluck(after?.variants ?? [], 'id')))
     if (after === null) return
     for (const [position, variant] of after.variants.entries())
       this.connection.run(

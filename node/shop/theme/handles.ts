@@ -2,7 +2,7 @@
 
 import { lengthsMax } from '#util/content-fields.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { unique } from '#util/lists.ts'
+import { unique, findBy } from '#util/lists.ts'
 import { listSectionCollections, type Section } from './schema/sections.ts'
 import type { ThemeFields } from './schema/theme.ts'
 
@@ -119,7 +119,7 @@ export function followCollection(fields: ThemeFields, from: string, to: string |
  * sections for the new name, the renamed page's sections replace them.
  */
 export function followPage(fields: ThemeFields, from: string, to: string | null): ThemeFields {
-  const own = fields.pages?.find(({ name }) => name === from)
+  const own = findBy(fields.pages ?? [], 'name', from)
   const pages = fields.pages?.flatMap((page) => {
     if (page === own) return to === null ? [] : { ...page, name: to }
     return own !== undefined && page.name === to ? [] : page

@@ -58,7 +58,7 @@ const hashedFields = ['hash', ...orderDetailFields, ...contactFields, ...Object.
  * affect it.
  */
 function requestHash(request: OrderRequest): string {
-  const cards = request.giftCards?.map(({ hash }) => hash) ?? []
+  const cards = pluck(request.giftCards ?? [], 'hash')
   const parts = ['order-request', JSON.stringify(request, hashedFields), ...cards]
   // Hash the metadata separately. `JSON.stringify` applies `hashedFields` to nested objects too, so the text
   // above lacks the metadata's keys.

@@ -29,6 +29,7 @@ import {
 } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema, priceAmountSchema } from '#util/money.ts'
+import { commandDayField } from '#util/release-date.ts'
 
 /** The most units in a line. */
 export const lineQuantityMax = 1_000_000
@@ -61,8 +62,7 @@ export const draftSchema = z.object({
     )
     .max(orderLinesMax),
   personalKeys: personalKeysSchema,
-  /** From `findCommandDay`. */
-  today: z.iso.date().optional(),
+  today: commandDayField,
   /**
    * Defaults to the method of the edited or exchanged order, or else to the first method offered. With
    * `shippingPrice`, it may be any name.

@@ -13,6 +13,7 @@ import {
   tagSchema,
 } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
+import { commandDayField } from '#util/release-date.ts'
 import { auditOrder, watchTransition } from './audit.ts'
 import { applyTransition } from './changes/apply-change.ts'
 import { applyCollection } from './changes/apply-collection.ts'
@@ -52,8 +53,7 @@ const placeResult = orderRecordSchema.extend({ tags: z.array(tagSchema) })
  */
 export const placeOrder = command('order.place', {
   level: 1,
-  /** `today` comes from `findCommandDay`. */
-  body: placeBody.extend({ today: z.iso.date().optional() }),
+  body: placeBody.extend({ today: commandDayField }),
   result: placeResult,
   apply(rows: OrderRows, { intent, today }, position) {
     const outcome = applyOrderPlace(rows, intent, position, today)

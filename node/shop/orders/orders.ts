@@ -53,7 +53,7 @@ import { orderChanged } from './placing/insert.ts'
 import { Outbox } from './placing/outbox.ts'
 import { followOrderOutcomes } from './placing/outcome-puller.ts'
 import { handleSoldOutQuery, readAvailabilityIndex } from './placing/sold-out.ts'
-import { readToday } from './placing/today.ts'
+import { findCommandDay, readToday } from './placing/today.ts'
 import { watchLastUnits } from './placing/troubles.ts'
 import { OrderReads } from './reads/reads.ts'
 import { createOrderSubscriptions, type OrderSubscriptions } from './reads/subscriptions.ts'
@@ -67,7 +67,7 @@ import type {
   OrderPageQuery,
 } from './requests.ts'
 import { startIndexing } from './search/indexing.ts'
-import { listPreorderedDownloads, needsConsentToCancel } from './shipments/fulfillment.ts'
+import { awaitsDownload, needsConsentToCancel } from './shipments/fulfillment.ts'
 
 /**
  * The size of the cache that holds, for each order, the last revision that listeners were notified of. The
@@ -339,7 +339,7 @@ export class OrderService {
    * allowed
    */
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
-    const body = { order: id, ...change }
+    const body = { order: id, ...change, ...(change.to === 'shipped' && findCommandDay(this.#context)) }
     return await this.#addContact(await this.#log.propose(transitionOrder, command, body))
   }
 
@@ -389,7 +389,7 @@ export class OrderService {
 
   /** Returns whether an open order has a pre-ordered download that today's catalog has yet to release. */
   readonly awaitsDownload = (order: OrderRecord): boolean =>
-    listPreorderedDownloads(order).some(({ variant }) => this.findRelease(variant))
+    awaitsDownload(this.#context.shop, order, this.today)
 
   /** Returns the day in the shop's time zone. A cached page that reads it is rendered again on the next day. */
   readonly today = trackValue(() => readToday(this.#context))

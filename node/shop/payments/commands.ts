@@ -83,6 +83,7 @@ export const requestRefund = command('payment.refund', {
       ignoreHolds: true,
       hasLeft: true,
       ignoreLimits: true,
+      today: true,
     })
     .extend({ reference: nonEmptyText(referenceLengthMax) }),
   apply: applyRefundRequest,

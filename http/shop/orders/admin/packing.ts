@@ -18,7 +18,12 @@ import { scannedReturns } from '#http/shop/orders/slots.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderReadResult } from '#node/shop/orders/requests.ts'
-import { countUnshipped, hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
+import {
+  countUnshipped,
+  hasParcel,
+  isFullyShipped,
+  isPickup,
+} from '#node/shop/orders/shipments/fulfillment.ts'
 import { compact, findBy } from '#util/lists.ts'
 import {
   ordersSubpage,
@@ -118,7 +123,7 @@ async function orderView(
   const returns = compact([...returnCards(visit, order), ...requested.flat()])
   const head = html`<h2>${orderLink(order)} ${statusBadge(shop, order)}</h2>
     ${staleNotice({ stale })} ${collection} ${returns}`
-  if (!isReadyToShip(shop, order) || !hasParcel(order)) {
+  if (!isReadyToShip(shop, order) || !hasParcel(order) || isFullyShipped(order)) {
     const message = collection
       ? t('Ready for pickup')
       : returns.length > 0 && t('This order has a return. Don’t pack it.')

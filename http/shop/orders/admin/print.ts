@@ -31,7 +31,7 @@ import { orderSheets } from '#http/shop/orders/slots.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
-import { listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isFullyShipped, listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listContents, listShipments, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { pluck, findBy, sumBy } from '#util/lists.ts'
@@ -118,7 +118,7 @@ function listSlips(order: OrderRecord, number?: string): Slip[] {
   const sent = listShipments(order).map((shipment) => ({ order, shipment }))
   if (number !== undefined) return sent.filter(({ shipment }) => String(shipment.number) === number)
   if (explainNotPacked(order) !== null) return []
-  return order.status === 'shipped' ? sent : [{ order }]
+  return isFullyShipped(order) ? sent : [{ order }]
 }
 
 /**

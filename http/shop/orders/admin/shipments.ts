@@ -43,6 +43,7 @@ import {
   countUnshipped,
   hasParcel,
   isBackordered,
+  isFullyShipped,
   isPickup,
   awaitsPickup,
 } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -234,7 +235,7 @@ export async function shipCard(
 ): Promise<Content> {
   if (!isOpenStatus(order.status) || !canChange(staff, 'shipped')) return ''
   if (hasHold(order, 'unverified-buyer')) return ''
-  if (!hasParcel(order)) return completionCard(shop, order)
+  if (!hasParcel(order) || isFullyShipped(order)) return completionCard(shop, order)
   const isTyped =
     failed.typed['status'] === 'shipped' &&
     (failed.typed['shipment'] ?? failed.typed['hasLeft']) === undefined

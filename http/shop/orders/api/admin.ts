@@ -34,6 +34,7 @@ import {
 import { describeImpossibleChange, type OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { orderStatusSchema, orderStepSchema, type OrderStep } from '#node/shop/orders/order.ts'
+import { isFullyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { conflict, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined, optionalBoolean } from '#util/id-schemas.ts'
@@ -102,7 +103,7 @@ function toOrderChange(to: OrderStep, { reference, shipment, ignoreHolds, hasLef
 async function implicitRevision({ node }: AppContext, id: OrderId, { status, shipment }: Body) {
   if (status !== 'shipped' || shipment === undefined) return undefined
   const { order } = await node.orders.get(id)
-  return order.status === 'shipped' ? getRevision(order) : undefined
+  return isFullyShipped(order) ? getRevision(order) : undefined
 }
 
 const releaseBody = requestObject('Release', {

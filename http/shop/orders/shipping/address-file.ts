@@ -7,7 +7,7 @@ import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderPage } from '#node/shop/orders/requests.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
-import { listUnshippedLines, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isFullyShipped, listUnshippedLines, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import { conflict } from '#util/errors.ts'
 import { compact, sumBy, sumOf } from '#util/lists.ts'
 import { customsColumns, listCustomsItems, needsCustoms, type CustomsItem } from './customs.ts'
@@ -16,7 +16,7 @@ import { isReadyToShip, readOrdersToShip, awaitsRelease } from './ready.ts'
 
 /** Returns whether an order needs a label now. */
 export function needsLabel(shop: AppContext, order: OrderRecord): boolean {
-  return isReadyToShip(shop, order) && needsDelivery(order)
+  return isReadyToShip(shop, order) && needsDelivery(order) && !isFullyShipped(order)
 }
 
 /**

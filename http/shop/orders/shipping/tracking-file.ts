@@ -25,7 +25,7 @@ import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { parseOrderNumber } from '#node/shop/orders/order-number.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isFullyShipped, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import {
   listAllShipments,
   listShipments,
@@ -193,8 +193,7 @@ function planChange(
 ): OrderChange | Outcome {
   // If the order has already shipped, add the numbers to its last shipment. Don't do that if its contact was
   // erased, because a tracking number is personal data.
-  const last =
-    order.status === 'shipped' && order.contact !== undefined ? listShipments(order).at(-1) : undefined
+  const last = isFullyShipped(order) && order.contact ? listShipments(order).at(-1) : undefined
   const isAmiss = last === undefined && !isReadyToShip(shop, order)
   if (!needsDelivery(order) || (isAmiss && (!hasLeft || order.status === 'shipped'))) return 'not-ready'
   const all = [...listTrackingNumbers(last ?? {}), ...numbers]

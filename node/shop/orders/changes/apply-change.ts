@@ -23,7 +23,7 @@ import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { findAccess } from '#node/shop/orders/owner.ts'
 import { insert } from '#node/shop/orders/placing/insert.ts'
-import { needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
+import { awaitsDownload, needsConsentToCancel } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listGiftCredits, listSurplusGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { isShipmentUnchanged, withTracking } from '#node/shop/orders/shipments/shipment-rules.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
@@ -197,7 +197,7 @@ function commitTransition(
   repriced: readonly OrderRecord[],
   position: EntryPosition,
 ): OrderRecord {
-  const { to, reference, restock } = change
+  const { to, reference, restock, today = '9999' } = change
   // The entry's status is normally the requested target, `to`. Where the two differ, the plan has the status.
   const status = plan.status ?? (to as HistoryEntry['status'])
   const entry = {
@@ -205,6 +205,9 @@ function commitTransition(
     ...omitUndefined({ reference, restock }),
     ...plan,
   }
+  // Completing an order hands over its downloads, so the last parcel must not do that before their release.
+  if (plan.status === 'shipped' && awaitsDownload(tables, order, () => today))
+    entry.status = 'partially-shipped'
   let { before, after } =
     to === 'reopened' || plan.voids !== undefined
       ? prepareEntry(tables, order.id, entry, repriced, position)

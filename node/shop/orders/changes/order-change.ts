@@ -22,6 +22,7 @@ import {
 } from '#util/id-schemas.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
+import { commandDayField } from '#util/release-date.ts'
 
 /** Longest name of a staff member or API key. */
 const staffNameLengthMax = 60
@@ -150,6 +151,8 @@ export const transitionBody = z.object({
    * `return-waived`, it is the entry that has credited the awaited units.
    */
   entry: nonNegativeInt.optional(),
+  /** Only for `shipped`. */
+  today: commandDayField,
 })
 /** The body of `order.transition`. */
 export type TransitionBody = z.infer<typeof transitionBody>

@@ -23,8 +23,8 @@ export function readToday({ shop, clusterTime }: Context): string {
 }
 
 /**
- * Returns the field `today` for a command that adds lines to an order. Only the command knows all those lines,
- * because it adds the gifts. The field needs feature level 4, as a release date does.
+ * Returns the field `today` for a command that adds lines to an order, or ships it. Only the command knows all
+ * the order's lines, such as its gifts. The field needs feature level 4, as a release date does.
  */
 export function findCommandDay(context: Context) {
   return context.log.supports({ level: 4 }) && { today: readToday(context) }

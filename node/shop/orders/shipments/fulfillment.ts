@@ -96,6 +96,13 @@ export function listPreorderedDownloads(order: OrderRecord): OrderLine[] {
   )
 }
 
+/** Returns whether an open order has a pre-ordered download that the catalog has yet to release. */
+export function awaitsDownload({ pricing }: OrderRows, order: OrderRecord, readToday: () => string): boolean {
+  return listPreorderedDownloads(order).some(({ variant }) =>
+    findRelease(pricing.releaseDate(variant), readToday),
+  )
+}
+
 /** Returns the lines that may have to wait for their release. */
 export function listUndeliveredLines(order: OrderRecord): OrderLine[] {
   return [...listUnshippedLines(order), ...listPreorderedDownloads(order)]
@@ -104,6 +111,11 @@ export function listUndeliveredLines(order: OrderRecord): OrderLine[] {
 /** Returns whether an open order has a shipment. */
 export function isPartiallyShipped(order: OrderRecord): boolean {
   return isOpenStatus(order.status) && hasShipment(order)
+}
+
+/** Returns whether an order is `shipped`, or is open after its last parcel because a download has to wait. */
+export function isFullyShipped(order: OrderRecord): boolean {
+  return order.status === 'shipped' || (isPartiallyShipped(order) && isReadyToComplete(order))
 }
 
 /**

@@ -20,7 +20,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { findBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { hasFields } from '#util/objects.ts'
-import { countUnshipped, hasParcel } from './fulfillment.ts'
+import { countUnshipped, hasParcel, isFullyShipped } from './fulfillment.ts'
 import {
   countOvershipped,
   countShipped,
@@ -40,7 +40,7 @@ import type { Tracking } from './tracking.ts'
 function findCorrected(change: OrderChange, order: OrderRecord): number | undefined {
   const { shipmentNumber, shipment, revision } = change
   if (shipmentNumber !== undefined) return shipmentNumber ?? undefined
-  const isImplied = order.status === 'shipped' && shipment !== undefined && revision !== undefined
+  const isImplied = isFullyShipped(order) && shipment && revision !== undefined
   return isImplied ? listShipments(order).at(-1)?.number : undefined
 }
 
@@ -73,7 +73,7 @@ export function countShippable(order: OrderRecord, hasLeft: boolean): number[] {
 }
 
 function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
-  const { lines: named, ignoreHolds = false, hasLeft = false } = change
+  const { lines: named, shipment = {}, ignoreHolds, hasLeft = false } = change
   if (!isOpenStatus(order.status) && !hasLeft)
     return {
       problem: describeImpossibleChange(order.status, 'shipped'),
@@ -85,7 +85,7 @@ function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
     return { problem: 'the order is on hold until staff have checked its buyer', path: 'holds' }
   // Refuse to ship an order that is on hold, unless staff override the hold. An order in review after a
   // restore is exempt, because staff are then re-entering a parcel that has already left.
-  if (order.holds !== undefined && !isInReview(order) && !ignoreHolds && !hasLeft)
+  if (order.holds && !isInReview(order) && !ignoreHolds && !hasLeft)
     return {
       problem: describeHolds(order),
       path: 'ignoreHolds',
@@ -98,8 +98,10 @@ function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const units = named === undefined ? countShippedByDefault(order, hasLeft) : sumByLine(order, named)
   const lines = toLineUnits(units.map((count, line) => Math.min(count, unshipped[line]!)))
   const overshipped = toLineUnits(units.map((count, line) => count - unshipped[line]!))
+  // Without units, the change completes an open order. After the last parcel, refuse it if it has tracking,
+  // because that would be lost.
   if (lines.length + overshipped.length === 0)
-    return named === undefined && isOpenStatus(order.status)
+    return !named && isOpenStatus(order.status) && !(isFullyShipped(order) && hasFields(shipment))
       ? {}
       : { problem: 'a shipment needs at least one unit', path: 'lines' }
   const isLast = units.every((count, line) => count >= unshipped[line]!)
@@ -155,8 +157,7 @@ export function isShipmentUnchanged(change: OrderChange, order: OrderRecord): bo
   const corrected = find(findCorrected(change, order))
   // Treat "shipped" as a no-op for an order that completed without a parcel. An integration may report every
   // paid order as shipped, and should get no error for it.
-  if (corrected === undefined)
-    return order.status === 'shipped' && !hasParcel(order) && !change.shipmentNumber
+  if (!corrected) return order.status === 'shipped' && !hasParcel(order) && !change.shipmentNumber
   return !corrected.isCancelled && describeTracking(corrected) === describeTracking(change.shipment ?? {})
 }
 

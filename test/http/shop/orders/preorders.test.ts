@@ -6,7 +6,7 @@ import { toOrder } from '#http/ops/extensions/shop.ts'
 import { allowBackorders, configure, putCode, setStock } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, guest } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
-import { AdminClient } from '#test/http/admin-client.ts'
+import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { contact, mailingShop, order, readMails } from '#test/http/shop/mail/mailbox.ts'
 import type { Sku } from '#util/ids.ts'
 
@@ -156,4 +156,39 @@ test('a paid download is neither completed nor handed to an extension before its
   expect((await readMails(app))[0]!.text).toContain('available from March 1, 2090')
   await release('2020-03-01')
   expect(isPaid()).toBe(true)
+})
+
+test('after its last parcel, an order that waits for a download is not packed or labeled again', async () => {
+  const { app, call } = await start('LAMP')
+  await call('products/lamp', {
+    method: 'PATCH',
+    json: { variants: [{ sku: 'LAMP', requiresShipping: false }] },
+  })
+  const variant = app.node.catalog.variantsBySku('LAMP' as Sku, 1)[0]!.id
+  await putCode(app.node, 'GIFT', { isAutomatic: true, value: { type: 'gift', variant } })
+  const { id, number } = await order(app)
+  await app.node.orders.change(id, { to: 'paid', reference: 'paid' })
+  const selected = `shipments/addresses?orders=${id}`
+  expect((await call(selected)).text).toContain(number)
+  expect((await call(`orders/${id}/shipments`, { json: { reference: 'a' } })).json['status']).toBe('paid')
+
+  expect((await call(selected)).status).toBe(409)
+  const clerk = await AdminClient.at(app)
+  expect((await clerk.get(`/admin/orders/pack?order=${number}`)).text).toContain('Don’t pack this order.')
+  expect((await clerk.get(`/admin/orders/${id}/slip`)).text).toContain('SHIRT-S')
+  expect((await clerk.get(`/admin/orders/${id}`)).text).toContain('Complete without waiting')
+  expect((await call(`orders/${id}/shipments`, { json: { reference: 'b', tracking: '1' } })).status).toBe(409)
+
+  // Tracking that arrives later goes to the parcel, and hands nothing over.
+  await call('shipments/tracking', { type: 'text/csv', body: `Order,Tracking number\n${number},2\n` })
+  expect((await call(`orders/${id}`)).json).toMatchObject({ status: 'paid', shipments: [{ tracking: '2' }] })
+  const json = { status: 'shipped', shipment: { tracking: '3' } }
+  expect((await call(`orders/${id}`, { method: 'PATCH', json })).json).toMatchObject({
+    status: 'paid',
+    shipments: [{ tracking: '3' }],
+  })
+
+  const path = `/admin/orders/${id}`
+  await clerk.post(path, readFormFields((await clerk.get(path)).text, 'shipped'))
+  expect((await call(`orders/${id}`)).json['status']).toBe('shipped')
 })

@@ -45,3 +45,33 @@ test('paid and free downloads wait for the catalog’s current date, and an unpa
   await cluster.fastForward(2 * minuteMs)
   expect(readStatuses()['unpaid']).toBe('shipped')
 })
+
+test('the last parcel completes an order only if its download is released', async () => {
+  const cluster = await stockedCluster(1)
+  const { api, stores } = cluster.host('n1')
+  const price = { amount: 500, currency: 'USD' }
+  const variants = [
+    { sku: 'DISC' as Sku, title: 'Disc', price },
+    { sku: 'FILE' as Sku, title: 'File', price, requiresShipping: false, releaseDate: '2026-01-02' },
+  ]
+  await cluster.changeCatalog(merge('album', { title: 'Album', status: 'active', variants }))
+  const preorder = async () => {
+    const user = cluster.guest()
+    for (const { sku } of variants)
+      await cluster.run(api.carts.change(user, { kind: 'add', sku, quantity: 1 }))
+    const { id } = (await cluster.run(api.orders.place(user, { key: 'key', hash: '*' }))).order
+    await cluster.run(api.orders.change(id, { to: 'paid', reference: id }))
+    return id
+  }
+  const [early, late] = [await preorder(), await preorder()]
+
+  const shipped = await cluster.run(api.orders.change(early, { to: 'shipped' }))
+  expect(shipped.history.at(-1)).toMatchObject({ status: 'partially-shipped' })
+  await cluster.fastForward(2 * minuteMs)
+  expect(api.orders.awaitsDownload(stores.shop.orders.read(early))).toBe(true)
+
+  cluster.setClusterTime(dayMs)
+  await cluster.fastForward(2 * minuteMs)
+  expect(stores.shop.orders.read(early).status).toBe('shipped')
+  expect((await cluster.run(api.orders.change(late, { to: 'shipped' }))).status).toBe('shipped')
+})

@@ -114,7 +114,10 @@ test(
       (await requestTls({ host: host.address, port: site.port, rejectUnauthorized: false })).serial
     host.start(...flags)
     await until('it listens', () => isListening(site.port))
-    expect((await site.souk('status')).stderr).toContain('is not trusted: self-signed certificate')
+    // The command gives up after five seconds, and a new node on a busy machine may need longer.
+    await expect
+      .poll(async () => (await site.souk('status')).stderr)
+      .toContain('is not trusted: self-signed certificate')
     const before = await readSerial()
     copyFileSync(next.certificate, files.certificate)
     host.reload()

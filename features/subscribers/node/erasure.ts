@@ -31,7 +31,7 @@ export const personalData: PersonalData<Pick<SubscriberRows, 'subscribers'>, Ord
   isErasedWithAccount: true,
   async findIds(log, emailKey, afterId) {
     const found = afterId === '' ? await log.query(findQuery, { emailKey }) : null
-    return found === null ? [] : [found.id]
+    return found ? [found.id] : []
   },
   erase: (log, [id]) => log.submit(eraseSubscriber, { id: id! }),
   eraseRestored: ({ subscribers }, ids) => ids.forEach((id) => subscribers.delete(id, null)),

@@ -316,7 +316,7 @@ async function describeUser({ log, logger }: AccountContext, user: UserId): Prom
     const found = await log.query(accountById, { user }, staleRead)
     // If the stale read finds no account, return a minimal profile, because the replica may only be
     // lagging.
-    return found === null ? { id: user, kind: 'account' } : toUserInfo(found)
+    return found ? toUserInfo(found) : { id: user, kind: 'account' }
   } catch (error) {
     rethrowUnexpected(error)
     logger.debug({ code: error.code }, 'no voter returned a profile')

@@ -120,7 +120,7 @@ export const putCurrency = command('currency.put', {
       ...(before ?? initialCurrency(code)),
       ...fields,
       setAt: { rate: getSetAt('rate'), bookRate: getSetAt('bookRate') },
-      pastRules: before === null ? [] : addPastRule(before, fields, at),
+      pastRules: before ? addPastRule(before, fields, at) : [],
       isOwed: change.isEnabled === undefined ? before?.isOwed : undefined,
       revision: index,
     }
@@ -131,7 +131,7 @@ export const putCurrency = command('currency.put', {
       if (other === before) return changed
       return languages.length === other.languages.length ? other : { ...other, languages, revision: index }
     })
-    rows.currency.setFurther(before === null ? [...list, changed] : list, index)
+    rows.currency.setFurther(before ? list : [...list, changed], index)
     return succeeded(index)
   },
   audit: (rows, { change }) => watchCurrency(rows, change.code),

@@ -52,11 +52,11 @@ export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => A
   return () => {
     const after = read()
     if (after === null) return []
-    const index = before === null ? 0 : getRevision(before.order)
+    const index = before ? getRevision(before.order) : 0
     const step = index < getRevision(after.order) ? getPublishedName(after.order, index) : undefined
     const changes = [
       ...diffValues(before?.summary, after.summary).filter(({ field }) => !field.endsWith('.name')),
-      ...(before === null ? [] : diffValues(before.personal, after.personal, 'all')),
+      ...(before ? diffValues(before.personal, after.personal, 'all') : []),
     ]
     if (step === undefined && changes.length === 0 && verb !== 'payment-requested') return []
     const action = `order.${verb ?? (step === 'changed' ? 'updated' : step) ?? 'updated'}`

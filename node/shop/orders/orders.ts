@@ -281,7 +281,7 @@ export class OrderService {
    */
   async getNew(id: OrderId, user: UserId): Promise<OrderReadResult> {
     const order = await this.#reads.findNew(id, user)
-    return order === null ? await this.get(id, user) : { order, stale: false }
+    return order ? { order, stale: false } : await this.get(id, user)
   }
 
   /**

@@ -83,6 +83,6 @@ export async function loggedInResponse(
   const shopper = shop.tokens.issue(user.id, sessionsSince)
   const session = shop.auth.createSessionCookie(context, shopper)
   const name = shop.auth.createNameCookie(context, shopper, nameAccount(shop, toProfile(user)))
-  const count = cart === null ? [] : [itemCountCookie(shop, context, cart)]
+  const count = cart ? [itemCountCookie(shop, context, cart)] : []
   return seeOther(shop, path, session, name, ...count, ...rememberBrowser({ shop, context }, user))
 }

@@ -199,7 +199,7 @@ function toListQuery(
   tagHandles: string[],
 ): ProductQuery {
   const wanted = {
-    ...(collection === null ? toProductQuery(query, 'active') : toScopedQuery(collection, query)),
+    ...(collection ? toScopedQuery(collection, query) : toProductQuery(query, 'active')),
     addedTax: findAddedTax(shop),
     ...(tagHandles.length > 0 && { tagHandles }),
     nearest: true,
@@ -220,7 +220,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   const wanted = toListQuery(shop, collection, query, tagHandles)
   const translate = createFilterTranslator(shop, wanted)
   const found = search.products(wanted)
-  const listPath = collection === null ? '/products' : collectionPath(collection)
+  const listPath = collection ? collectionPath(collection) : '/products'
   const tags = tagHandles.map(encodeURIComponent).join('+')
   const tagsPath = `${collectionPath(collection ?? { handle: 'all' })}/${tags}`
   const path = tagHandles.length === 0 ? listPath : tagsPath

@@ -270,7 +270,7 @@ export function toCollectionData(
     url: toAbsolute(shop, path),
     description:
       plainText(translate(collection.description, 'collection'), descriptionLengthMax) || undefined,
-    image: image === null ? undefined : toAbsolute(shop, fullImageUrl(image.src)),
+    image: image ? toAbsolute(shop, fullImageUrl(image.src)) : undefined,
     mainEntity: { '@type': 'ItemList', itemListElement: toListItems(items) },
   }
   return [page, describeBreadcrumbs(shop, [{ name: title, path }])]

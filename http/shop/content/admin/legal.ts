@@ -35,9 +35,8 @@ function pagesInput(input: InputTypes, { node }: AppContext) {
   return input.group(Object.fromEntries(selects), (fields) =>
     legalPageKinds.map((kind) => {
       const page = node.content.findLegalPage(kind)
-      const href =
-        page === null ? `/admin/pages?legal=${kind}#title` : `/admin/pages/${encodeURIComponent(page.name)}`
-      const action = page === null ? t('Write page') : t('Edit page')
+      const href = page ? `/admin/pages/${encodeURIComponent(page.name)}` : `/admin/pages?legal=${kind}#title`
+      const action = page ? t('Edit page') : t('Write page')
       return html`<div class="legal-page">
         ${fields[kind]} <a href="${href}" aria-label="${action}: ${t(legalPageLabels[kind])}">${action}</a>
       </div>`

@@ -140,7 +140,7 @@ function resultsTable(shop: AppContext, results: readonly TrackingResult[], isDo
     const showsStatus = outcome === 'not-ready' || (outcome === 'recorded' && !isDone)
     return [
       line,
-      order === null ? reference : withDetail(orderLink(order), formatCustomer(order)),
+      order ? withDetail(orderLink(order), formatCustomer(order)) : reference,
       html`<span class="breakable">${tracking}</span>${smallText(carrier)}`,
       html`<span class="${isChange(result) || outcome === 'unchanged' ? '' : 'error'}">${text}</span>
         ${order !== null && showsStatus && statusBadge(shop, order)}`,

@@ -54,7 +54,7 @@ function packingTable(shop: AppContext, { order, shipment }: Slip): Html {
   const method = name && withSoldTexts(i18n, order).translate(name, 'shipping')
   const listLines = (titled: OrderRecord) => {
     const detailed = withLineMetadata(titled)
-    return shipment === undefined ? listUnshippedLines(detailed) : pickLines(detailed, listContents(shipment))
+    return shipment ? pickLines(detailed, listContents(shipment)) : listUnshippedLines(detailed)
   }
   const originals = listLines(order)
   const rows = listLines(translateOrder(shop, order)).map((line, index) => [
@@ -131,7 +131,7 @@ async function slipsView(
   number?: string,
 ): Promise<View> {
   const wanted = selected.flatMap((order) => listSlips(order, number))
-  const open = wanted.flatMap(({ order, shipment }) => (shipment === undefined ? order : []))
+  const open = wanted.flatMap(({ order, shipment }) => (shipment ? [] : order))
   const packed = canChange(staff, 'shipped') ? await shop.node.orders.pack(open) : open
   const slips = wanted.filter(({ order, shipment }) => shipment !== undefined || packed.includes(order))
   const others = selected

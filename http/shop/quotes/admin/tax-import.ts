@@ -65,7 +65,7 @@ function changeRow(shop: AppContext, { before, after }: RateChange): Cells {
   return [
     html`${withDetail(describeCountries([rate.country], null), describePlace(rate))}${startHtml(shop, rate)}`,
     rate.taxClass ?? t('Standard'),
-    before === undefined ? '–' : describe(before),
+    before ? describe(before) : '–',
     after === undefined ? t('rate|Deleted') : describe(after),
   ]
 }

@@ -288,7 +288,7 @@ export function issueDocuments(
   const numbers = listDocuments(tables, order)
   const settings = pricing.checkoutSettings
   const invoice = numbers[0] === undefined ? null : invoices.get(numbers[0])
-  const issuer = invoice === null ? seller : (settings.seller ?? invoice.seller)
+  const issuer = invoice ? (settings.seller ?? invoice.seller) : seller
   if (issuer === null) return
   if (tables.calendar().isDoubted) return invoices.hold(order.id)
   const { locale, texts } = invoices.letterhead()

@@ -209,7 +209,7 @@ export class OrderReads {
 
   #getLocal(id: OrderId, user: UserId | undefined): OrderRecord | null {
     const order = this.#context.shop.orders.get(id)
-    return order === null ? null : this.#asOwned(order, user)
+    return order && this.#asOwned(order, user)
   }
 
   /** Returns the order with `user` as its owner if that account has access to it. */

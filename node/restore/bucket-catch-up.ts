@@ -297,9 +297,15 @@ export async function compareWithBucket(
   const continuations = related.filter(
     (one) => one.cluster === cluster && changedIndex <= findForkIndex(generations, one.generations),
   )
+  // After a power cut, `shop.db` may be older than a fork, so that both sides continue it. The node's log then
+  // shows which side it was on: only that side has its later terms.
+  const findSharedTerm = (one: History): number =>
+    survivor.generations.findLastIndex(({ id }) => findBy(one.generations, 'id', id))
+  const sharedTerm = Math.max(...continuations.map(findSharedTerm))
+  const closest = continuations.filter((one) => findSharedTerm(one) === sharedTerm)
   // Catch up only if exactly one log in the bucket continues this node's log. If there are several, as after
   // a host was cloned, the operator must choose one with `souk restore --cluster`.
-  const own = continuations.length === 1 ? continuations[0] : undefined
+  const own = closest.length === 1 ? closest[0] : undefined
   const plan =
     own === undefined || committedIndex === null ? null : planCatchUp(own, survivor, committedIndex)
   const reachIndex = plan?.reachIndex ?? committedIndex ?? 0

@@ -370,6 +370,9 @@ export class SimShopper {
       if (this.user === null) continue
       await this.change(this.#anyAddition())
       const choices = this.#drawCurrency()
+      const versions = new Set(
+        cluster.incarnations().map(({ incarnation }) => incarnation.api.catalog.version()),
+      )
       const cart = await this.#readQuotedCart(choices)
       if (cart === null) continue
       const order = await this.orders.place(
@@ -382,8 +385,10 @@ export class SimShopper {
         await cluster.sleep(1_000)
         await this.orders.resolveAll(this.model)
       }
-      // The home server shows stale prices while it waits for a snapshot.
-      const isOldPrice = order.record?.status === 'refused' && order.record.reason === 'price-changed'
+      // The home server shows stale prices while it waits for a snapshot. A node that lacks the catalog's latest
+      // change may also quote an outdated tax.
+      const reason = order.record?.reason
+      const isOldPrice = reason === 'price-changed' || (reason === 'total-changed' && versions.size > 1)
       if (!isOldPrice || oldPrices === stalePriceRetriesMax) return order
       oldPrices += 1
     }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
+import { sameEventWindowMs, type ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { isNetworkError, type ClusterClient } from './client.ts'
 import { CliError } from './errors.ts'
 
@@ -8,11 +8,6 @@ import { CliError } from './errors.ts'
  */
 const idleTimeoutMs = 40_000
 const retryPauseMs = 1_000
-/**
- * Cluster events with the same text within this window are shown once, because after a failover the next node
- * reports the same event with a different timestamp.
- */
-const deduplicationWindowMs = 10_000
 
 /** Yields each message of a server-sent event stream, until the stream ends or the idle timeout expires. */
 async function* readSseMessages(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {
@@ -47,12 +42,13 @@ export async function followEvents(
 ): Promise<never> {
   let last: ClusterEvent | null = null
   const recent = new Map<string, number>()
+  // After a failover, the next node reports some events again, with its own timestamps. Show them once.
   const emit = (event: ClusterEvent): void => {
     last = event
     const atMs = Date.parse(event.at)
-    const isKnown = atMs - (recent.get(event.sentence) ?? -Infinity) < deduplicationWindowMs
+    const isKnown = atMs - (recent.get(event.sentence) ?? -Infinity) < sameEventWindowMs
     for (const [sentence, seenAtMs] of recent)
-      if (atMs - seenAtMs > deduplicationWindowMs) recent.delete(sentence)
+      if (atMs - seenAtMs > sameEventWindowMs) recent.delete(sentence)
     recent.set(event.sentence, atMs)
     if (!isKnown) onEvent(event)
   }

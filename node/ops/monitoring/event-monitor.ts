@@ -27,7 +27,8 @@ const reasonWaitMs = 3_000
  */
 const stallRelevanceMs = 10_000
 const backfillTimeoutMs = 2_000
-const backfillAttemptsMax = 10
+/** For how many polls a starting node asks its peers for earlier events, one peer at a time. */
+const backfillTurnsMax = 10
 
 type EventMonitorOptions = Core & { clusterEvents: ClusterEvents; statsHistory: StatsHistory }
 
@@ -39,7 +40,8 @@ export function createEventMonitor(options: EventMonitorOptions) {
   const downSinceMs = new Map<MemberId, number>()
   const reports = new Map<MemberId, SelfReport>()
   const stalledAtMs = new Map<MemberId, number>()
-  const flushPendingChange = watchPrimary(options, stalledAtMs)
+  const backfill = createBackfill(options)
+  const flushPendingChange = watchPrimary(options, stalledAtMs, backfill.restart)
   let before = members.list()
 
   members.changed.on(() => {
@@ -95,7 +97,7 @@ export function createEventMonitor(options: EventMonitorOptions) {
         trackAbsent()
         flushPendingChange()
       })
-      repeatingTask(options, pollIntervalMs, createBackfill(options), 'could not backfill recent events')
+      repeatingTask(options, pollIntervalMs, backfill.askNext, 'could not backfill recent events')
     },
   }
 }
@@ -104,7 +106,11 @@ export function createEventMonitor(options: EventMonitorOptions) {
  * Records each change of primary with its cause. `stalledAtMs` has the monotonic time of each member's last
  * reported pause. Returns a function to call whenever the cause of a pending change may have become known.
  */
-function watchPrimary(options: EventMonitorOptions, stalledAtMs: ReadonlyMap<MemberId, number>) {
+function watchPrimary(
+  options: EventMonitorOptions,
+  stalledAtMs: ReadonlyMap<MemberId, number>,
+  restartBackfill: () => void,
+) {
   const { clock, clusterEvents, failureDetector, members, nodeConfig, primaryTracker, selfId } = options
   let latest: Primary | null = null
   /** A change of primary whose cause is not known yet. */
@@ -122,8 +128,9 @@ function watchPrimary(options: EventMonitorOptions, stalledAtMs: ReadonlyMap<Mem
     latest = primary
     flushPendingChange(true)
     // Record no event for the first primary that this node learns of after its start, unless that is this
-    // node. `createBackfill` fetches that event from a peer, whose version also says why the primary changed.
-    if (former === null && primary.id !== selfId) return
+    // node. Fetch that event from the peers instead, which know when and why the primary changed. They may
+    // have been asked before the election, so ask them again.
+    if (former === null && primary.id !== selfId) return restartBackfill()
     if (former === null || former.id === primary.id) return recordPrimary(primary, null)
     pendingChange = { primary, former, sinceMs: clock.monotonicMs() }
     flushPendingChange()
@@ -164,18 +171,30 @@ function watchPrimary(options: EventMonitorOptions, stalledAtMs: ReadonlyMap<Mem
   return flushPendingChange
 }
 
-/** Returns a task that fetches the events and stats from before this node's start from one live member. */
-function createBackfill(options: EventMonitorOptions): () => Promise<void> {
+/**
+ * Fetches the events and stats from before this node's start. It asks each live member once, because any one
+ * of them may have just started too.
+ */
+function createBackfill(options: EventMonitorOptions) {
   const { clock, clusterEvents, failureDetector, members, rpc, statsHistory } = options
-  let backfillsLeft = backfillAttemptsMax
-  return async () => {
-    const [other] = failureDetector.livePeers()
-    if (backfillsLeft === 0 || other === undefined || !members.selfIsMember()) return
-    backfillsLeft -= 1
-    const response = await rpc.tryRequest(other, clusterEventsRpc, {}, { timeoutMs: backfillTimeoutMs })
-    if (response === null || clock.isStopped) return
-    backfillsLeft = 0
-    clusterEvents.backfill(response.events)
-    statsHistory.backfill(response.history)
+  const asked = new Set<MemberId>()
+  let turnsLeft = backfillTurnsMax
+  return {
+    restart(): void {
+      asked.clear()
+      turnsLeft = backfillTurnsMax
+    },
+    async askNext(): Promise<void> {
+      const peers = failureDetector.livePeers()
+      if (turnsLeft === 0 || peers.length === 0 || !members.selfIsMember()) return
+      turnsLeft -= 1
+      const other = peers.find((id) => !asked.has(id))
+      if (other === undefined) return
+      const response = await rpc.tryRequest(other, clusterEventsRpc, {}, { timeoutMs: backfillTimeoutMs })
+      if (response === null || clock.isStopped) return
+      asked.add(other)
+      clusterEvents.backfill(response.events)
+      statsHistory.backfill(response.history)
+    },
   }
 }

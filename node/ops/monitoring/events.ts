@@ -1,7 +1,16 @@
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { Environment } from '#util/environment.ts'
+import { ascending } from '#util/lists.ts'
 import type { EventMessage } from './event-messages.ts'
-import { eventsMax, type ClusterEvent } from './event.ts'
+import { eventsMax, sameEventWindowMs, type ClusterEvent } from './event.ts'
+
+const parseTime = ({ at }: ClusterEvent): number => Date.parse(at)
+
+/** Returns whether two nodes have recorded the same event. Its time and its wording may differ a little. */
+function isSameEvent(one: ClusterEvent, other: ClusterEvent): boolean {
+  const apartMs = Math.abs(parseTime(one) - parseTime(other))
+  return one.kind === other.kind && one.node === other.node && apartMs < sameEventWindowMs
+}
 
 /** The in-memory list of recent cluster events, as observed by this node. */
 export function createClusterEvents({ clock, logger }: Pick<Environment, 'clock' | 'logger'>) {
@@ -39,20 +48,18 @@ export function createClusterEvents({ clock, logger }: Pick<Environment, 'clock'
      */
     after: (at = ''): readonly ClusterEvent[] => recent.filter((event) => event.at > at),
 
-    /** Prepends the events that another member observed before this node started. */
+    /**
+     * Adds those of another member's events that this node has missed. They are older than the whole list, or
+     * happened while this node was starting. The time in between is left alone, so that the list does not mix
+     * the views of two sides of a partition.
+     */
     backfill(events: readonly ClusterEvent[]): void {
-      const [first] = recent
-      // Detects a peer's event that this node has also recorded since it started, so that it is not listed
-      // twice.
-      const isOwn = ({ at, sentence }: ClusterEvent): boolean =>
-        at > startedAt && recent.some((own) => own.sentence === sentence)
-      const earlier = events.filter((event) => first === undefined || (event.at < first.at && !isOwn(event)))
-      // If the peer and this node have both recorded the same new primary, keep only the peer's event, which
-      // includes the cause.
-      const primary = earlier.findLast(({ kind }) => kind === 'primary')?.sentence
-      const isNotDuplicate = ({ kind, sentence }: ClusterEvent): boolean =>
-        kind !== 'primary' || primary?.startsWith(sentence.slice(0, -1)) !== true
-      recent = [...earlier, ...recent.filter(isNotDuplicate)].slice(-eventsMax)
+      const oldestAt = recent[0]?.at ?? startedAt
+      const missed = events.filter(
+        (event) =>
+          (event.at < oldestAt || event.at >= startedAt) && !recent.some((own) => isSameEvent(own, event)),
+      )
+      recent = [...missed, ...recent].sort(ascending(parseTime)).slice(-eventsMax)
     },
   }
 }

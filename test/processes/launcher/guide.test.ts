@@ -59,6 +59,10 @@ test('the commands in the operator’s guide for a lost disk, routine operations
         .map((line) => runLine(line, directory, env))
         .join('')
 
+    // A node fetches the events from before its start in the background, and a stream does not repeat those.
+    await until('n3 knows the earlier events', async () =>
+      (await (await fetch(`${cluster.url('n3')}/api/cluster/events`)).text()).includes('is the primary'),
+    )
     const output = followedAt(cluster, 'n3')
     await until('events are printed', () => output().includes('is the primary'))
     await cluster.crash('n3')

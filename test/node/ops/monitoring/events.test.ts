@@ -84,6 +84,37 @@ test('a restarted node fetches the cluster events that it missed from a peer, in
   expect(newest).toMatch(`is the primary: ${primary.name} was killed or crashed.`)
 })
 
+// With these seeds, a node first asks a peer that has just started too.
+test.for([2, 3, 5])(
+  'nodes that start together list each event once, and name the primary after a restart of all (seed %i)',
+  async (seed) => {
+    const cluster = await startCluster({ nodes: 3, seed })
+    await cluster.runFor(8_000)
+    for (const host of cluster.hosts)
+      expect(getEventSentences(host).toSorted()).toEqual(['n1 is the primary.', 'n2 joined.', 'n3 joined.'])
+    for (const host of cluster.hosts) host.kill()
+    for (const host of cluster.hosts) host.start()
+    await cluster.runFor(8_000)
+    for (const host of cluster.hosts)
+      expect(getEventSentences(host)).toEqual([`${cluster.primary!.name} is the primary.`])
+  },
+)
+
+test('a node that has waited a minute for the first election still names the primary', async () => {
+  const cluster = await startCluster({ nodes: 5 })
+  await cluster.waitForVoters()
+  for (const host of cluster.hosts) host.kill()
+  const early = cluster.hosts.slice(0, 2)
+  for (const host of early) host.start()
+  await cluster.runFor(60_000)
+  cluster.host('n3').start()
+  await cluster.waitFor('there is a primary', () => cluster.primary !== null)
+  for (const host of early)
+    await expectEvent(cluster, () =>
+      getEventSentences(host).includes(`${cluster.primary!.name} is the primary.`),
+    )
+})
+
 test('all nodes record an event when a member’s disk is full, and when it has space again', async () => {
   const { cluster, others } = await threeVoters()
   const [full, witness] = others as [Host, Host]

@@ -179,22 +179,24 @@ function createBackfill(options: EventMonitorOptions) {
   const { clock, clusterEvents, failureDetector, members, rpc, statsHistory } = options
   const asked = new Set<MemberId>()
   let turnsLeft = backfillTurnsMax
-  return {
-    restart(): void {
-      asked.clear()
-      turnsLeft = backfillTurnsMax
-    },
-    async askNext(): Promise<void> {
-      const peers = failureDetector.livePeers()
-      if (turnsLeft === 0 || peers.length === 0 || !members.selfIsMember()) return
-      turnsLeft -= 1
-      const other = peers.find((id) => !asked.has(id))
-      if (other === undefined) return
-      const response = await rpc.tryRequest(other, clusterEventsRpc, {}, { timeoutMs: backfillTimeoutMs })
-      if (response === null || clock.isStopped) return
-      asked.add(other)
-      clusterEvents.backfill(response.events)
-      statsHistory.backfill(response.history)
-    },
+
+  function restart(): void {
+    asked.clear()
+    turnsLeft = backfillTurnsMax
   }
+
+  async function askNext(): Promise<void> {
+    const peers = failureDetector.livePeers()
+    if (turnsLeft === 0 || peers.length === 0 || !members.selfIsMember()) return
+    turnsLeft -= 1
+    const other = peers.find((id) => !asked.has(id))
+    if (other === undefined) return
+    const response = await rpc.tryRequest(other, clusterEventsRpc, {}, { timeoutMs: backfillTimeoutMs })
+    if (response === null || clock.isStopped) return
+    asked.add(other)
+    clusterEvents.backfill(response.events)
+    statsHistory.backfill(response.history)
+  }
+
+  return { restart, askNext }
 }

@@ -3,8 +3,6 @@ import { boundedText, nonNegativeInt } from '#util/id-schemas.ts'
 
 /** The number of events retained: enough for a busy night, at about 150 bytes each. */
 export const eventsMax = 200
-/** Two nodes record the same event at most this far apart, by their clocks. */
-export const sameEventWindowMs = 10_000
 
 /** A cluster event, as shown to operators and exchanged between nodes. */
 export const clusterEventSchema = z.object({

@@ -2,7 +2,10 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { Environment } from '#util/environment.ts'
 import { ascending } from '#util/lists.ts'
 import type { EventMessage } from './event-messages.ts'
-import { eventsMax, sameEventWindowMs, type ClusterEvent } from './event.ts'
+import { eventsMax, type ClusterEvent } from './event.ts'
+
+/** Two nodes record the same event at most this far apart, by their clocks. */
+const sameEventWindowMs = 10_000
 
 const parseTime = ({ at }: ClusterEvent): number => Date.parse(at)
 
@@ -36,11 +39,8 @@ export function createClusterEvents({ clock, logger }: Pick<Environment, 'clock'
 
     /** Subscribes to future events. Returns a function that unsubscribes. */
     follow(listener: (event: ClusterEvent) => void): () => void {
-      // Wrap the listener, so that the set has one entry per subscription even if the same function
-      // subscribes twice.
-      const own = (event: ClusterEvent): void => listener(event)
-      listeners.add(own)
-      return () => void listeners.delete(own)
+      listeners.add(listener)
+      return () => void listeners.delete(listener)
     },
 
     /**

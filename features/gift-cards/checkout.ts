@@ -14,7 +14,7 @@ import { ignoreNotFound, rethrowUnexpected } from '#util/errors.ts'
 import { sum } from '#util/lists.ts'
 import { requireCard } from './actions.ts'
 import { cardHref } from './admin/card.ts'
-import { findByCode } from './guesses.ts'
+import { endsLikeCode, findByCode } from './guesses.ts'
 import { allocate, type GiftCard } from './node/gift-card.ts'
 import { giftCardsOf } from './service.ts'
 
@@ -124,6 +124,7 @@ export const giftCardTender = giftCardTenders.fill({
   findHash: async (request, user, code) => (await findByCode(request, user, code)).hash,
   findAdminHref: (shop, code) =>
     requireCard(shop, code).then(({ card }) => cardHref(card.id), ignoreNotFound),
+  endsLikeCode,
   previewRefund: (shop, order, amount) => giftCardsOf(shop).previewRefund(order, amount),
   async planEntered(request, cart, total, { code, step }) {
     const kept = readCookie(request).filter((card) => toRemovalStep(card) !== step)

@@ -1,6 +1,6 @@
 /** Looks up the codes that shoppers type, within the limits on guessing. */
 
-import { defineService, type AppRequest } from '#http/core/context.ts'
+import { defineService, type AppContext, type AppRequest } from '#http/core/context.ts'
 import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
 import { limitGuesses } from '#http/shop/quotes/codes.ts'
 import { hourMs } from '#util/durations.ts'
@@ -41,18 +41,22 @@ function countNearMiss({ shop, context }: AppRequest, last4: string): () => void
   return () => keys.forEach((key) => misses.decrement(key))
 }
 
+/** Returns whether a text could be a code, and has the ending of some card's code. */
+export async function endsLikeCode(shop: AppContext, text: string): Promise<boolean> {
+  const last4 = parseCardCode(text)?.last4
+  return last4 !== undefined && (await giftCardsOf(shop).list({ last4, limit: 1 })).items.length > 0
+}
+
 async function lookUp(request: AppRequest, code: string): Promise<Lookup> {
-  const giftCards = giftCardsOf(request.shop)
   const parsed = parseCardCode(code)
   const uncount = parsed?.isWeak ? countNearMiss(request, parsed.last4) : null
   let isNearMiss = false
   try {
     const digest = await digestCode(code)
     if (digest === null) return { card: null }
-    const { hash, last4 } = digest
-    const card = await giftCards.find(hash)
-    if (card === null && uncount !== null)
-      isNearMiss = (await giftCards.list({ last4, limit: 1 })).items.length > 0
+    const { hash } = digest
+    const card = await giftCardsOf(request.shop).find(hash)
+    if (card === null && uncount !== null) isNearMiss = await endsLikeCode(request.shop, code)
     return { hash, card }
   } finally {
     if (!isNearMiss) uncount?.()

@@ -61,6 +61,8 @@ type Tender = {
   readonly findHash: (request: AppRequest, user: UserId, code: string) => Promise<string | undefined>
   /** Returns the admin's page of the card with this code. It is for staff, so it does not limit guessing. */
   readonly findAdminHref: (shop: AppContext, code: string) => Promise<string | null>
+  /** True for every card's code. It compares only endings, so it confirms no guess. */
+  readonly endsLikeCode: (shop: AppContext, text: string) => Promise<boolean>
   readonly previewRefund: (shop: AppContext, order: OrderId, amount: number) => Promise<CardShare[]>
   /** Returns the Set-Cookie values that remove the entered cards. */
   readonly forget: (request: AppRequest) => string[]

@@ -112,9 +112,13 @@ async function submitSearch(visit: AdminVisit): Promise<View | Response> {
   const { list = path, ...fields } = await readForm(context)
   const { q = '' } = fields
   const tender = findTender(shop)
-  const card = hasPermission(staff, 'finances:read') && (await tender?.findAdminHref(shop, q))
-  if (card) return seeOther(shop, card)
-  if (tender && printedCardCode.test(q)) return await searchView(visit, q)
+  if (tender) {
+    const mayReadCards = hasPermission(staff, 'finances:read')
+    const card = mayReadCards && (await tender.findAdminHref(shop, q))
+    if (card) return seeOther(shop, card)
+    if (printedCardCode.test(q) || (!mayReadCards && (await tender.endsLikeCode(shop, q))))
+      return await searchView(visit, q)
+  }
   const { pathname, hash = '' } = URL.parse(list, 'admin:/') ?? {}
   const listPath = check(z.string().startsWith('/admin/'), pathname, 'form: list')
   return seeOther(shop, `${listPath}?${new URLSearchParams(fields).toString()}${hash}`)

@@ -27,18 +27,26 @@ test('each search box posts its text, and a code opens its card', async () => {
 test('a mistyped code, and a code from a role that can’t read cards, get their results without a URL', async () => {
   const { app } = await startCardShop()
   const { id, code } = await issue(app, 5_000)
+  await issue(app, 5_000, { code: 'XMAS12345' })
   const clerk = await AdminClient.at(app)
   const { client: packer } = await hire(app, 'packer', 'packer')
   for (const [client, q] of [
     [clerk, code.slice(0, -1)],
     [clerk, `Code: ${code.toLowerCase()}.`],
     [packer, code],
+    [packer, code.replaceAll('-', '')],
+    [packer, code.replaceAll('-', ' ').toLowerCase()],
+    [packer, 'xmas-12345'],
+    // A wrong guess gets the same response as the right code.
+    [packer, 'xmas-99945'],
   ] as const) {
     const { status, text } = await client.post('/admin/search', { list: '/admin/orders', q })
     expect(status).toBe(200)
     expect(text).toContain('No results')
     expect(text).not.toContain(id)
-    expect(text).not.toMatch(new RegExp(`(<title>|href="|action=")[^"<]*${code.slice(0, 14)}`, 'i'))
+    expect(text).not.toMatch(
+      new RegExp(`(<title>|href="|action=")[^"<]*(${code.slice(0, 14)}|${q.slice(0, 10)})`, 'i'),
+    )
   }
 })
 
@@ -52,6 +60,8 @@ test('any other search is redirected to its list, which must be in the admin', a
   expect(await locate({ list: '/admin/orders#add', status: '', q: 'blue-wool-sock-size' })).toBe(
     '/admin/orders?status=&q=blue-wool-sock-size#add',
   )
+  const { client: packer } = await hire(app, 'packer', 'packer')
+  expect((await packer.post('/admin/search', { q: 'Ada Lovelace' })).status).toBe(303)
   for (const list of ['https://other.example/', '//other.example', '/admin/../cart', ''])
     expect((await clerk.post('/admin/search', { list, q: 'a' })).status).toBe(400)
 })

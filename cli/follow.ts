@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { sameEventWindowMs, type ClusterEvent } from '#node/ops/monitoring/event.ts'
+import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { isNetworkError, type ClusterClient } from './client.ts'
 import { CliError } from './errors.ts'
 
@@ -8,27 +8,25 @@ import { CliError } from './errors.ts'
  */
 const idleTimeoutMs = 40_000
 const retryPauseMs = 1_000
+/**
+ * Cluster events with the same text within this window are shown once, because after a failover the next node
+ * reports the same event with a different timestamp.
+ */
+const deduplicationWindowMs = 10_000
 
-/** Yields each message of a server-sent event stream, until the stream ends or the idle timeout expires. */
-async function* readSseMessages(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {
-  const reader = body.getReader()
-  const decoder = new TextDecoder()
+/**
+ * Yields each message of a server-sent event stream, until the stream ends.
+ * @throws CliError if the idle timeout expires.
+ */
+async function* readSseMessages(body: NonNullable<Response['body']>): AsyncGenerator<string> {
+  const idle = new AbortController()
+  using timer = setTimeout(() => idle.abort(new CliError('the node is silent')), idleTimeoutMs)
   let rest = ''
-  try {
-    for (;;) {
-      const idleTimer = new AbortController()
-      const chunk = await Promise.race([
-        reader.read(),
-        sleep(idleTimeoutMs, null, { signal: idleTimer.signal }).catch(() => null),
-      ])
-      idleTimer.abort()
-      if (chunk?.value === undefined) return
-      const blocks = (rest + decoder.decode(chunk.value, { stream: true })).split('\n\n')
-      rest = blocks.pop() ?? ''
-      yield* blocks
-    }
-  } finally {
-    await reader.cancel().catch(() => undefined)
+  for await (const text of body.pipeThrough(new TextDecoderStream(), { signal: idle.signal })) {
+    timer.refresh()
+    const blocks = (rest + text).split('\n\n')
+    rest = blocks.pop()!
+    yield* blocks
   }
 }
 
@@ -42,13 +40,12 @@ export async function followEvents(
 ): Promise<never> {
   let last: ClusterEvent | null = null
   const recent = new Map<string, number>()
-  // After a failover, the next node reports some events again, with its own timestamps. Show them once.
   const emit = (event: ClusterEvent): void => {
     last = event
     const atMs = Date.parse(event.at)
-    const isKnown = atMs - (recent.get(event.sentence) ?? -Infinity) < sameEventWindowMs
+    const isKnown = atMs - (recent.get(event.sentence) ?? -Infinity) < deduplicationWindowMs
     for (const [sentence, seenAtMs] of recent)
-      if (atMs - seenAtMs > sameEventWindowMs) recent.delete(sentence)
+      if (atMs - seenAtMs > deduplicationWindowMs) recent.delete(sentence)
     recent.set(event.sentence, atMs)
     if (!isKnown) onEvent(event)
   }

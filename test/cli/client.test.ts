@@ -15,6 +15,7 @@ import { followEvents } from '#cli/follow.ts'
 import { removeMember } from '#cli/members.ts'
 import { importFile } from '#cli/upload.ts'
 import { startServer } from '#test/fixtures/local-server.ts'
+import { watchTimers } from '#test/fixtures/timers.ts'
 
 let tokenFile = ''
 beforeAll(() => {
@@ -184,6 +185,22 @@ test('following cluster events resumes on another node after a failure, without 
   await expect(following).rejects.toBe(enough)
   expect(sentences).toEqual(['n1 died', 'n2 leads'])
   expect(sinces).toEqual(['2026-01-01T00:00:01.000Z'])
+})
+
+test('following cluster events moves to another node if the stream stays silent', async () => {
+  const timers = watchTimers()
+  const send =
+    (sentence: string): Handler =>
+    (_request, response) =>
+      void response.write(`data: ${JSON.stringify({ at: '2026-01-01T00:00:00Z', sentence })}\n\n`)
+  const second = await node(send('n2 leads'))
+  const first = await node(send('n1 leads'), [second])
+  const enough = new Error('enough')
+  const following = followEvents(new ClusterClient(first.url), ({ sentence }) => {
+    if (sentence === 'n2 leads') throw enough
+    timers.expire(40_000)
+  })
+  await expect(following).rejects.toBe(enough)
 })
 
 test('the CLI retries a failed import on the next node with the same idempotency key', async () => {

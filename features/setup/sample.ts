@@ -22,6 +22,7 @@ import type { Setting } from '#node/shop/settings/setting.ts'
 import { chunks } from '#util/batches.ts'
 import { ignoreExpected, rethrowUnless } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
+import { compact } from '#util/lists.ts'
 import { filterKeys, fromKeys } from '#util/objects.ts'
 
 /** The parts of the sample that live in settings. Their items are recognized by a hash of their content. */
@@ -215,7 +216,7 @@ export async function markSample(shop: AppContext, selection: z.output<typeof se
         .map(({ handle, catalogVersion }) => [handle, catalogVersion]),
     }),
     ...(codes && {
-      discounts: codes.filter((one) => one !== null).map(({ code, revision }) => [code, revision]),
+      discounts: compact(codes).map(({ code, revision }) => [code, revision]),
     }),
     ...(selection.languages && {
       languages: selection.languages.map((locale) => [locale, getRevision(shop, locale)]),

@@ -2,8 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { clockToleranceMs } from '#node/core/log/calendar.ts'
-import { formatInstant } from '#node/core/log/outcome.ts'
-import { formatMinute } from '#node/core/log/outcome.ts'
+import { formatInstant, formatMinute } from '#node/core/log/outcome.ts'
 import type { Listing } from '#node/ops/backup/bucket/keys.ts'
 import { listBucket } from '#node/ops/backup/bucket/listing.ts'
 import type { Bucket } from '#node/ops/backup/bucket/port.ts'

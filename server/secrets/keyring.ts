@@ -2,7 +2,7 @@ import { createHmac, createSecretKey, hkdfSync, timingSafeEqual, type KeyObject 
 import { Emitter } from '#util/emitter.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { pluck } from '#util/lists.ts'
+import { compact, pluck } from '#util/lists.ts'
 
 /** Minimum size of a key in the cluster secret file: 128 bits, to resist brute force. */
 const keySizeBytesMin = 16
@@ -131,7 +131,7 @@ export class Keyring {
 
   /** Returns whether any signature matches any key. Each comparison takes constant time. */
   verify(label: KeyLabel, payload: string, signatures: readonly string[]): boolean {
-    const given = signatures.map(decode).filter((bytes) => bytes !== null)
+    const given = compact(signatures.map(decode))
     if (given.length === 0) return false
     return this.#macs(label, payload).some((mac) => given.some((bytes) => timingSafeEqual(bytes, mac)))
   }

@@ -7,7 +7,7 @@ import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { until } from '#test/fixtures/real-cluster.ts'
 import { startS3Server } from '#test/fixtures/s3-server.ts'
 import { directory, sh } from '#test/production/shell.ts'
-import { confirmedAtMs, orderDuring, placeOrder } from '#test/production/shoppers.ts'
+import { confirmedAtMs, orderDuring } from '#test/production/shoppers.ts'
 import { runPod, startControlPlane, useNamespace } from './pods.ts'
 import { checkOrders, importCatalog, publicAddress, root, waitForOrders, waitUntilHealthy } from './shop.ts'
 
@@ -56,12 +56,9 @@ export async function testKubernetes(): Promise<void> {
   const url = await startNodes()
   await importCatalog('souk-0')
   await orderDuring(waitForOrders, url)
-  const orderedAt = new Date().toISOString()
-  // Once the bucket has this order, it has all confirmed ones.
-  await placeOrder(url)
   await until('the bucket has the orders', async () => {
     const { backup } = (await (await fetch(`${url}/api/cluster`)).json()) as ClusterView
-    return (backup?.copiedAt ?? '') >= orderedAt
+    return backup?.lagMs === 0
   })
   const keys = (await Array.fromAsync(s3.open('shop').list('shops/'))).map(({ key }) => key)
   assert(keys.length > 0 && keys.every((key) => key.endsWith('.age')), 'the backup is not encrypted')

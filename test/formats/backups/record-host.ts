@@ -64,11 +64,10 @@ async function addProduct(node: HostNode, handle: string, background: string): P
 
 /** Makes one more change, and waits until the bucket has that change. */
 async function waitForBucket(node: HostNode): Promise<void> {
-  const before = new Date().toISOString()
   await call(node, 'POST admin/redirects', { path: `/${randomUUID()}`, target: '/' })
   await until('the bucket has every change', async () => {
     const { copiedAt, lagMs } = (await call(node, 'GET cluster'))['backup']!
-    return String(copiedAt ?? '') >= before && Number(lagMs) === 0
+    return copiedAt !== null && Number(lagMs) === 0
   })
 }
 

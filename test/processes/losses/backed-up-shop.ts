@@ -31,11 +31,10 @@ export async function openShop(cluster: TestCluster): Promise<void> {
 export async function sell(cluster: TestCluster, timeoutMs = 10_000): Promise<string> {
   const shopper = await ApiShopper.arrive(new ApiClient(cluster, ['n1']))
   await shopper.add('LAMP', 1)
-  const before = new Date().toISOString()
   const { order } = await shopper.order('*')
   await until(
     'the order is copied',
-    async () => ((await readBackup(cluster)).copiedAt ?? '') >= before,
+    async () => ((await readBackup(cluster)).copiedAt ?? '') >= order.placedAt!,
     timeoutMs,
   )
   return order.number!

@@ -58,6 +58,15 @@ test('the times around a recovery can be restored, although the recovered cluste
   expect(await shop.countOrders(placedMs)).toBe(2)
 })
 
+test('a time before the recovered cluster’s first backup gives the last earlier state, and names the lost order', async () => {
+  const shop = await start()
+  await shop.sell()
+  const order = await shop.recover(pauseMs, 0)
+  const { orders, lostOrders } = await restore(shop.bucket, { toMs: placedAtMs(order) - 1 })
+  expect(orders).toBe(1)
+  expect(lostOrders).toEqual([expect.stringContaining(order.number!)])
+})
+
 test.for([-45_000, -10 * minuteMs, -dayMs / 2])(
   'a restore chooses the recovered cluster, also for a time just after the recovery, if its clock was off by %i ms',
   async (aheadMs) => {

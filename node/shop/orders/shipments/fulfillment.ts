@@ -18,7 +18,7 @@ import { countShipped, hasShipment, listShipments, type LineUnits } from './ship
 export function withBackorders({ availability }: OrderRows, lines: readonly OrderLine[]): OrderLine[] {
   const taken = new Map<OrderLine['variant'], number>()
   return lines.map(({ backordered: _before, ...line }) => {
-    if (line.requiresShipping === false) return line
+    if (!isPhysical(line)) return line
     const { variant, quantity } = line
     const units = (taken.get(variant) ?? 0) + quantity
     taken.set(variant, units)
@@ -55,21 +55,19 @@ export function planFulfillment(
     tables,
     marked.map((line) => withCatalogFacts(tables, line, today)),
   )
-  return lines.every((line) => line.requiresShipping === false)
-    ? { lines, requiresShipping: false }
-    : { lines }
+  return lines.some(isPhysical) ? { lines } : { lines, requiresShipping: false }
 }
 
-/** Returns the lines with the units that go or went into the parcel. */
-export function listParcelLines(order: OrderRecord): OrderLine[] {
-  return listShippedLines(order).filter((line) => line.requiresShipping !== false)
+/** Returns whether a line's units go into a parcel, unlike a download or a service. */
+function isPhysical(line: OrderLine): boolean {
+  return line.requiresShipping !== false
 }
 
 /** Returns how many units of each line have yet to go into a shipment. */
 export function countUnshipped(order: OrderRecord): number[] {
   const shipped = countShipped(order)
   return countFulfillable(order).map((units, line) =>
-    isOpenStatus(order.status) && order.lines[line]!.requiresShipping !== false ? units - shipped[line]! : 0,
+    isOpenStatus(order.status) && isPhysical(order.lines[line]!) ? units - shipped[line]! : 0,
   )
 }
 
@@ -92,7 +90,7 @@ export function listUnshippedLines(order: OrderRecord): OrderLine[] {
  */
 export function listPreorderedDownloads(order: OrderRecord): OrderLine[] {
   return listShippedLines(order).filter(
-    (line) => line.releaseDate && line.requiresShipping === false && isOpenStatus(order.status),
+    (line) => line.releaseDate && !isPhysical(line) && isOpenStatus(order.status),
   )
 }
 
@@ -123,7 +121,7 @@ export function isFullyShipped(order: OrderRecord): boolean {
  * were credited before they shipped.
  */
 export function hasParcel(order: OrderRecord): boolean {
-  return order.lines.every((line) => line.requiresShipping !== false) || listParcelLines(order).length > 0
+  return order.lines.every(isPhysical) || listShippedLines(order).some(isPhysical)
 }
 
 /** Returns whether the customer collects an order. It is then `shipped` once it is ready for pickup. */

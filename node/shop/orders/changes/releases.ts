@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { command, succeeded } from '#node/core/module.ts'
+import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderContext, OrderRows } from '#node/shop/orders/orders-table.ts'
 import { isReadyToComplete } from '#node/shop/orders/shipments/fulfillment.ts'
@@ -11,8 +12,12 @@ import { repeatingTask, yieldToEventLoop } from '#util/timing.ts'
 import { bySystem } from './entries.ts'
 import { appendEntry } from './related-orders.ts'
 
+/**
+ * Returns whether an order waits for nothing but a release. It checks the payment itself, because
+ * `isReadyToComplete` doesn't for an order that has a shipment.
+ */
 function isReady(order: OrderRecord | null): order is OrderRecord {
-  return order !== null && !order.holds && isReadyToComplete(order)
+  return order !== null && !order.holds && !isUnpaid(order) && isReadyToComplete(order)
 }
 
 /** Completes an order that has only waited for a release. The proposer has checked the day. Idempotent. */

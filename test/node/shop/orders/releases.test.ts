@@ -75,3 +75,36 @@ test('the last parcel completes an order only if its download is released', asyn
   expect(stores.shop.orders.read(early).status).toBe('shipped')
   expect((await cluster.run(api.orders.change(late, { to: 'shipped' }))).status).toBe('shipped')
 })
+
+test('after its last parcel, an order waits for its payment, and for the latest of its downloads', async () => {
+  const cluster = await stockedCluster(1)
+  const { api, stores } = cluster.host('n1')
+  const price = { amount: 500, currency: 'USD' }
+  const variants = [
+    { sku: 'DISC' as Sku, title: 'Disc', price },
+    { sku: 'FILE' as Sku, title: 'File', price, requiresShipping: false, releaseDate: '2026-01-02' },
+    { sku: 'FILM' as Sku, title: 'Film', price, requiresShipping: false, releaseDate: '2026-01-03' },
+  ]
+  await cluster.changeCatalog(merge('album', { title: 'Album', status: 'active', variants }))
+  const shipDisc = async () => {
+    const user = cluster.guest()
+    for (const { sku } of variants)
+      await cluster.run(api.carts.change(user, { kind: 'add', sku, quantity: 1 }))
+    const { id } = (await cluster.run(api.orders.place(user, { key: 'key', hash: '*' }))).order
+    await cluster.run(api.orders.change(id, { to: 'shipped' }))
+    return id
+  }
+  const [paid, unpaid] = [await shipDisc(), await shipDisc()]
+  const readStatusesSoon = async () => {
+    await cluster.fastForward(2 * minuteMs)
+    return [paid, unpaid].map((id) => stores.shop.orders.read(id).status)
+  }
+  await cluster.run(api.orders.change(paid, { to: 'paid', reference: 'early' }))
+
+  cluster.setClusterTime(dayMs)
+  expect(await readStatusesSoon()).toEqual(['paid', 'placed'])
+  cluster.setClusterTime(2 * dayMs)
+  expect(await readStatusesSoon()).toEqual(['shipped', 'placed'])
+  await cluster.run(api.orders.change(unpaid, { to: 'paid', reference: 'late' }))
+  expect(await readStatusesSoon()).toEqual(['shipped', 'shipped'])
+})

@@ -58,7 +58,7 @@ import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { getExpectedLedger, isOpenStatus } from '#node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { referenceLengthMax, type OrderRecord, type CardShare } from '#node/shop/orders/order.ts'
-import { isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
+import { isFullyShipped, isPartiallyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
 import { sumTax } from '#node/shop/quotes/totals.ts'
@@ -106,13 +106,13 @@ function nameAction(order: OrderRecord): string {
 
 /**
  * Renders the links to the refund page, if anything is left to refund or credit. A partially shipped order
- * also gets a link that preselects its unshipped items, because crediting those closes the order.
+ * with items left to ship also gets a link that preselects those, because crediting them closes the order.
  */
 export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
   if (!isCreditable(order) || !canChange(staff, 'credited')) return ''
   const link = (query: string, label: string): Html => outlineLink(refundHref(order) + query, label)
   return html`${link('', nameAction(order))}
-  ${isPartiallyShipped(order) && link('?unshipped=true', t('Cancel remaining items'))}`
+  ${isPartiallyShipped(order) && !isFullyShipped(order) && link('?unshipped=true', t('Cancel remaining items'))}`
 }
 
 /**

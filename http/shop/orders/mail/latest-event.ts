@@ -26,7 +26,7 @@ import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
-  hasParcel,
+  isFullyShipped,
   isPickup,
   listUnshippedLines,
   pickLines,
@@ -66,7 +66,7 @@ const paid: Report<'paid'> = (shop, order, number, { amount, giftCards, by }) =>
   if (amount === 0 || (giftCards !== undefined && by !== 'admin')) return null
   const { balance } = getLedger(order)
   const remarks = [
-    status === 'paid' && hasParcel(order)
+    status === 'paid' && listUnshippedLines(order).length > 0
       ? i18n.t(isPickup(order) ? 'mail.paid.nextPickup' : 'mail.paid.next')
       : '',
     describeDelay(shop, order),
@@ -91,7 +91,7 @@ const paid: Report<'paid'> = (shop, order, number, { amount, giftCards, by }) =>
   }
 }
 
-/** Lists a shipment's items, and those that are still to come. */
+/** Lists a shipment's items, and those that are still to come. It gives the date of a pre-order. */
 function shipmentItems(shop: AppContext, order: OrderRecord, shipment: Shipment): Block[] {
   const { i18n } = shop
   return [
@@ -100,6 +100,7 @@ function shipmentItems(shop: AppContext, order: OrderRecord, shipment: Shipment)
       quantities(shop, pickLines(withLineMetadata(order), listContents(shipment))),
     ),
     ...section(i18n.t('shipment.rest'), quantities(shop, listUnshippedLines(withLineMetadata(order)))),
+    ...paragraph(describeDelay(shop, order)),
   ]
 }
 
@@ -128,15 +129,15 @@ const shipped: Compose = (shop, order, number) => {
   const { i18n } = shop
   const { name = '', pickup } = order.quote?.shippingMethod ?? {}
   const shipment = listAllShipments(order).at(-1)!
-  const isLast = order.status === 'shipped'
   if (pickup === undefined)
     return {
-      ...opening(i18n, isLast ? 'shipped' : 'partShipped', { number }),
+      ...opening(i18n, order.status === 'shipped' ? 'shipped' : 'partShipped', { number }),
       blocks: parcel(shop, order, shipment),
     }
   const sold = withSoldTexts(i18n, order)
   return {
-    ...opening(i18n, isLast ? 'ready' : 'partReady', { number }),
+    // `partReady` promises a further email, which a download that is still to come does not get.
+    ...opening(i18n, isFullyShipped(order) ? 'ready' : 'partReady', { number }),
     blocks: [
       ...section(
         sold.translate(name, 'shipping'),

@@ -164,14 +164,17 @@ function describeWithdrawal(i18n: I18n, order: OrderRecord): string {
   return `${i18n.t('order.withdrawn')} ${isUnpaid(order) && !isCollected ? i18n.t('order.withdrawnUnpaid') : ''}`
 }
 
-/** Returns why an order comes later than usual, or ''. A release date is today's, and not the promised one. */
+/**
+ * Returns why an order comes later than usual, or ''. A release date is today's, and not the promised one. A
+ * backorder is only mentioned before the first shipment, because its text says that the order ships later.
+ */
 export function describeDelay({ i18n, node }: AppContext, order: OrderRecord): string {
   const release = listUndeliveredLines(order)
     .flatMap(({ variant }) => node.orders.findRelease(variant) ?? [])
     .sort()
     .at(-1)
   if (release) return i18n.t('backorder.preorderOrder', { day: formatRelease(i18n, release) })
-  return isBackordered(order) ? i18n.t('backorder.order') : ''
+  return isBackordered(order) && !hasShipment(order) ? i18n.t('backorder.order') : ''
 }
 
 /** Renders why an order was refused, is on hold or has expired, or that its status may be out of date. */
@@ -188,7 +191,7 @@ export function statusNotice(shop: AppContext, order: OrderRecord): Html | '' {
   if (hasHold(order, 'cancellation-requested'))
     return notice(i18n.t(order.exchangeFor ? 'order.cancelPending' : 'order.cancelRequested'))
   const delay = describeDelay(shop, order)
-  if (delay && !hasShipment(order)) return quietNotice(delay)
+  if (delay) return quietNotice(delay)
   return isExpired(order) ? quietNotice(i18n.t(expiryTexts[explainExpiry(shop, order)])) : ''
 }
 

@@ -1,9 +1,9 @@
 /** A variant with a release date is sold as a pre-order. */
 
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { AppContext } from '#http/core/context.ts'
 import { toOrder } from '#http/ops/extensions/shop.ts'
-import { allowBackorders, configure, putCode, setStock } from '#test/fixtures/checkout.ts'
+import { allowBackorders, configure, putCode, setStock, shippingRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom, guest } from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
@@ -191,4 +191,55 @@ test('after its last parcel, an order that waits for a download is not packed or
   const path = `/admin/orders/${id}`
   await clerk.post(path, readFormFields((await clerk.get(path)).text, 'shipped'))
   expect((await call(`orders/${id}`)).json['status']).toBe('shipped')
+})
+
+describe('after the last parcel of an order that waits for a download', () => {
+  const delay = 'includes a pre-order, which is available from'
+
+  /** Orders shirts with a pre-ordered download as their gift, to be paid on delivery, and ships the shirts. */
+  async function shipGoods(shippingMethod = 'Post') {
+    const { app, call, release } = await start('LAMP')
+    const json = { variants: [{ sku: 'LAMP', requiresShipping: false }] }
+    await call('products/lamp', { method: 'PATCH', json })
+    const store = shippingRate('Store', 0, { pickup: { instructions: '5 River Street' } })
+    await configure(app.node, { shippingRates: [shippingRate('Post', 500), store] })
+    const variant = app.node.catalog.variantsBySku('LAMP' as Sku, 1)[0]!.id
+    await putCode(app.node, 'GIFT', { isAutomatic: true, value: { type: 'gift', variant } })
+    const { id } = await order(app, { shippingMethod, paymentMethod: 'on-delivery' })
+    await app.node.orders.change(id, { to: 'shipped' })
+    return { app, id, release, readLastMail: async () => (await readMails(app)).at(-1)!.text }
+  }
+
+  test('the shipment’s email and the customer’s page give the current release date', async () => {
+    const { app, release, readLastMail } = await shipGoods()
+    const mail = await readLastMail()
+    expect(mail).toContain(`${delay} March 1, 2090`)
+    await release('2090-06-01')
+    const { text } = await new AdminClient(app).get(/\/orders\/\S+/.exec(mail)![0])
+    expect(text).toContain(`${delay} June 1, 2090`)
+    expect(text).toContain('promised for March 1, 2090')
+  })
+
+  test('the email about a pickup promises no further email', async () => {
+    const { readLastMail } = await shipGoods('Store')
+    const mail = await readLastMail()
+    expect(mail).toContain('Your order is ready for pickup')
+    expect(mail).toContain(delay)
+    expect(mail).not.toContain('We’ll tell you')
+  })
+
+  test('the receipt of a payment announces no shipment', async () => {
+    const { app, id, readLastMail } = await shipGoods()
+    await app.node.orders.change(id, { to: 'paid', reference: 'cash' })
+    const mail = await readLastMail()
+    expect(mail).toContain('We’ve received your payment')
+    expect(mail).not.toContain('when your order ships')
+  })
+
+  test('the admin does not offer to cancel the items that are left to ship', async () => {
+    const { app, id } = await shipGoods()
+    const { text } = await (await AdminClient.at(app)).get(`/admin/orders/${id}`)
+    expect(text).toContain('Return or credit')
+    expect(text).not.toContain('Cancel remaining items')
+  })
 })

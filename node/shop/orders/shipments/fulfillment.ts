@@ -94,10 +94,13 @@ export function listPreorderedDownloads(order: OrderRecord): OrderLine[] {
   )
 }
 
-/** Returns whether an open order has a pre-ordered download that the catalog has yet to release. */
+/**
+ * Returns whether an open order has a pre-ordered download that the catalog has yet to release. Deleting a
+ * variant does not release it, so the date that the order was promised then applies.
+ */
 export function awaitsDownload({ pricing }: OrderRows, order: OrderRecord, readToday: () => string): boolean {
-  return listPreorderedDownloads(order).some(({ variant }) =>
-    findRelease(pricing.releaseDate(variant), readToday),
+  return listPreorderedDownloads(order).some(({ variant, releaseDate }) =>
+    findRelease(pricing.releaseDate(variant, releaseDate), readToday),
   )
 }
 

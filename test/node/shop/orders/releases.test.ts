@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { stockedCluster } from '#test/fixtures/simulated-cluster.ts'
-import { merge } from '#test/fixtures/stores.ts'
+import { merge, remove } from '#test/fixtures/stores.ts'
 import { dayMs, minuteMs } from '#util/durations.ts'
 import type { Sku } from '#util/ids.ts'
 
@@ -44,6 +44,25 @@ test('paid and free downloads wait for the catalog’s current date, and an unpa
   await cluster.run(api.orders.change(ids.unpaid, { to: 'paid', reference: 'late' }))
   await cluster.fastForward(2 * minuteMs)
   expect(readStatuses()['unpaid']).toBe('shipped')
+})
+
+test('the order of a deleted download waits for the date that it was promised', async () => {
+  const cluster = await stockedCluster(1)
+  const { api, stores } = cluster.host('n1')
+  const [sku, price] = ['FILE' as Sku, { amount: 0, currency: 'USD' }]
+  const variants = [{ sku, title: 'File', price, requiresShipping: false, releaseDate: '2026-01-02' }]
+  await cluster.changeCatalog(merge('file', { title: 'File', status: 'active', variants }))
+  const user = cluster.guest()
+  await cluster.run(api.carts.change(user, { kind: 'add', sku, quantity: 1 }))
+  const { id } = (await cluster.run(api.orders.place(user, { key: 'key', hash: '*' }))).order
+
+  await cluster.changeCatalog(remove('file'))
+  await cluster.fastForward(2 * minuteMs)
+  expect(stores.shop.orders.read(id).status).toBe('placed')
+
+  cluster.setClusterTime(dayMs)
+  await cluster.fastForward(2 * minuteMs)
+  expect(stores.shop.orders.read(id).status).toBe('shipped')
 })
 
 test('the last parcel completes an order only if its download is released', async () => {

@@ -170,33 +170,35 @@ const tooLarge: Rejection = {
 function remove(batch: Batch, handle: Handle, before: Row | null): ProductOutcome {
   if (before === null) return { handle, outcome: 'absent' }
   if (!recordChange(batch, handle, before, null)) return rejected(handle, tooLarge)
-  batch.tables.products.delete(handle)
+  batch.tables.products.delete(handle, before.product)
   return { handle, outcome: 'deleted' }
 }
 
 /**
- * Deletes a renamed product's row under its old handle. Returns false, and does nothing, if the renamed
- * product would exceed the version's size limit or its limit on renames.
+ * Deletes a renamed product's row under its old handle, and leaves the rows of its variants for `put` to
+ * replace. Returns false, and does nothing, if the renamed product would exceed the version's size limit or
+ * its limit on renames.
  */
 function removeRenamed(batch: Batch, before: Row, after: Row): boolean {
   const { handle } = before.product
   const sizeBytes = batch.sizeBytes + handle.length + Buffer.byteLength(after.text)
   if (sizeBytes > catalogVersionSizeBytesMax || batch.renamesCount === renamesMax) return false
   batch.renamesCount += 1
-  remove(batch, handle, before)
+  recordChange(batch, handle, before, null)
+  batch.tables.products.delete(handle, null)
   return true
 }
 
 /**
- * Returns an unused variant id, and adds it to `created`. Generated ids never collide with each other, so the
+ * Returns an unused variant id, and adds it to `owned`. Generated ids never collide with each other, so the
  * loop only skips ids that a client has chosen itself.
  */
-function createVariantId(batch: Batch, created: Set<VariantId>): VariantId {
+function createVariantId(batch: Batch, owned: Set<VariantId>): VariantId {
   for (;;) {
     batch.idsCount += 1
     const id = formatVariantId(batch.atMs, batch.version, batch.idsCount)
     if (batch.tables.variants.findOwner(id) !== null) continue
-    created.add(id)
+    owned.add(id)
     return id
   }
 }
@@ -234,17 +236,17 @@ function put(
   const unknown = before && checkKnownFields(before)
   if (unknown !== null) return rejected(handle, unknown)
   const { products, variants } = batch.tables
-  const created = new Set<VariantId>()
-  const merged = mergeFields(change, before?.product ?? null, () => createVariantId(batch, created))
+  // The product's earlier ids and the generated ids can't belong to another product, so they need no lookup.
+  const owned = new Set(before?.product.variants.map(({ id }) => id))
+  const merged = mergeFields(change, before?.product ?? null, () => createVariantId(batch, owned))
   if ('reason' in merged) return rejected(handle, merged)
   const { othersCount } = merged
   const added = batch.body.imageCopies?.get(handle)
   const { fields, copies } = applyImageCopies(merged.fields, before?.stored.imageCopies, added)
   const previousHandle = before?.product.handle ?? handle
-  const rejection = validateFields(handle, fields, batch.currency, (id) => {
-    const owner = created.has(id) ? null : variants.findOwner(id)
-    return owner === previousHandle ? null : owner
-  })
+  const rejection = validateFields(handle, fields, batch.currency, (id) =>
+    owned.has(id) ? null : variants.findOwner(id),
+  )
   const refusal =
     rejection ?? checkLevel(batch, before, fields) ?? checkGiftCard(batch.tables, before?.product, fields)
   if (refusal !== null) return rejected(handle, refusal)
@@ -280,7 +282,7 @@ function put(
   if (!isUnchanged && !recordChange(batch, handle, replaced, after)) return rejected(handle, tooLarge)
   batch.accepted.set(change, merged.named)
   if (isUnchanged) return { handle, outcome: 'unchanged', ...counts }
-  products.put(after.product, after.text, replaced?.product ?? null)
+  products.put(after.product, after.text, before?.product ?? null)
   reportAddedVariants(batch, before?.product, after.product)
   const surprises = describeSurprises(before?.product ?? null, after.product)
   const outcome = before === null ? 'created' : 'updated'

@@ -29,10 +29,11 @@ const defaultsBySchema = new Map<unknown, FieldValues>([
  * schema, in the schema's order. Parsing would do the same, but would also throw if a stored value violates
  * a limit.
  *
- * The copy omits an optional field that has its default.
+ * The copy omits an optional field that has its default. It shares a list of strings with the original, so
+ * that a comparison can skip the 20,000 values of a product's options by the list's identity.
  */
 function createEncoder(schema: z.core.$ZodType): (value: unknown) => unknown {
-  if (schema instanceof z.ZodArray) {
+  if (schema instanceof z.ZodArray && !(schema.element instanceof z.ZodString)) {
     const encode = createEncoder(schema.element)
     return (items) => (items as unknown[]).map(encode)
   }

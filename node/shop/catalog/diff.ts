@@ -73,9 +73,9 @@ function nameVariants(variants: ReadonlyMap<VariantId, Variant>): (id: VariantId
   return (id) => {
     const variant = variants.get(id) as Variant
     const { sku } = variant
+    if (sku !== null && bySku.get(sku)?.length === 1) return sku
     const description = describeVariant({ ...variant, sku: null })
-    if (sku === null) return description
-    return bySku.get(sku)?.length === 1 ? sku : `${sku} (${description})`
+    return sku === null ? description : `${sku} (${description})`
   }
 }
 
@@ -88,8 +88,7 @@ function* variantChanges(before: ProductFields, after: ProductFields): Generator
   for (const [id, variant] of now) {
     const earlier = old.get(id)
     if (earlier === undefined) yield fieldChange(`variants.${getName(id)}`, null, formatVariant(variant))
-    else if (!isIdenticalJson(earlier, variant))
-      yield* fieldChanges(variantRules, `variants.${getName(id)}.`, earlier, variant)
+    else yield* fieldChanges(variantRules, `variants.${getName(id)}.`, earlier, variant)
   }
   const orderBefore = [...old.keys()].filter((id) => now.has(id))
   const orderAfter = [...now.keys()].filter((id) => old.has(id))

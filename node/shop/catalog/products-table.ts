@@ -5,7 +5,7 @@ import { Table } from '#node/core/state/table.ts'
 import type { Clock } from '#util/clock.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
+import { compact, pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { TimeSlice } from '#util/timing.ts'
 import { encodeProduct, parseProduct, isNoGiftCard, needsNoShipping } from './canonical.ts'
@@ -187,7 +187,10 @@ export class ProductTable extends Table {
     this.written.emit(id)
   }
 
-  /** Upserts a product. `text` is its canonical JSON, and `before` is the product that it replaces. */
+  /**
+   * Upserts a product. `text` is its canonical JSON, and `before` is the product that it replaces, which
+   * may have had another handle.
+   */
   put(
     product: Product,
     text = JSON.stringify(encodeProduct(product)),
@@ -199,9 +202,11 @@ export class ProductTable extends Table {
     const price = Math.min(...product.variants.map((variant) => variant.price.amount))
     // Despite its name, the column `sale_ends_at` holds the next time at which any sale of the product starts
     // or ends.
-    const [dueAt = null] = product.variants
-      .flatMap(({ saleEndsAt, scheduledSale }) => [saleEndsAt ?? [], scheduledSale?.startsAt ?? []].flat())
-      .sort()
+    const times = product.variants.flatMap(({ saleEndsAt, scheduledSale }) => [
+      saleEndsAt,
+      scheduledSale?.startsAt,
+    ])
+    const [dueAt = null] = compact(times).sort()
     this.connection.run(
       `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags,
         sale_ends_at, row_hash, json)
@@ -226,10 +231,13 @@ export class ProductTable extends Table {
     this.#emitWritten(id)
   }
 
-  delete(handle: Handle): void {
-    const before = this.get(handle)
-    if (before === null) return
-    const id = this.connection.number('SELECT id FROM products WHERE handle = ?', handle)
+  /**
+   * Deletes a product, if it exists, and the variants of `before`. If `before` is null, the variants stay, and
+   * the caller must replace them with `put`.
+   */
+  delete(handle: Handle, before = this.get(handle)): void {
+    const id = this.connection.oneValue<number>('SELECT id FROM products WHERE handle = ?', handle)
+    if (id === null) return
     this.connection.run('DELETE FROM products WHERE id = ?', id)
     this.#variants.replace(before, null)
     this.#emitWritten(id)

@@ -1,33 +1,18 @@
 import { indexBy } from '#util/lists.ts'
-import { hasFields } from '#util/objects.ts'
 import type { Variant, VariantPatch } from './variant.ts'
 
-/** Returns the text by which a rule compares variants, or null if the rule does not apply to this one. */
-type Key = (variant: VariantPatch) => string | null
+/** The rules of `matchVariants`, strongest first. */
+const rules = ['whole', 'options', 'sku', 'noOptions'] as const
 
-function getOptionsKey({ options = {} }: VariantPatch): string {
-  return JSON.stringify(Object.entries(options).sort(([one], [other]) => (one < other ? -1 : 1)))
+/** The text by which each rule compares a variant, or null if the rule does not apply to the variant. */
+type Keys = Record<(typeof rules)[number], string | null>
+
+function toKeys({ sku = null, title = '', options = {} }: VariantPatch): Keys {
+  const names = Object.keys(options).sort()
+  if (names.length === 0) return { whole: JSON.stringify([sku, title]), options: null, sku, noOptions: '' }
+  const text = JSON.stringify([names, names.map((name) => options[name])])
+  return { whole: JSON.stringify(sku) + text, options: text, sku, noOptions: null }
 }
-
-function hasOptions({ options = {} }: VariantPatch): boolean {
-  return hasFields(options)
-}
-
-function getWholeKey(variant: VariantPatch): string {
-  const title = hasOptions(variant) ? '' : (variant.title ?? '')
-  return JSON.stringify([variant.sku ?? null, getOptionsKey(variant), title])
-}
-
-/**
- * The rules that match a patch without an id to an existing variant, strongest first. With `mustBeUnique`, a
- * rule is skipped for a key that several patches or several variants share.
- */
-const rules: readonly { readonly getKey: Key; readonly mustBeUnique: boolean }[] = [
-  { getKey: getWholeKey, mustBeUnique: false },
-  { getKey: (variant) => (hasOptions(variant) ? getOptionsKey(variant) : null), mustBeUnique: true },
-  { getKey: ({ sku }) => sku ?? null, mustBeUnique: true },
-  { getKey: getOptionsKey, mustBeUnique: true },
-]
 
 /**
  * Returns, for each patch, the existing variant that it changes, or undefined if it adds a variant.
@@ -50,12 +35,15 @@ export function matchVariants(
   const byId = indexBy(variants, 'id')
   const matches = patches.map(({ id }) => (id === undefined ? undefined : byId.get(id)))
   const unmatched = new Set(variants).difference(new Set(matches))
-  for (const { getKey, mustBeUnique } of rules) {
+  // Compute a variant's keys only once for all rules, because serializing 2,048 variants' options takes 4 ms.
+  const keys = new Map<VariantPatch, Keys>()
+  for (const rule of rules) {
     if (unmatched.size === 0 || patches.every(({ id }, index) => id ?? matches[index])) break
+    const getKey = (variant: VariantPatch) => keys.getOrInsertComputed(variant, toKeys)[rule]
     const variantsByKey = Map.groupBy(variants, getKey)
     for (const [key, group] of Map.groupBy(patches.entries(), ([, patch]) => getKey(patch))) {
       const candidates = key === null ? [] : (variantsByKey.get(key) ?? [])
-      if (mustBeUnique && (group.length > 1 || candidates.length > 1)) continue
+      if (rule !== 'whole' && (group.length > 1 || candidates.length > 1)) continue
       const available = candidates.values().filter((variant) => unmatched.has(variant))
       for (const [index, { id }] of group) {
         if (id !== undefined || matches[index] !== undefined) continue

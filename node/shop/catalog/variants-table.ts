@@ -148,7 +148,8 @@ export class VariantTable extends Table {
 
   #deleteOthers({ handle, variants }: Product, remaining: ReadonlySet<VariantId>): void {
     // Matches the handle too, because the variant may have moved to another product in the same version.
-    const sql = 'DELETE FROM variants WHERE id = ? AND handle = ?'
-    for (const { id } of variants) if (!remaining.has(id)) this.connection.run(sql, id, handle)
+    const sql = 'DELETE FROM variants WHERE id IN (SELECT value FROM json_each(?)) AND handle = ?'
+    const ids = pluck(variants, 'id').filter((id) => !remaining.has(id))
+    this.connection.run(sql, JSON.stringify(ids), handle)
   }
 }

@@ -84,3 +84,10 @@ test('the search for unknown fields does not walk through a variant’s options'
   expect(findMissingField(stored, encodeFields(stored))).toBeNull()
   expect(entries.mock.calls.filter(([object]) => object === stored.variants[0]!.options)).toEqual([])
 })
+
+test('the search for unknown fields does not walk through the values of a product’s options', () => {
+  const stored = JSON.parse(JSON.stringify(full)) as StoredProduct
+  using entries = vi.spyOn(Object, 'entries')
+  expect(findMissingField(stored, encodeFields(stored))).toBeNull()
+  expect(entries.mock.calls.filter(([object]) => object === stored.options[0]!.values)).toEqual([])
+})

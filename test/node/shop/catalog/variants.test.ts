@@ -1,7 +1,7 @@
 /** Variant ids: how a change finds its variants, and what is stored for them. */
 
 import fc from 'fast-check'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { applyVersion } from '#node/shop/catalog/apply-broadcast.ts'
 import { catalogVersionSizeBytesMax } from '#node/shop/catalog/apply.ts'
 import {
@@ -113,6 +113,40 @@ describe('matching the variants of a change to existing variants', () => {
       { ...sized('A', 'S'), id: variantId('x') },
     ]
     expect(matchVariants(after, variants)).toEqual([undefined, variants[1], undefined])
+  })
+
+  test('serializes the options of each variant once, although every rule is tried', () => {
+    const variants = withIds([sized('A', 'S'), sized('B', 'M')])
+    using serialize = vi.spyOn(JSON, 'stringify')
+    matchVariants([sized('C', 'L'), sized('D', 'XL')], variants)
+    const texts = serialize.mock.results.map(({ value }) => String(value))
+    expect(texts.filter((text) => text.includes('Size'))).toHaveLength(4)
+  })
+})
+
+describe('a rename that deletes a variant and adds another', () => {
+  function start() {
+    const machine = createStateMachine()
+    machine.change(clog(sized('A', 'S'), sized('B', 'M'), sized('C', 'L')))
+    const fields = { variants: [sized('A', 'S'), sized('B', 'M'), sized('D', 'XL')] }
+    const rename = () =>
+      machine.change({ op: 'merge', handle: handle('shoe'), previousHandle: handle('clog'), fields })
+    return { shop: machine.shop, ids: readIds(machine), rename }
+  }
+
+  test('moves the other variants to the new handle', () => {
+    const { shop, ids, rename } = start()
+    rename()
+    expect(ids.map((id) => shop.variants.findOwner(id))).toEqual(['shoe', 'shoe', null])
+  })
+
+  test('reads the product once, and looks up the owner of none of its earlier variants', () => {
+    const { shop, ids, rename } = start()
+    using reads = vi.spyOn(shop.products, 'text')
+    using lookups = vi.spyOn(shop.variants, 'findOwner')
+    rename()
+    expect(reads.mock.calls.filter(([name]) => name === 'clog')).toHaveLength(1)
+    expect(lookups.mock.calls.filter(([id]) => ids.includes(id))).toEqual([])
   })
 })
 

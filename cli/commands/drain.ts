@@ -5,11 +5,10 @@ import { updateMember } from '#cli/members.ts'
 import { waitWithProgress } from '#cli/wait.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { formatCount } from '#util/format-count.ts'
-import { findBy } from '#util/lists.ts'
 
 /** Returns why the node can't be stopped yet, or null if it can. */
 function findDrainBlocker({ members, fetching }: ClusterView, node: string): string | null {
-  const { users = 0, underReplicatedCarts = 0 } = findBy(members, 'node', node) ?? {}
+  const { users = 0, underReplicatedCarts = 0 } = members.find((member) => member.node === node) ?? {}
   if (users > 0) return `${node} still has ${formatCount(users, 'shopper')}`
   if (underReplicatedCarts > 0)
     return `${node} still has ${formatCount(underReplicatedCarts, 'under-replicated cart')}`

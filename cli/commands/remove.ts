@@ -4,7 +4,6 @@ import { CliError } from '#cli/errors.ts'
 import { waitForHandOff, removeMember, retryWhileReplicating } from '#cli/members.ts'
 import { Progress } from '#cli/terminal.ts'
 import { startTimeoutMs, waitUntil } from '#cli/wait.ts'
-import { findBy } from '#util/lists.ts'
 
 /**
  * `souk remove`: removes a member permanently, and waits until it has passed its carts and orders to other
@@ -29,7 +28,7 @@ export const command = defineCommand({
   },
   async run({ flags, operands: [node = ''] }) {
     const client = ClusterClient.fromFlags(flags)
-    const member = findBy((await client.fetchStatus()).members, 'node', node)
+    const member = (await client.fetchStatus()).members.find((known) => known.node === node)
     if (member === undefined) throw new CliError(`there is no member named ${node}`)
     // Checks whether the node to be removed is reachable from here, which a firewall or a loopback URL may
     // prevent. Only that node can confirm that it has handed its carts to other members.

@@ -1,6 +1,6 @@
 import { formatTable } from '#cli/terminal.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import { compact, findBy } from '#util/lists.ts'
+import { compact } from '#util/lists.ts'
 import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
 import { fetchClusterView, probeReadiness, statusTimeoutMs, type Readiness } from './http.ts'
 import { processState } from './process.ts'
@@ -70,7 +70,7 @@ export function pickLatestView(nodes: readonly NodeStatus[]): Pick<ClusterStatus
 function findRole(status: ClusterStatus, name: string): Role {
   if (status.primary === name) return 'primary'
   if (status.view === null) return 'unknown'
-  const member = findBy(status.view.members, 'node', name)
+  const member = status.view.members.find(({ node }) => node === name)
   if (member === undefined) return 'not admitted'
   return member.voter ? 'voter' : 'member'
 }

@@ -1,4 +1,4 @@
-import { formatInstant } from '#node/core/log/outcome.ts'
+import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
 import type { Environment } from '#util/environment.ts'
 import { ascending } from '#util/lists.ts'
 import type { EventMessage } from './event-messages.ts'
@@ -7,11 +7,9 @@ import { eventsMax, type ClusterEvent } from './event.ts'
 /** Two nodes record the same event at most this far apart, by their clocks. */
 const sameEventWindowMs = 10_000
 
-const parseTime = ({ at }: ClusterEvent): number => Date.parse(at)
-
 /** Returns whether two nodes have recorded the same event. Its time and its wording may differ a little. */
 function isSameEvent(one: ClusterEvent, other: ClusterEvent): boolean {
-  const apartMs = Math.abs(parseTime(one) - parseTime(other))
+  const apartMs = Math.abs(parseInstant(one.at) - parseInstant(other.at))
   return one.kind === other.kind && one.node === other.node && apartMs < sameEventWindowMs
 }
 
@@ -59,7 +57,7 @@ export function createClusterEvents({ clock, logger }: Pick<Environment, 'clock'
         (event) =>
           (event.at < oldestAt || event.at >= startedAt) && !recent.some((own) => isSameEvent(own, event)),
       )
-      recent = [...missed, ...recent].sort(ascending(parseTime)).slice(-eventsMax)
+      recent = [...missed, ...recent].sort(ascending(({ at }) => at)).slice(-eventsMax)
     },
   }
 }

@@ -4,7 +4,6 @@ import { CachedMax } from '#node/core/sqlite/cached-max.ts'
 import { readPages } from '#node/core/sqlite/cursor.ts'
 import { Table } from '#node/core/state/table.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import type { RecordRow } from './messages.ts'
 import { PersonalTable } from './personal-table.ts'
 import { findPositionBetween } from './positions.ts'
@@ -83,7 +82,7 @@ export class RecordsTable extends Table {
     const sql = `SELECT position, json FROM records
       WHERE kind = ? AND id IS NOT NULL AND position > ? ORDER BY position LIMIT 100`
     const rows = readPages<RecordRow>((last) => this.connection.all(sql, kind, last?.position ?? ''))
-    return pluck(rows, 'json')
+    return rows.map(({ json }) => json)
   }
 
   count(kind: string): number {

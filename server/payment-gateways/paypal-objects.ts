@@ -1,7 +1,6 @@
 /** The objects of PayPal's API, as far as the gateway reads them. */
 
 import type { GatewayHost, GatewayNotice, GatewayRefund } from '#node/shop/payments/gateway.ts'
-import { findBy } from '#util/lists.ts'
 
 /** An amount of money. `value` is a decimal number, such as `12.50`. */
 export type Money = { currency_code: string; value: string }
@@ -95,7 +94,7 @@ export function parseOwner(customId = ''): { shop: string; order: string } {
 
 /** Returns the id of the capture that a refund or a reversal belongs to. */
 export function findCapture({ links = [] }: Refund): string | undefined {
-  return /\/captures\/([\w-]+)$/.exec(findBy(links, 'rel', 'up')?.href ?? '')?.[1]
+  return /\/captures\/([\w-]+)$/.exec(links.find(({ rel }) => rel === 'up')?.href ?? '')?.[1]
 }
 
 /** Returns whether PayPal has frozen the money of a captured payment because of a dispute. */

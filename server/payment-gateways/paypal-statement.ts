@@ -5,7 +5,6 @@
  */
 
 import type { GatewayDispute, GatewayHost, GatewayPayment, Turn } from '#node/shop/payments/gateway.ts'
-import { compact, pluck, sumBy } from '#util/lists.ts'
 import {
   findToken,
   isHeld,
@@ -181,7 +180,7 @@ function listUndecided(payment: GatewayPayment, { unit, reversals }: Shown, remo
   const decisions = (remote.adjudications ?? []).filter(({ type }) => type === 'RECOVER_FROM_SELLER')
   if (decisions.length === 0) return []
   const decidedMs = Math.min(...decisions.map(({ adjudication_time: time = '' }) => Date.parse(time)))
-  const reversed = [...payment.reversals, ...pluck(reversals, 'id')]
+  const reversed = [...payment.reversals, ...reversals.map(({ id }) => id)]
   return (unit.payments?.refunds ?? []).filter(({ id, create_time: time = '' }) => {
     return listNamed(remote).includes(id) && !reversed.includes(id) && Date.parse(time) < decidedMs
   })
@@ -205,7 +204,7 @@ function readDispute(host: GatewayHost, payment: GatewayPayment, shown: Shown, r
   const hasRefund = refunds.some((one) => isAgreed(remote) || !precedes(one, remote))
   const isOpen = remote.status !== 'RESOLVED'
   const outcome = isOpen ? 'open' : readOutcome(remote, taken, hasRefund)
-  const own = named.length > 0 ? named : pluck(shown.reversals, 'id')
+  const own = named.length > 0 ? named : shown.reversals.map(({ id }) => id)
   // If the merchant agreed to a settlement after PayPal had already decided, the dispute lists several
   // transactions without saying which is the agreed refund. Its status is then `unclear`.
   const isMixed = hasAgreement(remote) && named.length - refunds.length > 1
@@ -256,10 +255,11 @@ function listHolds({ fund_movements: movements = [] }: Dispute): (Money | undefi
  * - `unlisted` has the amounts of the disputes' holds, if the order shows fewer holds than the disputes do.
  */
 function compareHolds(holds: readonly Refund[], { unit, disputes: all }: Shown) {
-  const disputes = compact(all)
+  const disputes = all.filter((one) => one !== null)
   // Check whether the order shows more holds (frozen amounts) than its disputes account for. Count at least
   // one hold per dispute, because a hold may appear in the order before it appears in the dispute.
-  const hasMore = holds.length > sumBy(disputes, (one) => Math.max(1, listHolds(one).length))
+  const hasMore =
+    holds.length > disputes.reduce((total, one) => total + Math.max(1, listHolds(one).length), 0)
   const pending = holds.findLast(({ status }) => hasMore && status !== 'FAILED' && status !== 'CANCELLED')
   const isOpen = disputes.some(({ status }) => status !== 'RESOLVED')
   const held = isOpen ? undefined : (pending ?? unit.payments?.captures?.find(isHeld))?.amount
@@ -278,7 +278,7 @@ function compareHolds(holds: readonly Refund[], { unit, disputes: all }: Shown) 
 export function readStatement(host: GatewayHost, payment: GatewayPayment, shown: Shown) {
   const { refunds: listed = [] } = shown.unit.payments ?? {}
   const cases = shown.disputes.flatMap((one) => (one === null ? [] : readDispute(host, payment, shown, one)))
-  const disputes = pluck(cases, 'dispute')
+  const disputes = cases.map(({ dispute }) => dispute)
   const add = (id: string, status: 'lost' | 'unclear', money: Money, reason: string): void =>
     void disputes.push({ id, payment: payment.id, amount: readAmount(host, money), status, reason })
 

@@ -21,7 +21,6 @@ import type {
   Turn,
   Webhook,
 } from '#node/shop/payments/gateway.ts'
-import { findBy } from '#util/lists.ts'
 import {
   findCapture,
   isHeld,
@@ -150,7 +149,7 @@ function readCapture(capture: Capture): Pick<GatewaySession, 'status' | 'turn' |
  * access token is never sent to another host.
  */
 function findNext(links: readonly Link[], items: readonly object[]): string | null {
-  const next = findBy(links, 'rel', 'next')?.href
+  const next = links.find(({ rel }) => rel === 'next')?.href
   return next === undefined || items.length === 0 ? null : new URL(next).search
 }
 

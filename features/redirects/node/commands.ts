@@ -3,7 +3,7 @@ import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { watch, describeBatch, type Describe } from '#util/audit.ts'
 import { boundedText, nonNegativeInt } from '#util/id-schemas.ts'
-import { unique } from '#util/lists.ts'
+import { compact, unique } from '#util/lists.ts'
 import type { Message } from '#util/message.ts'
 import {
   checkChain,
@@ -38,14 +38,12 @@ function findStored(redirects: RedirectTable, { id, revision }: Stored) {
 }
 
 function watchRedirects({ redirects }: RedirectRows, ...paths: (string | null)[]): Describe {
-  const watched = unique(paths)
-    .filter((path) => path !== null)
-    .map((path) =>
-      watch('redirect', path, () => {
-        const target = redirects.findTarget(path)
-        return target && { target }
-      }),
-    )
+  const watched = unique(compact(paths)).map((path) =>
+    watch('redirect', path, () => {
+      const target = redirects.findTarget(path)
+      return target && { target }
+    }),
+  )
   return () => watched.flatMap((describe) => describe())
 }
 

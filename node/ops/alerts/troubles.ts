@@ -4,7 +4,7 @@
  */
 
 import type { HealthIssue } from '#node/ops/monitoring/health.ts'
-import { unique } from '#util/lists.ts'
+import { compact, unique } from '#util/lists.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 import { toExcerpt } from '#util/unicode.ts'
 import { troublesMax, troubleTextLengthMax, type Trouble } from './messages.ts'
@@ -41,9 +41,7 @@ const flappingCountMin = 3
 const flappingFactor = 12
 
 function join(texts: readonly (string | null)[]): string {
-  const joined = unique(texts)
-    .filter((text) => text !== null)
-    .join(' ')
+  const joined = unique(compact(texts)).join(' ')
   return toExcerpt(joined, troubleTextLengthMax)
 }
 

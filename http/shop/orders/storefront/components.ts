@@ -402,7 +402,7 @@ export function listAddresses(i18n: I18n, order: OrderRecord) {
 export function orderContact(i18n: I18n, order: OrderRecord): Html {
   const { contact, note } = order
   const { email, phone, vatId } = contact ?? {}
-  const contacts = [email && formatEmail(email), phone].filter((text) => text !== undefined)
+  const contacts = compact([email && formatEmail(email), phone])
   const addresses = listAddresses(i18n, order).map(
     ({ title, lines }) =>
       html`<h2>${title}</h2>

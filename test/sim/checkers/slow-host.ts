@@ -6,7 +6,7 @@ import type { Host } from '#test/sim/machines/host.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
 
 const stepBackMs = 30_000
-/** The limit for each step of a purchase. A healthy simulated disk sometimes takes 400 ms for one fsync. */
+/** The limit for each step of a purchase. */
 const waitMsMax = 2_000
 const medianWaitMsMax = 150
 /** Enough for a host that has been slow twice before. */
@@ -66,7 +66,11 @@ export async function checkSlowHost(
   const repair = slowHosts[kind].begin(cluster, host)
   await cluster.runFor(stepBackMs)
 
+  // The purchases run at once, and share their fsyncs. A healthy disk sometimes takes 400 ms for one fsync, which
+  // would then delay them all, and be blamed on the slow host. So keep the other disks fast meanwhile.
+  for (const { running } of others) running.disk.pace = 'fast'
   const purchases = await finish(users.map((user, at) => timePurchase(cluster, entries[at]!, user, variant)))
+  for (const { running } of others) running.disk.pace = 'varying'
   const waitsMs = purchases
     .flat()
     .map(Math.round)

@@ -65,7 +65,7 @@ export class Nemesis {
       cluster.network.resume(host.id)
       host.incarnation?.disk.clearFaults()
       host.incarnation?.disk.fill([])
-      if (host.incarnation !== null) host.incarnation.disk.isSlow = false
+      if (host.incarnation !== null) host.incarnation.disk.pace = 'varying'
       if (host !== dead) host.start()
     }
   }

@@ -159,11 +159,11 @@ function slowDown(scene: Scene): boolean {
   const incarnation = host?.incarnation ?? null
   if (host === null || incarnation === null) return false
   scene.note(`slows the disk of ${host.name} down`)
-  incarnation.disk.isSlow = true
+  incarnation.disk.pace = 'slow'
   scene.later(1_000, 10_000, () => {
     if (host.incarnation !== incarnation) return
     scene.note(`the disk of ${host.name} is fast again`)
-    incarnation.disk.isSlow = false
+    incarnation.disk.pace = 'varying'
   })
   return true
 }

@@ -21,7 +21,7 @@ import { Emitter } from '#util/emitter.ts'
 import { SoukError, UnlinkedFileError, StorageError } from '#util/errors.ts'
 import type { CatalogVersion, LogIndex } from '#util/ids.ts'
 import { pause } from '#util/timing.ts'
-import type { FlushTimes } from './flush-times.ts'
+import type { DiskPace, FlushTimes } from './flush-times.ts'
 
 /** Thrown to unwind the code of a killed process. */
 export class Killed extends Error {
@@ -179,9 +179,9 @@ export class FaultyDisk {
     this.wasFull ||= names.length > 0
   }
 
-  /** Makes every fsync slow while true. */
-  set isSlow(isSlow: boolean) {
-    if (this.#options.flushTimes !== null) this.#options.flushTimes.isSlow = isSlow
+  /** Sets how long the fsyncs take, apart from a throttle. */
+  set pace(pace: DiskPace) {
+    if (this.#options.flushTimes !== null) this.#options.flushTimes.pace = pace
   }
 
   get isFull(): boolean {

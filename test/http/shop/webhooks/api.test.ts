@@ -35,6 +35,8 @@ test('a webhook can be created, tested, updated, replayed and deleted on any nod
   const made = await call(one, '/books', { method: 'PUT', json: wish })
   expect([made.status, made.json]).toMatchObject([201, { name: 'books', enabled: true, ...wish }])
   expect(String(made.json['secret'])).toMatch(/^whsec_.{40,}$/)
+  // A node reads webhooks locally, and the other node gets the new one a moment after the response.
+  await expect.poll(async () => (await call(other, '/books')).status).toBe(200)
   const tested = await call(other, '/books/test', { method: 'POST' })
   expect(tested.json).toMatchObject({ event: null, type: 'webhook.test', status: 200, answer: 'thanks' })
   const id = await order(one)

@@ -9,7 +9,7 @@
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
-import { formatSignedPrice } from '#http/core/ui/i18n/price.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import { getTaxIds, hasVatIdForm } from '#http/shop/addresses/seller.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
@@ -146,9 +146,9 @@ function toId(id: string | undefined, scheme: string) {
 function toPrice({ digits, hasExactPrices }: Source, amount: number, units: number): XmlContent {
   const price = scale(amount, 100, units)
   if (!hasExactPrices || scale(price, units, 100) === amount)
-    return { 'ram:ChargeAmount': formatSignedPrice(price, digits + 2) }
+    return { 'ram:ChargeAmount': formatPrice(price, digits + 2) }
   return {
-    'ram:ChargeAmount': formatSignedPrice(amount, digits),
+    'ram:ChargeAmount': formatPrice(amount, digits),
     'ram:BasisQuantity': { '@_unitCode': 'C62', '#text': String(units) },
   }
 }
@@ -172,11 +172,11 @@ function toLine(source: Source, { name, sku, quantity, rate, net, discount }: It
       },
       'ram:SpecifiedTradeAllowanceCharge': discount !== 0 && {
         'ram:ChargeIndicator': { 'udt:Indicator': 'false' },
-        'ram:ActualAmount': formatSignedPrice(discount, digits),
+        'ram:ActualAmount': formatPrice(discount, digits),
         'ram:Reason': formatDiscountLabel(i18n, source),
       },
       'ram:SpecifiedTradeSettlementLineMonetarySummation': {
-        'ram:LineTotalAmount': formatSignedPrice(net, digits),
+        'ram:LineTotalAmount': formatPrice(net, digits),
       },
     },
   }
@@ -314,7 +314,7 @@ function toSettlement(
   billingMode?: string,
 ): XmlContent {
   const { i18n, kind, currency, total, corrects, books } = source
-  const format = (amount: number): string => formatSignedPrice(amount, source.digits)
+  const format = (amount: number): string => formatPrice(amount, source.digits)
   const account = source.payment?.account
   const isInvoice = kind === 'invoice'
   const net = sumOf(taxes, 'net')
@@ -360,7 +360,7 @@ function toSettlement(
         // The tax in the seller's accounting currency (BT-111), which `TaxCurrencyCode` names (BT-6).
         books && {
           '@_currencyID': books.currency,
-          '#text': formatSignedPrice(sumTax(books.taxes), books.ownDigits),
+          '#text': formatPrice(sumTax(books.taxes), books.ownDigits),
         },
       ],
       'ram:GrandTotalAmount': format(total),

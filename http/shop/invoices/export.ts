@@ -4,7 +4,7 @@ import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } f
 import { listLimitMax } from '#http/core/limits.ts'
 import { formatPages, type ExportPart } from '#http/core/routes/responses.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
-import { formatSignedPrice } from '#http/core/ui/i18n/price.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import { hasForeignOrders } from '#http/shop/orders/export.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { getReason } from '#node/shop/quotes/exemption.ts'
@@ -70,7 +70,7 @@ function listColumns({ node }: AppContext): Columns<Row> {
 
 /** Returns the cell of an amount in minor units, which may be negative. */
 export function toMoneyCell(amount: number, digits: number): { value: string } {
-  return { value: formatSignedPrice(amount, digits) }
+  return { value: formatPrice(amount, digits) }
 }
 
 function toRows(invoice: Invoice, ownDigits: number): Row[] {

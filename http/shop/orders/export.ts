@@ -5,7 +5,7 @@ import { formatHeader, formatRows, type Cell, type Columns } from '#http/core/cs
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import { formatPages } from '#http/core/routes/responses.ts'
 import { toLocalTimestamp } from '#http/core/ui/i18n/days.ts'
-import { formatPrice, formatSignedPrice } from '#http/core/ui/i18n/price.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import { toBookTaxes } from '#node/shop/invoices/books.ts'
 import { getRemainder, getEditedTotal, listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent, type CurrentItems, deductCredits } from '#node/shop/orders/ledger/current.ts'
@@ -193,7 +193,7 @@ function listBookColumns({ code, digits }: Currency): Columns<Row> {
       const book = (taxes: readonly TaxLine[]): number => add(toBookTaxes(taxes, order.conversion))
       const amount =
         accounts && book(accounts.quote.taxes) - (isCredited ? book(getRemainder(order).taxes) : 0)
-      return amount === null ? null : { value: formatSignedPrice(amount, digits) }
+      return amount === null ? null : { value: formatPrice(amount, digits) }
     }
   return {
     'Book currency': () => code,

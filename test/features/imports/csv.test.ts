@@ -60,6 +60,15 @@ describe('prices', () => {
     expect(formatPrice(1_500, 0)).toBe('1500')
     expect(formatPrice(1, 3)).toBe('0.001')
   })
+
+  test('have their minus sign in front, however small they are', () => {
+    expect(formatPrice(-2, 2)).toBe('-0.02')
+    expect(formatPrice(-50, 2)).toBe('-0.50')
+    expect(formatPrice(-12_999, 2)).toBe('-129.99')
+    expect(formatPrice(-25, 3)).toBe('-0.025')
+    expect(formatPrice(-1_500, 0)).toBe('-1500')
+    expect(formatPrice(-0, 2)).toBe('0.00')
+  })
 })
 
 describe('importing CSV', () => {

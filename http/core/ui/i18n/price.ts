@@ -11,16 +11,12 @@ export function parsePrice(text: string, digits: number): number | string {
   return Number(whole + fraction.slice(0, digits).padEnd(digits, '0'))
 }
 
-/** Formats minor units as a decimal number with `digits` places. */
+/** Formats minor units, which may be negative, as a decimal number with `digits` places. */
 export function formatPrice(amount: number, digits: number): string {
+  if (amount < 0) return `-${formatPrice(-amount, digits)}`
   if (digits === 0) return String(amount)
   const text = String(amount).padStart(digits + 1, '0')
   return `${text.slice(0, -digits)}.${text.slice(-digits)}`
-}
-
-/** Like `formatPrice`, for an amount that may be negative. */
-export function formatSignedPrice(amount: number, digits: number): string {
-  return `${amount < 0 ? '-' : ''}${formatPrice(Math.abs(amount), digits)}`
 }
 
 type Separators = { readonly decimal: '.' | ','; readonly group: string }

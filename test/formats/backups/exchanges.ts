@@ -196,6 +196,7 @@ function changeSalesReport({ totals, items, ...report }: SalesReport): object {
 
 /** Returns a recorded body with the changes that were made on purpose since its release. */
 export function addChanges(version: string, { route, body }: Exchange): unknown {
+  if (version === '1.0.0') return body
   // Since 1.0.0-rc.4, a PDF embeds its fonts without hinting, so its bytes differ. Its XML must still be the
   // same. The recordings have no `pagesSha256`, but the tests that run an old release compare that too.
   if (route.endsWith('/pdf'))

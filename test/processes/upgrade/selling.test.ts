@@ -1,8 +1,8 @@
 // @module-tag slow
 
 /**
- * Tests a rolling upgrade from the previous release of a shop with promotions, translations, carts and open
- * orders. `upgrade.test.ts` tests the mechanism of an upgrade, under load.
+ * Tests a rolling upgrade from the previous feature level of a shop with promotions, translations, carts and
+ * open orders. `upgrade.test.ts` tests the mechanism of an upgrade, under load.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -11,7 +11,7 @@ import { expect, test } from 'vitest'
 import { buyerContact } from '#test/fixtures/invoices.ts'
 import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import type { Json } from '#test/fixtures/shop.ts'
-import { compatibleRelease, history, installRelease, releases } from '#test/formats/releases.ts'
+import { history, installRelease, releases } from '#test/formats/releases.ts'
 import { needs } from '#test/harness/requirements.ts'
 import { runProgram } from '#test/harness/run-program.ts'
 import { allAlive, waitForConvergence, waitForPrimary } from '#test/processes/cluster-state.ts'
@@ -188,7 +188,7 @@ test(
   'a shop keeps its carts, orders and translations, and sells at the same prices, during a rolling upgrade and a rollback, and after the upgrade is finalized',
   needs(history),
   async () => {
-    const old = installRelease(compatibleRelease)
+    const old = installRelease(releases.find(({ version }) => version === '1.0.0-rc.5')!)
     await withCluster({ nodes: 3, release: old }, async (cluster) => {
       await setUp(cluster)
       const promoted = { total: { amount: 2_100 }, promotions: [{ code: 'THIRD' }, { code: 'SHIP' }] }

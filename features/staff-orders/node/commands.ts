@@ -14,6 +14,7 @@ import {
   settleExchanges,
   update,
   settleAhead,
+  withOffset,
   withRepricing,
 } from '#node/shop/orders/changes/related-orders.ts'
 import { restartDeadline } from '#node/shop/orders/changes/reopening.ts'
@@ -187,14 +188,14 @@ function payByReturn(
   const { read } = tables.orders
   const withReturn = (amount: number): OrderRecord => {
     const before = withRepricing(read(first.id), repriced, position.atMs)
-    return withEntry(before, amount > 0 ? { ...goods, status: 'refunded', amount } : goods)
+    return withOffset(tables, before, amount > 0 ? { ...goods, status: 'refunded', amount } : goods)
   }
   settleAhead(tables, [withReturn(0), order], repriced, position)
   const offsets = planOffsets(withVersions(read, [order, withReturn(0)]), order)
   const amount = findBy(offsets, 'exchange', order.id)?.amount ?? 0
-  const isRepriced = repriced.some(({ id }) => id === first.id)
   const after = withReturn(amount)
-  storeChange(tables, first, isRepriced ? reissueInvoice(tables, after, position) : after, position)
+  const billed = findBy(repriced, 'id', first.id) ? reissueInvoice(tables, after, position) : after
+  storeChange(tables, first, billed, position)
   tables.orders.settleReturns?.(first, after, position.atMs, order.lines)
   if (amount <= 0) return order
   return withEntry(order, { ...entry, status: 'paid', amount, exchange: order.exchangeFor })

@@ -380,7 +380,7 @@ export const orderResponse = responseObject('Order', {
           'For `edited`: the order until then. Without `keepsLines`, the edit has replaced these lines',
         ),
       keepsLines: optionalTrue.describe(
-        'For `edited`: the lines and earlier credits stay. It added what came, and `credit` has what went',
+        'For `edited`: the lines and earlier credits stay. It added what came, and `credit` has what went. With `exchange`: the free items that remain are still to ship',
       ),
       voidsReturn: optionalTrue.describe('The customer of a canceled exchange keeps the items'),
       paymentMethod: paymentMethodSchema.optional().describe('For `changed`: the new method'),

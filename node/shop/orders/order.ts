@@ -278,7 +278,8 @@ const historyEntrySchema = z.object({
   previous: itemsSchema.optional(),
   /**
    * For `edited`: set if the edit kept all stored lines and credits, and only added to them. Otherwise the
-   * edit replaced the lines, and earlier credits no longer count.
+   * edit replaced the lines, and earlier credits no longer count. With `exchange`: set if the entry leaves an
+   * open order without money, but must not end it while items remain.
    */
   keepsLines: optionalTrue,
   /**

@@ -158,7 +158,8 @@ function computeBalance(order: BookedOrder): Balance {
     const isAllCredited = sumGross(balance.credits) === versions[0]!.total
     const isAllRefunded = status === 'refunded' && balance.paid === balance.refunded && zeroPayments === 0
     balance.wasAllRefunded ||= isAllRefunded
-    const ends = status === 'cancelled' || (isAllCredited && (units.areAllRemoved() || isAllRefunded))
+    const isGivenUp = units.areAllRemoved() || (isAllRefunded && !entry.keepsLines)
+    const ends = status === 'cancelled' || (isAllCredited && isGivenUp)
     balance.isAborted ||= ends && !units.isClosed && !units.hasShipment()
     if (ends) units.end(restock)
   }
@@ -175,8 +176,8 @@ function* checkTotal(order: BookedOrder): Generator<string> {
   if (total !== parts || total !== sumGross(taxes))
     yield `order ${id} costs ${total}, its parts ${parts}, and its rates ${formatTaxes(taxes)}`
   // Each charge rounds its own tax, and an exchange takes over that of its return.
-  const roundings =
-    1 + order.history.filter(({ keepsLines }) => keepsLines).length + Number(!!order.exchangeFor)
+  const charges = order.history.filter(({ status, keepsLines }) => status === 'edited' && keepsLines)
+  const roundings = 1 + charges.length + Number(!!order.exchangeFor)
   for (const { rate, net, tax } of taxes) {
     const correction = taxRounding?.rate === rate ? taxRounding.amount : 0
     if (Math.abs(correction) > correctionMax * roundings)

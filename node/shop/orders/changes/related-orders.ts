@@ -3,7 +3,7 @@
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { listExchanges, planOffsets, withVersions } from '#node/shop/orders/ledger/exchanges.ts'
 import { isCardPurchase, sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
-import { getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { getExpectedLedger, isAborted } from '#node/shop/orders/ledger/ledger.ts'
 import { pickItems, withItems, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { CardShare, HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -13,6 +13,17 @@ import { bySystem } from './entries.ts'
 import { toOutcome, type Changed } from './outcome.ts'
 import { reissueInvoice } from './reissue.ts'
 import { recordEntry, storeChange } from './store-change.ts'
+
+/**
+ * Appends an entry that moves money between related orders. If that entry would end an open order like a full
+ * refund, it gets `keepsLines`, so that the order's free items still ship.
+ */
+export function withOffset(tables: OrderRows, order: OrderRecord, entry: HistoryEntry): OrderRecord {
+  const after = withEntry(order, entry)
+  return isAborted(order.status, after.status) && tables.supports({ level: 4 })
+    ? withEntry(order, { ...entry, keepsLines: true })
+    : after
+}
 
 /**
  * Updates the offsets between an order and its exchanges. An offset is the money that moves from the original
@@ -33,12 +44,12 @@ export function settleExchanges(
   const { read } = tables.orders
   const append = (id: OrderId, amount: number, other: OrderId): void => {
     const before = read(id)
-    const after = withEntry(before, {
+    const after = withOffset(tables, before, {
       ...bySystem(amount > 0 ? 'paid' : 'refunded', position.atMs),
       amount: Math.abs(amount),
       exchange: { order: other, number: read(other).number! },
     })
-    if (expected.some((one) => one.id === id)) recordEntry(tables, before, after, position.index)
+    if (findBy(expected, 'id', id)) recordEntry(tables, before, after, position.index)
     else storeChange(tables, before, after, position)
   }
   const readExpected = withVersions(read, expected)
@@ -80,7 +91,7 @@ export function settleAhead(
   position: EntryPosition,
 ): void {
   const { read } = tables.orders
-  const others = repriced.flatMap(({ id }) => (expected.some((order) => order.id === id) ? [] : read(id)))
+  const others = repriced.flatMap(({ id }) => (findBy(expected, 'id', id) ? [] : read(id)))
   const reprice = ({ id }: OrderRecord): OrderRecord => withRepricing(read(id), repriced, position.atMs)
   settleExchanges(tables, expected[0]!, position, [...expected, ...others.map(reprice)])
   for (const order of others)

@@ -121,9 +121,10 @@ function deriveStatus(order: LedgerOrder, step: Omit<Step, 'status'>, creditedUn
   const isAllCredited = credited === items.total
   // Money that moves to an exchange is stored as a refund. Such an entry must not make a shipped order
   // `refunded` while the customer still has some of its items. Without this check it would, if the remaining
-  // items are free because of a discount code, so that the order's whole total is credited.
+  // items are free because of a discount code, so that the order's whole total is credited. An open order
+  // needs `keepsLines`, because an entry without it has already released the order's stock.
   const isPassing =
-    entry.exchange !== undefined && before === 'shipped' && creditedUnits < countUnits(items.lines)
+    entry.exchange && (before === 'shipped' || entry.keepsLines) && creditedUnits < countUnits(items.lines)
   const isAllRefunded = name === 'refunded' && paid === refunded && zeroPayments === 0
   // A canceled order gives its gift cards their share back by itself, and still counts as canceled or expired.
   if (before === 'cancelled' && entry.giftCards !== undefined && entry.by === 'system') return before

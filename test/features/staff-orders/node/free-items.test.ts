@@ -1,0 +1,42 @@
+/** An exchange that takes all of an open order's money is no full refund, and so does not end that order. */
+
+import { expect, test } from 'vitest'
+import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
+import { LedgerShop, prices } from '#test/fixtures/ledger-shop.ts'
+import type { OrderId } from '#util/ids.ts'
+
+/** Returns a paid order whose shirt has shipped, and whose mug is free and has yet to ship. */
+function sellFreeMug(shop: LedgerShop, reason: string): OrderId {
+  shop.collect('mugs', { products: ['mug'] })
+  shop.putDiscount('MUG', { value: { type: 'percent', percent: '100' }, collections: ['mugs'] })
+  const id = shop.create({ S: 1, mug: 1 }, reason === 'a code' ? { discountCode: 'MUG' } : {})
+  const amount = prices.mug
+  if (reason === 'a reduction') shop.change(id, { to: 'credited', lines: [{ line: 1, quantity: 0, amount }] })
+  if (reason === 'goodwill') shop.change(id, { to: 'credited', amount })
+  return shop.change(id, 'paid', { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })
+}
+
+test.for(['a code', 'a reduction', 'goodwill'])(
+  'an item that %s has made free still ships after an exchange has taken all of its order’s money',
+  (reason) => {
+    const shop = new LedgerShop({ shippingRates: [] })
+    const id = sellFreeMug(shop, reason)
+    const exchange = shop.exchange(id, { M: 1 })
+    expect(listUnshippedLines(shop.get(id))).toMatchObject([{ variant: 'mug' }])
+    // The money comes back, and leaves again as an offset of its own.
+    shop.change(exchange, 'cancelled', 'reopened')
+    expect(listUnshippedLines(shop.get(id))).toMatchObject([{ variant: 'mug' }])
+    expect(shop.get(shop.change(id, 'shipped')).status).toBe('shipped')
+    expect([shop.stock('mug'), shop.balance(id), shop.balance(exchange)]).toEqual([9, 0, 0])
+  },
+)
+
+test('an order that an exchange has ended below feature level 4 stays ended, because its stock was released', () => {
+  const shop = new LedgerShop({ shippingRates: [] })
+  const id = sellFreeMug(shop, 'a code')
+  shop.exchange(id, { M: 1 })
+  const order = shop.get(id)
+  const history = order.history.map((entry) => ({ ...entry, keepsLines: undefined }))
+  expect(getLedger({ ...order, history }).status).toBe('refunded')
+})

@@ -221,7 +221,11 @@ class Replay {
     const id = getOrder(operation)
     if (!this.#known.has(id)) {
       // On every attempt: if one has no effect, the next orders whatever is in the cart by then.
-      this.#model(input.user).beginRemoval('all', id as OrderId)
+      const model = this.#model(input.user)
+      const { ending } = model.beginRemoval('all', id as OrderId)
+      // A request without a response can arrive later, and the wildcard then also orders what was added since.
+      if (outcome === 'unknown' && input.hash === '*')
+        model.trackInFlight('all', ending, () => this.#known.has(id))
       this.#open.set(id, { id, operation })
     }
     if (outcome === 'ok' && output.order !== undefined)

@@ -232,6 +232,23 @@ describe('the check of carts that are accessed through any node', () => {
     expect(found(...back)).toEqual(['P6'])
   })
 
+  test('lets an order of any cart buy a later addition only while its request may still be on its way', () => {
+    const order = (hash: string, outcome: Attempt['outcome']): Attempt => ({
+      ...done('order.place', 50, getCart('n2', 0)),
+      outcome,
+      status: 409,
+      problem: 'out-of-stock',
+      input: { user: 'u', key: 'order', hash },
+      output: {},
+    })
+    const gone = [added, done('cart.view', 300, getCart('n2', 0))]
+    expect(found(order('*', 'unknown'), ...gone)).toEqual([])
+    expect(found(order('*', 'fail'), ...gone)).toEqual(['P5'])
+    expect(found(order('of an earlier cart', 'unknown'), ...gone)).toEqual(['P5'])
+    // No such order is stored in the end, so the item was lost.
+    expect(found(order('*', 'unknown'), ...gone, end(getCart('n2', 0)))).toEqual(['P5'])
+  })
+
   test('lets a change be missing until the end of the run if a new home server marked its response as incomplete', () => {
     const moved = [
       added,

@@ -20,7 +20,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: recover
-          image: example.com/souk:1.0.0
+          image: example.com/souk:1.1.0-dev
           args: [recover, --data, /var/lib/souk]
           envFrom: [{ secretRef: { name: souk-backup, optional: true } }]
           resources:

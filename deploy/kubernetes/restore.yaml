@@ -31,7 +31,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: restore
-          image: example.com/souk:1.0.0
+          image: example.com/souk:1.1.0-dev
           # To go back, add '--to=2027-01-31T14:05:00Z'. The job then lists the orders that would be lost, and fails without --yes.
           # This makes a copy, for a rehearsal. With --take-over instead, the old shop stops for good.
           args: [restore, $(SOUK_BACKUP_TO), --data, /var/lib/souk, --copy]

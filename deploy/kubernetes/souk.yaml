@@ -70,7 +70,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: souk
-          image: example.com/souk:1.0.0
+          image: example.com/souk:1.1.0-dev
           # The settings of continuous backup. Without this secret, the shop has no backup.
           envFrom: [{ secretRef: { name: souk-backup, optional: true } }]
           env:

@@ -23,7 +23,7 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: verify
-              image: example.com/souk:1.0.0
+              image: example.com/souk:1.1.0-dev
               args: [backup, verify]
               # An idle shop uploads nothing, so only its nodes can tell an old copy from a stale one.
               env: [{ name: SOUK_URL, value: 'http://souk' }]

@@ -3,7 +3,7 @@
  * release does not understand, such as a command, a query or a column. Changing only the logic of an existing
  * command needs no new level. See docs/internals/compatibility.md.
  */
-export const featureLevel = 4
+export const featureLevel = 5
 
 /**
  * The oldest feature level at which the shop works: that of the previous release. No code checks for this

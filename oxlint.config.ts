@@ -41,6 +41,7 @@ const packageOwners = [
 /** The packages that simulated code may import. It uses none of them to read a clock or to do I/O. */
 const deterministicPackages = [
   'zod',
+  'es-toolkit',
   'yjs',
   'ipaddr.js',
   'temporal-polyfill',

@@ -5,7 +5,6 @@ import type { FlagTable, FlagValues } from '#server/flags/command-line.ts'
 import { duration, url } from '#server/flags/flag-values.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { tryParseJson } from '#util/json.ts'
-import type { ByName } from '#util/objects.ts'
 import { CliError, ConfirmationRequiredError, ReplicationPendingError } from './errors.ts'
 
 /** The flags shared by all commands that send requests to a cluster. */
@@ -54,7 +53,7 @@ export const retryPauseMs = 500
 
 /** Options of one HTTP request. */
 export type RequestOptions = Omit<RequestInit, 'headers'> & {
-  readonly headers?: ByName<string>
+  readonly headers?: Readonly<Record<string, string>>
   readonly timeoutMs?: number
   /** If true, the body is not buffered and the caller consumes it as a stream. */
   readonly isStream?: boolean
@@ -238,7 +237,12 @@ export class ClusterClient {
   }
 
   /** Like `write`, for a request and a response in JSON. */
-  async writeJson<T>(method: string, path: string, body?: object, headers: ByName<string> = {}): Promise<T> {
+  async writeJson<T>(
+    method: string,
+    path: string,
+    body?: object,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<T> {
     const response = await this.write(path, { method, headers, ...(body && { body: JSON.stringify(body) }) })
     return tryParseJson(await response.text()) as T
   }

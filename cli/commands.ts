@@ -1,5 +1,4 @@
 import { findUnknownVariables, type FlagTable } from '#server/flags/command-line.ts'
-import { pluck } from '#util/lists.ts'
 import type { CliCommand } from './command.ts'
 
 type CommandModule = { readonly command: CliCommand }
@@ -63,7 +62,7 @@ export async function listVariableWarnings(
   own: FlagTable,
 ): Promise<string[]> {
   if (findUnknownVariables(environment, [own]).length === 0) return []
-  const tables = pluck([...(await loadCommands()).values()], 'flags')
+  const tables = [...(await loadCommands()).values()].map((command) => command.flags)
   return findUnknownVariables(environment, tables).map((name) => `${name} is ignored: it matches no flag`)
 }
 

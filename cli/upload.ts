@@ -5,8 +5,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ImportResponse, ImportJobResponse } from '#features/imports/schemas.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
-import { compact } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import {
   tryFetch,
   parseProblem,
@@ -43,7 +41,7 @@ export type Upload = {
    * Options for reading a CSV file, passed to the API as the query parameters `kind`, `columns`, `language`,
    * `consent` and `wording`.
    */
-  readonly choice?: ByName<string | null>
+  readonly choice?: Readonly<Record<string, string | null>>
   /** The author shown in the catalog history. Null uses the node's default. */
   readonly by: string | null
 }
@@ -60,7 +58,7 @@ async function getFileSize(path: string): Promise<number> {
   }
 }
 
-function toAuthorHeader(by: string | null): ByName<string> {
+function toAuthorHeader(by: string | null): Readonly<Record<string, string>> {
   return by === null ? {} : { 'souk-admin': encodeURIComponent(by) }
 }
 
@@ -136,19 +134,19 @@ async function waitForImport(client: ClusterClient, response: Response): Promise
 async function send(
   url: string,
   { path, isDryRun, deletesVariants, linksImages, choice }: Upload,
-  headers: ByName<string>,
+  headers: Readonly<Record<string, string>>,
   sizeBytes: number,
 ): Promise<Response | null> {
   const formatProgress = (sentBytes: number): string =>
     `${formatSize(sentBytes)} of ${formatSize(sizeBytes)} sent`
-  const flags = compact([
+  const flags = [
     isDryRun && 'dryRun=true&retain=true',
     deletesVariants && 'deleteVariants=true',
     linksImages && 'copyImages=false',
     ...Object.entries(choice ?? {}).map(
       ([name, value]) => value !== null && `${name}=${encodeURIComponent(value)}`,
     ),
-  ])
+  ].filter((flag) => typeof flag === 'string')
   return await tryFetch(`${url}/api/admin/import${flags.length === 0 ? '' : '?'}${flags.join('&')}`, {
     method: 'POST',
     headers,

@@ -3,7 +3,6 @@
 import { SoukError, assert } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { parseVariantId, type OrderId, type Tag } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 import { sumMetadataSizeBytes } from '#util/metadata.ts'
 import { hashEdit } from './hash.ts'
 import { compareLines, toLineId, type LineKey } from './lines.ts'
@@ -56,7 +55,7 @@ function createTombstones(set: OperationSet, edit: CartEdit): Operation[] {
   if (edit.kind === 'add') return []
   const line = edit.kind === 'clear' ? null : toLineId(edit)
   const seen = set.live().filter((entry) => line === null || toLineId(entry) === line)
-  return unique(seen.flatMap((entry) => [entry.dot, entry.tag])).map(tombstoneOperation)
+  return [...new Set(seen.flatMap((entry) => [entry.dot, entry.tag]))].map(tombstoneOperation)
 }
 
 /** @throws `too-large` if a new line would exceed the cart's limit on metadata */

@@ -2,7 +2,6 @@
 
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Tag } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 import { isKeyedTag, splitDot } from './names.ts'
 import { OperationSet } from './operation-set.ts'
 import {
@@ -81,7 +80,7 @@ function retainedTagTombstones(set: OperationSet, hour: number): Map<string, num
 }
 
 function limitHashes(names: readonly string[]): string[] {
-  return unique(names).slice(0, compactedHashesMax)
+  return [...new Set(names)].slice(0, compactedHashesMax)
 }
 
 /**

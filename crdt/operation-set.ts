@@ -1,6 +1,6 @@
+import { sumBy } from 'es-toolkit/math'
 import { RunningDigest } from '#util/digest.ts'
 import type { Digest, OrderId, Tag, UserId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
 import type { RecordedOutcome } from './intents.ts'
 import { compareLines, toLineId, withMetadata } from './lines.ts'
 import { isKeyedTag, splitDot, splitKeyedTag } from './names.ts'

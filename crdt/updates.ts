@@ -3,9 +3,9 @@
  * update can be checked before Yjs applies it.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import * as Y from 'yjs'
 import { SoukError, assert } from '#util/errors.ts'
-import { sumBy } from '#util/lists.ts'
 import { sha256 } from './hash.ts'
 import { mapNames, parseOperation, type Operation, type MapName } from './operations.ts'
 

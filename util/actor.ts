@@ -1,14 +1,14 @@
 import { z } from 'zod'
-import { boundedText } from './id-schemas.ts'
+import { text } from './id-schemas.ts'
 
 /**
  * Who has requested a command, for the audit log. The core does not interpret `kind`: the application defines
  * its values.
  */
 export const actorSchema = z.object({
-  kind: boundedText(20),
-  name: boundedText(100),
-  id: boundedText(100).optional(),
+  kind: text().max(20),
+  name: text().max(100),
+  id: text().max(100).optional(),
 })
 /** Who has requested a command. */
 export type Actor = z.infer<typeof actorSchema>

@@ -1,7 +1,7 @@
 /** Builds the audit log's entries for commands, and compares two JSON values field by field. */
 
 import { z } from 'zod'
-import { text, optionalText, nullableText } from './id-schemas.ts'
+import { text } from './id-schemas.ts'
 
 /**
  * The maximum number of changed fields that are listed in one entry of a product's change history, or in a
@@ -17,8 +17,8 @@ const textLengthMax = 200
 /** A changed field. `field` is a path such as `variants.SKU.price`. An absent value is null. */
 export const fieldChangeSchema = z.object({
   field: text(),
-  before: nullableText,
-  after: nullableText,
+  before: text().nullable(),
+  after: text().nullable(),
 })
 /** The old and the new value of a field. */
 export type FieldChange = z.infer<typeof fieldChangeSchema>
@@ -33,7 +33,7 @@ export const auditedSchema = z.object({
    */
   subject: text(),
   /** The id of the affected object, if the link to its admin page needs an id. */
-  subjectId: optionalText,
+  subjectId: text().optional(),
   /** The changed fields. For a field whose values must not be logged, `before` and `after` are both null. */
   changes: z.array(fieldChangeSchema),
 })

@@ -19,11 +19,6 @@ export function* batches<T>(
   if (batch.length > 0) yield batch
 }
 
-/** Splits items, in order, into lists of at most `countMax` items. */
-export function chunks<T>(items: Iterable<T>, countMax: number): Iterable<T[]> {
-  return batches(items, { countMax, sizeBytesMax: Infinity }, () => 0)
-}
-
 /** The length limit of a page of a list, in characters of JSON. 200 of the largest products would take 400 MB. */
 export const pageLengthMax = 4 * 1024 * 1024
 

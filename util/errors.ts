@@ -1,5 +1,4 @@
 import { formatMessage, type Message } from './message.ts'
-import type { ByName } from './objects.ts'
 
 /** All error codes. Each code also names a page that documents the problem type. */
 export const errorCodes = [
@@ -45,7 +44,7 @@ export const errorCodes = [
 export type ErrorCode = (typeof errorCodes)[number]
 
 /** JSON data that becomes extension members of the RFC 9457 problem document. */
-export type ErrorData = ByName<unknown>
+export type ErrorData = Readonly<Record<string, unknown>>
 
 /** Returns `data` with English messages in `errors`, its list of field errors. */
 function formatData(data: ErrorData): ErrorData {

@@ -6,7 +6,7 @@
  */
 
 import { z } from 'zod'
-import { nonNegativeInt, text } from './id-schemas.ts'
+import { text } from './id-schemas.ts'
 import type { LogIndex } from './ids.ts'
 
 type Entry = { readonly index: LogIndex; readonly kind: string; readonly data: string }
@@ -31,7 +31,7 @@ export const generationIdSchema = text().regex(/^[0-9a-f]{16}$/)
 
 /** Validates a list of generations, oldest first. */
 export const generationsSchema = z
-  .array(z.object({ id: generationIdSchema, index: nonNegativeInt }))
+  .array(z.object({ id: generationIdSchema, index: z.int().min(0) }))
   .max(generationsMax)
   .readonly()
 

@@ -4,10 +4,9 @@
  */
 
 import { Parser } from 'htmlparser2'
-import type { ByName } from './objects.ts'
 
 /** The attributes of an element, with entities decoded. */
-export type Attributes = ByName<string | undefined>
+export type Attributes = Readonly<Record<string, string | undefined>>
 type Visitor = {
   readonly open?: (name: string, attributes: Attributes) => void
   readonly close?: (name: string) => void

@@ -23,16 +23,6 @@ export function text(message = 'not well-formed text') {
   return z.string().refine(isCleanText, message)
 }
 
-/** Like `text`, with at most `lengthMax` characters. */
-export function boundedText(lengthMax: number) {
-  return text().max(lengthMax)
-}
-
-/** Like `text`, with 1 to `lengthMax` characters. */
-export function nonEmptyText(lengthMax: number) {
-  return text().min(1).max(lengthMax)
-}
-
 /**
  * The maximum nesting depth of a `Message`. It bounds the recursion when a message from another node is
  * validated.
@@ -87,25 +77,6 @@ export function omitUndefined<T extends object>(parsed: T): Defined<T> {
   return Object.fromEntries(Object.entries(parsed).filter(([, value]) => value !== undefined)) as Defined<T>
 }
 
-/** An integer from 0 on, such as a count, a revision or a log index. */
-export const nonNegativeInt = z.int().min(0)
-/** An integer from 1 on. */
-export const positiveInt = z.int().min(1)
-/** An integer that may be absent. */
-export const optionalInt = z.int().optional()
-/** An integer or null. */
-export const nullableInt = z.int().nullable()
-/** A `text` that may be absent. */
-export const optionalText = text().optional()
-/** A `text` or null. */
-export const nullableText = text().nullable()
-/** A boolean that may be absent. */
-export const optionalBoolean = z.boolean().optional()
-/** A flag that is stored only if it is set. */
-export const optionalTrue = z.literal(true).optional()
-/** The body of a command, request or response that has no fields. */
-export const emptySchema = z.object({})
-
 /** Validates 16 bytes in hexadecimal notation. */
 export const hexIdSchema = text().regex(/^[0-9a-f]{32}$/)
 
@@ -131,7 +102,7 @@ export const zoneSchema = text().regex(
   'letters, digits, dots, dashes and underscores, up to 63',
 )
 /** Validates the `Tag` of a cart entry. */
-export const tagSchema = nonEmptyText(200) as unknown as z.ZodType<Tag>
+export const tagSchema = text().min(1).max(200) as unknown as z.ZodType<Tag>
 /** Validates a `Digest`. */
 export const digestSchema = text().regex(/^[0-9a-f]{64}$/) as unknown as z.ZodType<Digest>
 /** Validates a `ClusterId`. */
@@ -140,7 +111,7 @@ export const clusterIdSchema = hexIdSchema as unknown as z.ZodType<ClusterId>
 export const incarnationIdSchema = hexIdSchema as unknown as z.ZodType<IncarnationId>
 
 /** A client's id: a keyed hash of its IPv4 address or IPv6 /48. */
-export const clientIdSchema = nonEmptyText(64)
+export const clientIdSchema = text().min(1).max(64)
 
 /**
  * Returns the schema of a page of a list. `next` is the cursor of the following page, or null on the last
@@ -152,11 +123,11 @@ export function createPageSchema<Item extends z.ZodType>(item: Item) {
 
 /** Like `createPageSchema`, for a search. `isIndexing` is set while the search index is being built. */
 export function createSearchPageSchema<Item extends z.ZodType>(item: Item) {
-  return createPageSchema(item).extend({ isIndexing: optionalTrue })
+  return createPageSchema(item).extend({ isIndexing: z.literal(true).optional() })
 }
 
 /**
  * Validates the stored language of a shopper's request, such as `fr`. It is absent for the shop's own
  * language.
  */
-export const requestLocaleSchema = boundedText(35).optional()
+export const requestLocaleSchema = text().max(35).optional()

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { hexIdSchema, nonNegativeInt } from './id-schemas.ts'
+import { hexIdSchema } from './id-schemas.ts'
 import type { Branded } from './ids.ts'
 
 /** The content hash that identifies an image: 32 lowercase hex digits. */
@@ -15,7 +15,7 @@ export const imageWidths = [160, 320, 640, 768, 1024, 1280, 2048] as const
 /** Maximum bytes of all resolutions of an image together, so that they fit in one message between nodes. */
 export const imageSizeBytesMax = 4 * 1024 * 1024
 
-const percent = nonNegativeInt.max(100)
+const percent = z.int().min(0).max(100)
 /** Validates a `FocalPoint`. */
 export const focalPointSchema = z
   .strictObject({ x: percent, y: percent })

@@ -1,5 +1,3 @@
-import { unique } from './lists.ts'
-
 /** Parses JSON. Returns `undefined` if the text is invalid. */
 export function tryParseJson(text: string): unknown {
   try {
@@ -18,12 +16,9 @@ export function isSameJson(one: unknown, other: unknown): boolean {
   if (Array.isArray(one) !== Array.isArray(other)) return false
   const left = new Map(Object.entries(one))
   const right = new Map(Object.entries(other))
-  return unique([...left.keys(), ...right.keys()]).every((key) => isSameJson(left.get(key), right.get(key)))
-}
-
-/** Returns whether two values are written as the same JSON text, so the order of their keys counts. */
-export function isIdenticalJson(one: unknown, other: unknown): boolean {
-  return JSON.stringify(one) === JSON.stringify(other)
+  return [...new Set([...left.keys(), ...right.keys()])].every((key) =>
+    isSameJson(left.get(key), right.get(key)),
+  )
 }
 
 /**

@@ -4,7 +4,6 @@
  */
 
 import type { z } from 'zod'
-import type { ByName } from './objects.ts'
 
 /** A text or number is inserted as it is, a message is translated, and a list is joined with commas. */
 export type MessageValue = string | number | MessageWithValues | readonly MessageValue[]
@@ -12,7 +11,7 @@ export type MessageValue = string | number | MessageWithValues | readonly Messag
 /** An English text with `{name}` placeholders, and their values. */
 export type MessageWithValues = {
   readonly id: string
-  readonly values: ByName<MessageValue>
+  readonly values: Readonly<Record<string, MessageValue>>
 }
 
 /** A fixed sentence, which is its own id, or a text with values. */

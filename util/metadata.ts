@@ -4,10 +4,9 @@
  */
 
 import { z } from 'zod'
-import { boundedText, nonEmptyText, text } from './id-schemas.ts'
-import { ascending } from './lists.ts'
+import { ascending } from './comparators.ts'
+import { text } from './id-schemas.ts'
 import { toIssue, withValues } from './message.ts'
-import { hasFields, type ByName } from './objects.ts'
 
 /** The most keys of one object's metadata. */
 export const metadataKeysMax = 50
@@ -20,12 +19,12 @@ export const metadataValueLengthMax = 500
  * String values by key. The keys are in canonical order, so equal metadata has equal JSON. An object that has
  * no metadata omits its `metadata` field.
  */
-export type Metadata = ByName<string>
+export type Metadata = Readonly<Record<string, string>>
 /**
  * A change of metadata. A value of null or an empty string removes its key. A patch that is null itself
  * removes all keys.
  */
-export type MetadataPatch = ByName<string | null> | null
+export type MetadataPatch = Readonly<Record<string, string | null>> | null
 
 const keyRule = withValues(
   'a key has 1 to {count} characters and no square brackets, and is not __proto__, constructor or prototype',
@@ -42,10 +41,11 @@ function sortKeys<Value>(entries: [string, Value][]): { [key: string]: Value } {
  * Validates a metadata key. Names such as `__proto__` are refused, because the API rejects them in any JSON
  * body, so a form must not be able to store them either.
  */
-const keySchema = nonEmptyText(metadataKeyLengthMax).regex(
-  /^(?!(?:__proto__|constructor|prototype)$)[^[\]]*$/,
-)
-const valueSchema = boundedText(metadataValueLengthMax)
+const keySchema = text()
+  .min(1)
+  .max(metadataKeyLengthMax)
+  .regex(/^(?!(?:__proto__|constructor|prototype)$)[^[\]]*$/)
+const valueSchema = text().max(metadataValueLengthMax)
 
 function createSchema<Value extends string | null>(value: z.ZodType<Value, Value>, keysMax: number) {
   // Check the keys before `z.record` parses the object, because it silently drops `__proto__`.
@@ -63,7 +63,7 @@ function createSchema<Value extends string | null>(value: z.ZodType<Value, Value
 
 /** Validates `Metadata`, and puts its keys in canonical order. It is never empty. */
 export const metadataSchema: z.ZodType<Metadata> = createSchema(valueSchema.min(1), metadataKeysMax).refine(
-  hasFields,
+  (metadata) => Object.keys(metadata).length > 0,
   'empty',
 )
 /**

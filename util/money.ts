@@ -1,4 +1,5 @@
-import { nonNegativeInt, text } from './id-schemas.ts'
+import { z } from 'zod'
+import { text } from './id-schemas.ts'
 
 /**
  * The maximum price in minor units, chosen so that the largest cart (1,000 lines of 999) totals a safe
@@ -13,7 +14,7 @@ export const priceAmountMax = 1_000_000_000
 export const orderTotalMax = 100_000_000_000
 
 /** Validates a price in minor units. */
-export const priceAmountSchema = nonNegativeInt.max(priceAmountMax)
+export const priceAmountSchema = z.int().min(0).max(priceAmountMax)
 
 /**
  * Validates a percentage from 0 to 100 as exact decimal text: at most four decimals, and no trailing zeros.
@@ -34,7 +35,7 @@ export function normalizePercent(percent: string): string {
 /** Validates the format of an ISO 4217 currency code. */
 export const currencySchema = text().regex(/^[A-Z]{3}$/, 'an ISO 4217 code')
 /** Validates the number of minor-unit digits of a currency. */
-export const currencyDigitsSchema = nonNegativeInt.max(4)
+export const currencyDigitsSchema = z.int().min(0).max(4)
 /** An amount in minor units, with its ISO 4217 currency code. */
 export type Money = { amount: number; currency: string }
 

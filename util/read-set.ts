@@ -4,7 +4,7 @@
  * la Carte", section 4.2.2).
  */
 
-import { sumBy } from './lists.ts'
+import { sumBy } from 'es-toolkit/math'
 
 /** A kind of data that can change, such as the products by handle. */
 export type Source<Key, Value> = {
@@ -56,7 +56,7 @@ export class ReadSet {
 
   /** The number of distinct reads. */
   get size(): number {
-    return sumBy(this.#sources.values(), ({ fingerprints }) => fingerprints.size)
+    return sumBy([...this.#sources.values()], ({ fingerprints }) => fingerprints.size)
   }
 
   /** Runs `compute`, and records its reads until it returns. Reads after an `await` are not recorded. */

@@ -2,7 +2,6 @@ import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand, type CommandResult } from '#cli/command.ts'
 import type { AlertStatus, AlertTest } from '#node/ops/alerts/status.ts'
 import { formatDuration } from '#util/durations.ts'
-import { compact } from '#util/lists.ts'
 
 /** The timeout of a test alert. It is long, because the SMTP server may take a minute for each recipient. */
 const testTimeoutMs = 10 * 60_000
@@ -14,7 +13,9 @@ const noHeartbeat =
 
 function showStatus(status: AlertStatus): CommandResult {
   const { afterMs, recipients, mailNodes, heartbeatNodes, testedAt, open, lastNotice } = status
-  const gaps = compact([mailNodes.length === 0 && noMail, recipients.length === 0 && noRecipient])
+  const gaps = [mailNodes.length === 0 && noMail, recipients.length === 0 && noRecipient].filter(
+    (gap) => gap !== false,
+  )
   const delivery = lastNotice?.isSent === true ? `sent at ${lastNotice.at}` : 'not sent'
   const lines = [
     ...(gaps.length > 0
@@ -33,7 +34,7 @@ function showStatus(status: AlertStatus): CommandResult {
 function showTest(test: AlertTest): CommandResult {
   const { node, mails, heartbeat, isRecorded } = test
   const isSent = mails.length > 0 && mails.every(({ problem }) => problem === null)
-  const lines = compact([
+  const lines = [
     mails.length === 0 && noRecipient,
     ...mails.map(({ to, problem, answer }) =>
       problem === null ? `${node} sent a test alert to ${to}.` : `${node} could not send to ${to}: ${answer}`,
@@ -49,7 +50,7 @@ function showTest(test: AlertTest): CommandResult {
     isSent &&
       !isRecorded &&
       'The test could not be recorded, so the setup checklist still asks for it. Try again later.',
-  ])
+  ].filter((line) => line !== false)
   return { json: test, text: lines.join('\n'), exitCode: Number(!isRecorded || Boolean(heartbeat?.error)) }
 }
 

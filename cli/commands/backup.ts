@@ -9,7 +9,6 @@ import { isRecoveryFile } from '#server/backup/recovery-file.ts'
 import { backupFlags, restoreFlags, s3Flags } from '#server/flags/backup-flags.ts'
 import { UsageError, type FlagValues } from '#server/flags/command-line.ts'
 import { hourMs } from '#util/durations.ts'
-import { compact } from '#util/lists.ts'
 
 /** The timeout for downloading a backup: enough for 100 GB at 10 Mbit/s. */
 const timeoutMs = 24 * 3_600_000
@@ -52,10 +51,10 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
     ageMsMax: flags.maxAge,
     status: view?.backup ?? null,
   })
-  const flaws = compact([
+  const flaws = [
     facts.some((fact) => fact.startsWith('incomplete:')) && 'is incomplete',
     stale && `is stale: ${stale}`,
-  ])
+  ].filter((flaw) => typeof flaw === 'string')
   const verdict = `${source} can be restored${flaws.length === 0 ? '' : `, but ${flaws.join(' and ')}`}`
   return {
     json: { file: source, facts, stale },

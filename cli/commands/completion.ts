@@ -1,7 +1,6 @@
 import { ClusterClient, clusterFlags } from '#cli/client.ts'
 import { defineCommand } from '#cli/command.ts'
 import { bashScript, zshScript } from '#cli/completion.ts'
-import { pluck } from '#util/lists.ts'
 
 /** `souk completion`: prints a shell completion script, or the node names for it. */
 export const command = defineCommand({
@@ -13,7 +12,7 @@ export const command = defineCommand({
   async run({ flags, operands: [what], commands }) {
     if (what === 'nodes') {
       const { members } = await new ClusterClient(flags.url).fetchStatus()
-      const names = pluck(members, 'node')
+      const names = members.map((member) => member.node)
       return { json: names, text: names.join('\n') }
     }
     const text = what === 'zsh' ? zshScript(await commands()) : bashScript(await commands())

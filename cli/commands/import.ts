@@ -7,7 +7,6 @@ import type { ImportResponse, ImportWarningResponse, Subjects } from '#features/
 import type { CopyStatus } from '#features/remote-images/node/status.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 import { formatCount } from '#util/format-count.ts'
-import { compact } from '#util/lists.ts'
 
 /**
  * How many changed and how many rejected lines of the import file the report lists. `--json` lists all of
@@ -33,7 +32,9 @@ function detectFormat(path: string, given: keyof typeof types | null): keyof typ
 
 function abbreviate(lines: readonly string[]): string[] {
   const rest = lines.length - linesShownMax
-  return compact([...lines.slice(0, linesShownMax), rest > 0 && `… and ${formatCount(rest, 'more line')}`])
+  return [...lines.slice(0, linesShownMax), rest > 0 && `… and ${formatCount(rest, 'more line')}`].filter(
+    (text) => text !== false,
+  )
 }
 
 /** Formats the number of products or lines that a warning or a lost value affects, and the first few. */
@@ -98,13 +99,15 @@ function formatReport(report: ImportResponse, isDryRun: boolean): string {
   const summary =
     `${report.kind ? `${report.kind}: ` : ''}${created} created, ${updated} updated, ` +
     `${unchanged} unchanged, ${formatCount(rejected.length, 'line')} rejected`
-  return compact([
+  return [
     ...abbreviate(differences),
     ...abbreviate(rejections),
     ...formatNotes(report, isDryRun),
     preview && created + updated > 0 && `to import these changes, run: souk import --confirm ${preview}`,
     isDryRun ? `${summary}; nothing was changed` : summary,
-  ]).join('\n')
+  ]
+    .filter(Boolean)
+    .join('\n')
 }
 
 /** Returns a line that links to the progress page if the shop is copying imported images, or else no line. */

@@ -1,7 +1,7 @@
+import { mapValues } from 'es-toolkit/object'
 import { defineCommand } from '#cli/command.ts'
 import { setCaller } from '#cli/local/caller.ts'
 import { commandNames, flags, readUsage } from '#cli/local/options.ts'
-import { mapValues } from '#util/objects.ts'
 
 /** `souk local`: the launcher, which runs a whole cluster on this machine. */
 export const command = defineCommand({

@@ -6,7 +6,6 @@ import { formatTable } from '#cli/terminal.ts'
 import { waitWithProgress } from '#cli/wait.ts'
 import type { ClusterView, MemberStatus } from '#node/ops/monitoring/status.ts'
 import { formatDuration } from '#util/durations.ts'
-import { compact, pluck } from '#util/lists.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 
 function formatRole({ primary, voter, preferred, draining }: MemberStatus): string {
@@ -17,7 +16,7 @@ function formatRole({ primary, voter, preferred, draining }: MemberStatus): stri
 function formatStatus({ node, condition, members }: ClusterView): string {
   // Show the members' HTTP URLs only if they are all different, and otherwise their p2p addresses. Hosts that
   // were set up by `souk init` or `souk join` all have the same loopback URL.
-  const hasOwnUrls = new Set(pluck(members, 'url')).size === members.length
+  const hasOwnUrls = new Set(members.map((member) => member.url)).size === members.length
   const rows = members.map((member) => [
     member.node,
     formatRole(member),
@@ -28,7 +27,7 @@ function formatStatus({ node, condition, members }: ClusterView): string {
     hasOwnUrls ? member.url : member.p2p,
   ])
   const troubles = condition.troubles.flatMap(({ sentence, remedy }, index) =>
-    compact([index > 0 && sentence, remedy && `  ${remedy}`]),
+    [index > 0 && sentence, remedy && `  ${remedy}`].filter((text) => typeof text === 'string'),
   )
   const head = ['NODE', 'ROLE', 'STATE', 'SHOPPERS', 'CARTS', 'LOAD', hasOwnUrls ? 'URL' : 'ADDRESS']
   // The members don't talk to a removed node, which would list them all as dead.

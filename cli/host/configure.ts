@@ -8,8 +8,6 @@ import { UsageError } from '#server/flags/command-line.ts'
 import { isHostSpecific, isShared, listSyncedVariables, toPortable } from '#server/hosts/host-settings.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
 import { getErrorMessage } from '#util/errors.ts'
-import { pluck } from '#util/lists.ts'
-import { filterKeys, hasFields } from '#util/objects.ts'
 import { changeHost } from './change.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, Host, type Changes } from './host.ts'
@@ -51,7 +49,7 @@ export async function reconfigure(host: Host, { flags, variables }: HostCall): P
 /** Returns the changes that concern all hosts. */
 function selectShared(changes: Changes): Changes {
   const isForAll = (name: string): boolean => isShared(name) && !isHostSpecific(name, changes[name]!)
-  return filterKeys(changes, isForAll)
+  return Object.fromEntries(Object.entries(changes).filter(([name]) => isForAll(name)))
 }
 
 /**
@@ -146,7 +144,7 @@ export async function configure(machine: Machine, call: ConfigureCall): Promise<
   const readCode = (): string | null => readRecoveryCode(host.stored['SOUK_RECOVERY_FILE'] ?? null)
   const code = readCode()
   const changes = toChanges(call.variables)
-  const isForAll = flags.sync || (!flags.local && hasFields(selectShared(changes)))
+  const isForAll = flags.sync || (!flags.local && Object.keys(selectShared(changes)).length > 0)
   const plan = isForAll ? await planOthers(host, changes, flags.yes) : null
   if (plan === null) await changeHost(host, changes, flags)
   else {
@@ -155,7 +153,7 @@ export async function configure(machine: Machine, call: ConfigureCall): Promise<
   }
   const outcome = await settle(host, flags.wait, { waitsForData: false })
   const { reachable = [], skipped = [] } = plan ?? {}
-  const hosts = [outcome.view.node, ...pluck(reachable, 'node')]
+  const hosts = [outcome.view.node, ...reachable.map(({ node }) => node)]
   const text =
     readCode() === code
       ? ''

@@ -19,9 +19,8 @@ import { isShared, mapFiles, toFileName, toPortable } from '#server/hosts/host-s
 import { trustAuthorities } from '#server/network/extra-ca.ts'
 import { readReloadableConfig, peekClusterId } from '#server/offline.ts'
 import { writeAtomically } from '#server/storage/atomic-write.ts'
+import { ascending } from '#util/comparators.ts'
 import { getErrorMessage } from '#util/errors.ts'
-import { ascending } from '#util/lists.ts'
-import { filterKeys, fromKeys } from '#util/objects.ts'
 import type { Machine } from './machine.ts'
 import { editSettings, parseSettings, readIfPresent, settingsFileName, toLocalUrl } from './settings-file.ts'
 
@@ -117,7 +116,7 @@ export class Host {
    */
   read(names: readonly string[]): Changes {
     const { settings } = this
-    const values = fromKeys(names, (name) => settings[name] ?? '')
+    const values = Object.fromEntries(names.map((name) => [name, settings[name] ?? '']))
     return mapFiles(values, (path) => readIfPresent(path) || '\n')
   }
 
@@ -196,7 +195,9 @@ export class Host {
    */
   deleteFiles(changes: Changes): void {
     const { settings, machine } = this
-    for (const variable of Object.keys(filterKeys(changes, (name) => !(name in settings)))) {
+    for (const variable of Object.keys(
+      Object.fromEntries(Object.entries(changes).filter(([name]) => !(name in settings))),
+    )) {
       const name = toFileName(variable)
       if (name !== null) rmSync(join(machine.configDirectory, name), { force: true })
     }
@@ -258,7 +259,11 @@ export class Host {
    * another shop's settings can replace them.
    */
   clearShared(): Changes {
-    return fromKeys(Object.keys(filterKeys(this.stored, isShared)), () => '')
+    return Object.fromEntries(
+      Object.keys(Object.fromEntries(Object.entries(this.stored).filter(([name]) => isShared(name)))).map(
+        (key) => [key, ''],
+      ),
+    )
   }
 
   #withDefaults(stored: Variables): Variables {

@@ -15,7 +15,6 @@ import { canConnect } from '#server/hosts/enrollment.ts'
 import { isShared } from '#server/hosts/host-settings.ts'
 import { createRestorePorts, restoreFrom } from '#server/offline.ts'
 import type { TakeoverFlags } from '#server/recovery/takeover-ports.ts'
-import { filterKeys } from '#util/objects.ts'
 import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, type Changes, Host } from './host.ts'
@@ -72,13 +71,13 @@ async function planSettings(host: Host, { flags, variables }: InitCall): Promise
     SOUK_BACKUP_KEY_FILE: flags.copy ? '' : (host.readFile('backup-key') ?? (await createBackupKey())),
   }
   const { stored } = host
-  const missing = filterKeys(defaults, (name) => !(name in stored))
+  const missing = Object.fromEntries(Object.entries(defaults).filter(([name]) => !(name in stored)))
   const recoveryFile = flags.takeOver ? findRecoveryFile(flags) : null
   return {
     ...(recoveryFile === null
       ? missing
       : {
-          ...filterKeys(missing, (name) => !isShared(name)),
+          ...Object.fromEntries(Object.entries(missing).filter(([name]) => !isShared(name))),
           ...host.clearShared(),
           ...readRecoveryFile(recoveryFile),
         }),

@@ -12,7 +12,6 @@ import {
 import { isShared } from '#server/hosts/host-settings.ts'
 import { requestEnrollment } from '#server/offline.ts'
 import { formatCount } from '#util/format-count.ts'
-import { findBy, pluck } from '#util/lists.ts'
 import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'
 import { nameLengthMax, toChanges, type Changes, Host } from './host.ts'
@@ -36,7 +35,7 @@ function chooseAddress({ members, observedHost }: Enrollment, { own, others }: D
  * image.
  */
 function chooseName({ members }: Enrollment, hostName: string, address: string): string {
-  const former = findBy(members, 'p2p', address)
+  const former = members.find((member) => member.p2p === address)
   if (former !== undefined) return former.node
   if (!members.some(({ node, replaceable }) => node === hostName && !replaceable)) return hostName
   const suffix = `-${splitHostPort(address).host.replace(/\W+/g, '-').slice(0, 40)}`
@@ -57,7 +56,7 @@ function planSettings(host: Host, { node, settings, members }: Enrollment): Chan
     ...host.clearShared(),
     ...settings,
     SOUK_EXPECT: '',
-    SOUK_JOIN: pluck(members, 'p2p').join(','),
+    SOUK_JOIN: members.map((member) => member.p2p).join(','),
   }
 }
 

@@ -7,7 +7,6 @@ import { CliError } from '#cli/errors.ts'
 import { restartNode } from '#cli/restart.ts'
 import { printError } from '#cli/terminal.ts'
 import type { Variables } from '#server/flags/command-line.ts'
-import { pluck } from '#util/lists.ts'
 import {
   configDirectory,
   configureSocket,
@@ -75,7 +74,7 @@ async function resolve(name: string): Promise<readonly string[]> {
       .filter((address) => !/^(127\.|::1$|fe80:)/.test(address))
   const found = await collect(resolver.resolve4(name), resolver.resolve6(name))
   if (found.length > 0) return found
-  return await collect(lookup(name, { all: true }).then((all) => pluck(all, 'address')))
+  return await collect(lookup(name, { all: true }).then((all) => all.map(({ address }) => address)))
 }
 
 function readRunningSettings(): Variables | null {
@@ -139,7 +138,7 @@ export function openMachine({ lockWaitMs = 0, report = printError } = {}): Machi
     dataDirectory: defaultDataDirectory,
     configureSocket,
     hostName: hostname(),
-    addresses: Object.values(networkInterfaces()).flatMap((all = []) => pluck(all, 'address')),
+    addresses: Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
     owner: { uid: Number(run('id', '-u', 'souk')), gid: Number(run('id', '-g', 'souk')) },
     resolve,
     isClockSynchronized: () =>

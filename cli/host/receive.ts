@@ -3,15 +3,15 @@
 import { chmodSync, globSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { addAbortSignal, type Readable } from 'node:stream'
+import { mapValues } from 'es-toolkit/object'
 import { CliError, ConfirmationRequiredError } from '#cli/errors.ts'
 import { splitHostPort } from '#server/flags/flag-values.ts'
 import { isHostSpecific, isShared, toFileName } from '#server/hosts/host-settings.ts'
 import { changeSchema, getProgressPath, type Change, type Progress } from '#server/hosts/setting-changes.ts'
+import { descending } from '#util/comparators.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { requestSizeBytesMax } from '#util/host-services.ts'
 import { tryParseJson } from '#util/json.ts'
-import { descending } from '#util/lists.ts'
-import { filterKeys, mapValues } from '#util/objects.ts'
 import { readAtMost } from '#util/streams.ts'
 import { changeHost } from './change.ts'
 import { checkNames } from './flags.ts'
@@ -88,7 +88,10 @@ export async function receiveChange(
     const host = new Host(open({ lockWaitMs: isUndo ? undoLockWaitMs : 0, report: (line) => update([line]) }))
     const options = { isUndo, yes, skipChecks: checkNames.filter((name) => skipChecks.includes(name)) }
     const { undo } = await changeHost(host, accept(host, changes), options)
-    return update([], { state: 'done', undo: filterKeys(undo, isShared) })
+    return update([], {
+      state: 'done',
+      undo: Object.fromEntries(Object.entries(undo).filter(([name]) => isShared(name))),
+    })
   } catch (error) {
     const state = error instanceof ConfirmationRequiredError ? 'needs-confirmation' : 'failed'
     return update([getErrorMessage(error)], { state })

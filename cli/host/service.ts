@@ -8,7 +8,6 @@ import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import type { Variables } from '#server/flags/command-line.ts'
 import { canConnect, findUnreachable } from '#server/hosts/enrollment.ts'
 import { deriveNodeUrl } from '#server/network/reachable.ts'
-import { compact } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import type { HostCall } from './flags.ts'
 import type { Host } from './host.ts'
@@ -222,13 +221,13 @@ export async function settle(
 function listWarnings({ machine, settings }: Host, { condition, members, isCopy }: ClusterView): string[] {
   const troubles = condition.troubles.filter(({ kind }) => kind !== 'certificate' && kind !== 'alias')
   const canAlert = Object.keys(settings).some((name) => /^SOUK_(SMTP|HEARTBEAT)_URL/.test(name))
-  return compact([
+  return [
     ...troubles.map(({ sentence, remedy }) => `${sentence} ${remedy ?? ''}`.trim()),
     members.length === 2 && 'With two hosts, orders wait when either is down. Join a third.',
     !isCopy && !settings['SOUK_BACKUP_TO'] && 'This host makes no backups. See `souk help configure`.',
     !isCopy && !canAlert && 'This host can’t send alerts about failures. See `souk help alerts`.',
     !machine.isClockSynchronized() && 'No time server sets this clock. Run `sudo timedatectl set-ntp true`.',
-  ])
+  ].filter((text) => typeof text === 'string')
 }
 
 /** Formats the result of a host command: `headline`, the warnings, and the next steps. */
@@ -237,7 +236,7 @@ export function toResult(
   headline: string,
   next: { text?: string; json?: object } = {},
 ) {
-  const warnings = compact([failure, ...notes])
+  const warnings = [failure, ...notes].filter((warning) => typeof warning === 'string')
   const lines = [
     headline,
     ...warnings.map((warning) => `  - ${warning}`),

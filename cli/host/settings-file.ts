@@ -7,7 +7,6 @@ import { UsageError, type Variables } from '#server/flags/command-line.ts'
 import { trustAuthorities } from '#server/network/extra-ca.ts'
 import { deriveNodeUrl } from '#server/network/reachable.ts'
 import { stripBom } from '#util/bom.ts'
-import { filterKeys } from '#util/objects.ts'
 
 /** The directory of the service's settings and secrets. */
 export const configDirectory = '/etc/souk'
@@ -81,8 +80,10 @@ export function readCommandDefaults(): Variables {
   if (text === null) return {}
   const settings = parseSettings(text)
   trustAuthorities(readIfPresent(settings['NODE_EXTRA_CA_CERTS'] ?? '', ['ENOENT', 'EACCES']) ?? '')
-  const backups = filterKeys(settings, (name) =>
-    /^SOUK_(BACKUP_TO$|BACKUP_EVERY$|BACKUP_KEY_FILE$|PUBLIC_URL$|SECRET_FILE$|S3_)/.test(name),
+  const backups = Object.fromEntries(
+    Object.entries(settings).filter(([name]) =>
+      /^SOUK_(BACKUP_TO$|BACKUP_EVERY$|BACKUP_KEY_FILE$|PUBLIC_URL$|SECRET_FILE$|S3_)/.test(name),
+    ),
   )
   return { ...backups, SOUK_URL: toLocalUrl(settings) }
 }

@@ -7,7 +7,6 @@ import type { ClusterClient } from '#cli/client.ts'
 import { CliError, ConfirmationRequiredError } from '#cli/errors.ts'
 import { updateMember, waitForHandOff, isMember, removeMember, retryWhileReplicating } from '#cli/members.ts'
 import { poll } from '#cli/wait.ts'
-import { findBy } from '#util/lists.ts'
 import { progress } from './caller.ts'
 import {
   hasData,
@@ -63,7 +62,7 @@ async function leave(client: ClusterClient, name: string, isConfirmed: boolean):
 
 function openNode(options: Options, name: string): Target {
   const { directory, record } = openCluster(options)
-  const local = findBy(listNodes(directory, record), 'name', name)
+  const local = listNodes(directory, record).find((node) => node.name === name)
   if (local !== undefined) return { directory, record, local }
   const names = record.nodes.map((index) => `n${index}`).join(' ')
   throw new CliError(`there is no node ${name} in ${directory}; it has ${names}`)

@@ -17,12 +17,10 @@ import { getErrorCode, CliError } from '#cli/errors.ts'
 import { findDirectoryRefusal, makeDirectory } from '#server/local.ts'
 import { defaultCurrencyCode } from '#util/currencies.ts'
 import { getErrorMessage, StorageError } from '#util/errors.ts'
-import { positiveInt } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
-import { times } from '#util/lists.ts'
 import { nodeIndexMax, type Options } from './options.ts'
 
-const positive = positiveInt
+const positive = z.int().min(1)
 const recordSchema = z.object({
   format: z.literal('souk-cluster-1'),
   basePort: positive,
@@ -225,7 +223,7 @@ function isEligible(record: ClusterRecord, index: number): boolean {
  * @throws CliError if that exceeds `nodeIndexMax`.
  */
 export function withMoreNodes(record: ClusterRecord, count: number): ClusterRecord {
-  const added = times(count, (position) => record.nextIndex + position)
+  const added = Array.from({ length: count }, (_, position) => record.nextIndex + position)
   if (record.nextIndex + count - 1 > nodeIndexMax) {
     throw new CliError(`no more than ${nodeIndexMax} nodes can ever be added to one cluster on one machine`)
   }

@@ -18,8 +18,6 @@ import { environmentName } from '#server/flags/command-line.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { makeDirectory } from '#server/local.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
-import { pluck, times } from '#util/lists.ts'
-import { filterKeys } from '#util/objects.ts'
 import { getCaller, progress } from './caller.ts'
 import {
   getClusterFiles,
@@ -103,7 +101,7 @@ export function merchantArguments(directory: string, env: NodeJS.ProcessEnv): st
 function redirectDescriptors(log: number): (number | 'ignore')[] {
   const open = new Set(readdirSync('/dev/fd').map(Number))
   const isReplaced = (fd: number): boolean => fd === 1 || fd === 2 || (fd > 15 && open.has(fd))
-  return times(Math.max(...open) + 1, (fd) => (isReplaced(fd) ? log : 'ignore'))
+  return Array.from({ length: Math.max(...open) + 1 }, (_, fd) => (isReplaced(fd) ? log : 'ignore'))
 }
 
 /**
@@ -181,7 +179,7 @@ export function listIgnoredVariables(env: NodeJS.ProcessEnv, running: readonly s
  * sets.
  */
 export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const given = filterKeys(env, (name) => !ownVariable.test(name))
+  const given = Object.fromEntries(Object.entries(env).filter(([name]) => !ownVariable.test(name)))
   const shoppers =
     env['SOUK_TRUSTED_PROXY'] === undefined ? { SOUK_SHOPPERS_PER_ADDRESS: localShoppersPerAddress } : {}
   // Turn off the shutdown delay. It gives a load balancer time to notice, and a local cluster has no load
@@ -220,7 +218,7 @@ export async function waitReady(timeoutMs: number, ...nodes: readonly LocalNode[
 /** Waits until a node of this cluster serves the shop's shared port, and warns if none does. */
 export async function waitShop(directory: string, record: ClusterRecord): Promise<void> {
   const shop = `http://${shopAddress(record)}`
-  const names = pluck(listNodes(directory, record), 'name')
+  const names = listNodes(directory, record).map((node) => node.name)
   const isServed = async (): Promise<boolean> => names.includes((await fetchNodeName(shop)) ?? '')
   if (!(await waitUntil(isServed, shopWaitMs)))
     progress(

@@ -1,6 +1,5 @@
 import { formatTable } from '#cli/terminal.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
-import { compact } from '#util/lists.ts'
 import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
 import { fetchClusterView, probeReadiness, statusTimeoutMs, type Readiness } from './http.ts'
 import { processState } from './process.ts'
@@ -94,11 +93,13 @@ export function statusTable(directory: string, record: ClusterRecord, status: Cl
     state === 'removed' ? '-' : findRole(status, local.name),
     state,
   ])
-  return compact([
+  return [
     `http://${shopAddress(record)} is the shop; ` +
       '/cluster operations console, /admin administration, /docs API reference',
     `admin token: ${getClusterFiles(directory).adminToken}`,
     formatTable([['NODE', 'URL', 'PID', 'ROLE', 'STATE'], ...rows]),
     isClosed(status.view) && status.view.condition.sentence,
-  ]).join('\n')
+  ]
+    .filter(Boolean)
+    .join('\n')
 }

@@ -3,7 +3,6 @@ import { CliError } from '#cli/errors.ts'
 import { waitUntil } from '#cli/wait.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { targetVoterCount } from '#server/local.ts'
-import { pluck, findBy } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import { getCaller, progress } from './caller.ts'
 import { retire } from './commands.ts'
@@ -134,7 +133,7 @@ async function deleteCluster(directory: string): Promise<void> {
 /** Serializes the term, primary, voters and members, on which all nodes must converge. */
 function toMembershipKey({ term, primary, members }: ClusterView): string {
   const voters = members.filter(({ voter }) => voter).map(({ node }) => node)
-  const names = pluck(members, 'node')
+  const names = members.map((member) => member.node)
   return JSON.stringify([term, primary?.node, voters.sort(), names.sort()])
 }
 
@@ -143,7 +142,7 @@ function toMembershipKey({ term, primary, members }: ClusterView): string {
  * is complete.
  */
 function describeMissing({ members, primary }: ClusterView, nodes: readonly LocalNode[]): string | null {
-  const missing = pluck(nodes, 'name').filter((name) => !members.some(({ node }) => node === name))
+  const missing = nodes.map((node) => node.name).filter((name) => !members.some(({ node }) => node === name))
   if (missing.length > 0) return `does not know ${missing.join(', ')} yet`
   const voters = members.filter(({ voter }) => voter).length
   const target = targetVoterCount(members.filter(({ eligible }) => eligible).length)
@@ -206,7 +205,7 @@ function isSamplePending({ sample }: ClusterRecord): boolean {
 async function loadSample(directory: string): Promise<void> {
   const record = readRecord(directory)
   if (record === null || !isSamplePending(record)) return
-  const through = findBy((await clusterStatus(directory, record)).nodes, 'state', 'ready')
+  const through = (await clusterStatus(directory, record)).nodes.find((node) => node.state === 'ready')
   if (through === undefined) throw new CliError('no node is ready to import the sample catalog')
   const client = createClient(directory, through.local)
   if (record.sample === 'wanted') {

@@ -35,9 +35,7 @@ import {
 } from '#node/shop/catalog/variant.ts'
 import { getAmountStep } from '#util/currencies.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { nonNegativeInt, optionalBoolean } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 import { isMessage, withValues, type Message } from '#util/message.ts'
 import { priceAmountMax, type Money } from '#util/money.ts'
 
@@ -82,7 +80,7 @@ export const bulkBody = z
         minPrice: priceBody.shape.amount.optional(),
         maxPrice: priceBody.shape.amount.optional(),
         status: productStatusSchema.optional(),
-        untaxed: optionalBoolean,
+        untaxed: z.boolean().optional(),
       })
       .optional()
       .describe('The filters of the product list; `{}` matches all products'),
@@ -110,7 +108,9 @@ export const bulkBody = z
         endsAt: saleEndField
           .optional()
           .describe('When the regular price returns. Null is never. By default, the sale keeps its end'),
-        priceEnding: nonNegativeInt
+        priceEnding: z
+          .int()
+          .min(0)
           .max(999)
           .optional()
           .describe(
@@ -123,7 +123,9 @@ export const bulkBody = z
         .describe('Restores the regular price, and clears the compare-at price'),
       z.strictObject({ kind: z.literal('sale-cancel') }).describe('Cancels the scheduled sale'),
     ]),
-    catalogVersion: nonNegativeInt
+    catalogVersion: z
+      .int()
+      .min(0)
       .optional()
       .describe(
         'The catalog version that you reviewed. Products changed since then are skipped. ' +
@@ -291,7 +293,7 @@ function toProductChange(
  * change could move products between the pages of the list that is being read.
  */
 async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
-  if (listed !== undefined) return unique(listed)
+  if (listed !== undefined) return [...new Set(listed)]
   const handles = new Set<Handle>()
   let cursor: string | undefined
   do {

@@ -2,13 +2,13 @@
 
 import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
+import { mapValues } from 'es-toolkit/object'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import { previewRowsMax, differenceTable, warningTable } from '#features/imports/admin/report.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { largeForm } from '#http/core/limits.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { describeError } from '#http/core/ui/admin-components.ts'
@@ -40,8 +40,6 @@ import { productSelectionForms } from '#http/shop/catalog/slots.ts'
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { compact } from '#util/lists.ts'
-import { filterKeys, mapValues } from '#util/objects.ts'
 import { type BulkReport, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
 
 const actions = [
@@ -191,11 +189,11 @@ function parseChange(shop: AppContext, inputs: Action): unknown {
 }
 
 const formSchema = z.object({
-  action: boundedString(100),
+  action: z.string().max(100),
   value: z.string().trim().max(20).default(''),
-  firstDay: boundedString(20).default(''),
-  lastDay: boundedString(20).default(''),
-  ending: boundedString(3).default(''),
+  firstDay: z.string().max(20).default(''),
+  lastDay: z.string().max(20).default(''),
+  ending: z.string().max(3).default(''),
   attribute: z.string().trim().default(''),
   values: z.string().default(''),
   scope: z.enum(['ticked', 'all']).default('all'),
@@ -203,7 +201,7 @@ const formSchema = z.object({
     .string()
     .regex(/^\d{1,15}$/)
     .optional(),
-  key: boundedString(200).optional(),
+  key: z.string().max(200).optional(),
 })
 const filterParsers = new Map<string, (text: string) => unknown>([
   ['minPrice', Number],
@@ -261,7 +259,7 @@ function describeCounts({ updated, unchanged, rejected }: BulkReport, isPreview:
     unchanged > 0 && t('{count} unchanged', { count: unchanged }),
     rejected.length > 0 && t('{count} skipped', { count: rejected.length }),
   ]
-  return compact(counted).join(', ')
+  return counted.filter(Boolean).join(', ')
 }
 
 /**
@@ -273,8 +271,8 @@ function correctionForm(shop: AppContext, form: FormValues): Html | '' {
   if (scope === 'ticked' && selectedIds(form).length === 0) return ''
   return postForm(
     '/admin/bulk',
-    html`${hidden(filterKeys(form, isTargetField))} ${hidden({ scope })}
-    ${actionBar(actionInputs(shop, form), submitButton(t('Update preview')))}`,
+    html`${hidden(Object.fromEntries(Object.entries(form).filter(([name]) => isTargetField(name))))}
+    ${hidden({ scope })} ${actionBar(actionInputs(shop, form), submitButton(t('Update preview')))}`,
     'correction',
   )
 }
@@ -283,7 +281,9 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
   const form = await readForm(context)
   // Yield to the event loop, because reading, checking and rendering 20,000 fields each take up to 100 ms.
   await setImmediate()
-  const filterFields = filterKeys(form, (name) => isTargetField(name) && !name.startsWith('pick.'))
+  const filterFields = Object.fromEntries(
+    Object.entries(form).filter(([name]) => isTargetField(name) && !name.startsWith('pick.')),
+  )
   const back = paragraph(textLink(`/admin/products${toQueryString(filterFields)}`, t('Back to products')))
   try {
     const { body, label, scope, isPreview, key } = parseBulkForm(shop, form, filterFields)

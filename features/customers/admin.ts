@@ -43,8 +43,6 @@ import { numberCell, statusBadge } from '#http/shop/orders/admin/components.ts'
 import { customerPaths } from '#http/shop/orders/slots.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { compact } from '#util/lists.ts'
-import { hasFields } from '#util/objects.ts'
 import { customersQuery } from './api.ts'
 import { examinedOrdersMax, type Customer } from './node/customer.ts'
 import { notesCard } from './notes.ts'
@@ -75,11 +73,11 @@ export function nameCustomer({ name, email }: Customer): string {
 /** Returns the cells that summarize a customer in a list. */
 function customerCells(shop: AppContext, customer: Customer): Cells {
   const { id, name, email, addresses, lastOrder, paid } = customer
-  const place = compact([addresses[0]?.city, addresses[0]?.country]).join(', ')
+  const place = [addresses[0]?.city, addresses[0]?.country].filter(Boolean).join(', ')
   return [
     withDetail(
       textLink(customerHref(id), nameCustomer(customer)),
-      compact([name && formatEmail(email), place]).join(' · '),
+      [name && formatEmail(email), place].filter(Boolean).join(' · '),
     ),
     withDetail(formatCount(customer), lastOrder && relativeTime(shop, lastOrder.at)),
     formatMoney(shop, paid),
@@ -188,7 +186,7 @@ export const customerPages = [
  */
 export const customerOfOrder = customerPaths.fill({
   find: ({ shop, staff }, { id, contact = {}, number, erasure }) =>
-    (contact.email || (hasFields(contact) && shop.node.supports({ level: 4 }))) &&
+    (contact.email || (Object.keys(contact).length > 0 && shop.node.supports({ level: 4 }))) &&
     number !== null &&
     !erasure &&
     hasPermission(staff, 'customers:read')

@@ -4,7 +4,6 @@ import { subscribersOf } from '#features/subscribers/service.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { nullableString, nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { encode, moneyResponse } from '#http/core/routes/money.ts'
 import { pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -18,7 +17,10 @@ import { customersOf } from './service.ts'
 
 /** The query of the list of customers. */
 export const customersQuery = pageQuery.extend({
-  q: nonEmptyString(queryTextLengthMax)
+  q: z
+    .string()
+    .min(1)
+    .max(queryTextLengthMax)
     .optional()
     .describe(
       'Words that must each be part of one order’s contact, or of the account. ' +
@@ -62,8 +64,11 @@ async function readRecords({ node: { records } }: AppContext, email: string, cur
 
 const customerResponse = responseObject('Customer', {
   id: z.string().describe('The id of one of the orders, or of the account. Any other of these ids works too'),
-  email: nullableString.describe('Null if the orders have none. Their name and address then identify them'),
-  name: nullableString,
+  email: z
+    .string()
+    .nullable()
+    .describe('Null if the orders have none. Their name and address then identify them'),
+  name: z.string().nullable(),
   account: z
     .object({
       id: z.string(),

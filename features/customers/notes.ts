@@ -9,7 +9,6 @@ import { hasPermission, type Permission, type Staff } from '#http/core/auth/role
 import type { AppRequest } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { trimmedString } from '#http/core/routes/field-schemas.ts'
 import { check, computeCommandId, idempotencyKey, pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { lookupProblems } from '#http/core/routes/problems.ts'
@@ -34,7 +33,7 @@ const kinds = {
 } as const satisfies { [name: string]: { permission: Permission; noun: string } }
 type Kind = keyof typeof kinds
 
-const noteBody = requestObject('NewNote', { text: trimmedString(noteLengthMax) })
+const noteBody = requestObject('NewNote', { text: z.string().trim().min(1).max(noteLengthMax) })
 /** The response schema of a note. */
 export const noteResponse = responseObject('Note', {
   id: z.int(),

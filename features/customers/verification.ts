@@ -11,7 +11,6 @@ import { signToken, verifyToken } from '#http/core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { getLocaleToStore } from '#http/core/languages.ts'
 import { shopper, tagged } from '#http/core/routes/endpoint.ts'
-import { nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { readLink } from '#http/core/routes/link-tokens.ts'
 import { bestEffort, hasAccount, readForm, seeOther, visitors } from '#http/core/routes/page.ts'
@@ -28,7 +27,6 @@ import { newAddresses } from '#http/shop/accounts/slots.ts'
 import { customers } from '#http/shop/accounts/storefront/components.ts'
 import { dayMs } from '#util/durations.ts'
 import { forbidden } from '#util/errors.ts'
-import { nonNegativeInt } from '#util/id-schemas.ts'
 import { isGuest, type UserId } from '#util/ids.ts'
 import { customersOf } from './service.ts'
 
@@ -38,7 +36,7 @@ const path = '/verify-email'
  * expiry time in milliseconds. A password reset token is signed for the same purpose but names the account in
  * another field, so neither token can be used as the other.
  */
-const claimsSchema = z.object({ v: z.string(), g: nonNegativeInt, e: z.number() })
+const claimsSchema = z.object({ v: z.string(), g: z.int().min(0), e: z.number() })
 
 type UserRequest = AppRequest & { readonly user: UserId }
 
@@ -133,7 +131,7 @@ export const verificationRoutes = [
         'Verify the address with the link’s `token`. ' +
         'The account then has the guests’ orders with that address',
       cost: costs.accountChange,
-      body: requestObject('Verification', { token: nonEmptyString(2_000) }),
+      body: requestObject('Verification', { token: z.string().min(1).max(2_000) }),
       response: 'Verified',
       problems: ['forbidden', 'no-primary', 'outcome-unknown'],
       handler: (request) => verify(request, request.body.token),

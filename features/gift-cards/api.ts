@@ -3,7 +3,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { administrator, anybody, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { optionalString, boundedString } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId, idempotencyKey, check } from '#http/core/routes/input.ts'
 import { createMoneyCodec, encode, moneyResponse, priceBody, inCurrency } from '#http/core/routes/money.ts'
 import { lookupProblems } from '#http/core/routes/problems.ts'
@@ -29,7 +28,7 @@ import { giftCardsOf } from './service.ts'
 const path = '/api/admin/gift-cards'
 const sharedFields = {
   currency: z.string(),
-  order: optionalString,
+  order: z.string().optional(),
   amount: moneyResponse,
   balance: moneyResponse,
 }
@@ -46,7 +45,7 @@ const cardResponse = responseObject('GiftCard', {
   id: z.string(),
 })
 const cardWithCodeResponse = cardResponse.extend({
-  code: optionalString.describe('Absent once the card was used, and if you have chosen the code'),
+  code: z.string().optional().describe('Absent once the card was used, and if you have chosen the code'),
 })
 const movementResponse = responseObject('GiftCardMovement', {
   ...movementSchema.shape,
@@ -114,7 +113,7 @@ export const adminGiftCardRoutes = [
     summary: 'List gift cards, newest first. Give at most one filter',
     query: cardsQuery.extend({
       email: emailField.optional(),
-      last4: boundedString(4).toUpperCase().optional(),
+      last4: z.string().max(4).toUpperCase().optional(),
       order: orderIdSchema.optional(),
     }),
     response: createListSchema(cardResponse),

@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { z } from 'zod'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { field, type Field } from '#http/core/ui/forms/fields.ts'
-import { toDay, toIsoTime } from '#http/core/ui/i18n/days.ts'
+import { toDay } from '#http/core/ui/i18n/days.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { declaredFields, hasLink, toControlName, type DeclaredField } from '#http/shop/carts/fields.ts'
 import { productInputs } from '#http/shop/catalog/slots.ts'
@@ -45,7 +45,8 @@ function declare(
 
 /** Returns whether a day is within the next year. Yesterday counts, because it may be the buyer's today. */
 function isUpcoming(day: string, { timeZone }: I18n): boolean {
-  const inDays = (count: number): string => toDay(toIsoTime(Date.now() + count * dayMs), timeZone)
+  const inDays = (count: number): string =>
+    toDay(new Date(Date.now() + count * dayMs).toISOString(), timeZone)
   return daySchema.safeParse(day).success && day >= inDays(-1) && day <= inDays(365)
 }
 

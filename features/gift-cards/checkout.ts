@@ -3,6 +3,7 @@
  * hashes of their codes.
  */
 
+import { sum } from 'es-toolkit/math'
 import { z } from 'zod'
 import { signToken, verifyToken } from '#http/core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
@@ -11,7 +12,6 @@ import { giftCardTenders, toRemovalStep, type PlannedCard } from '#http/shop/car
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { cardPaymentsMax } from '#node/shop/orders/order.ts'
 import { ignoreNotFound, rethrowUnexpected } from '#util/errors.ts'
-import { sum } from '#util/lists.ts'
 import { requireCard } from './actions.ts'
 import { cardHref } from './admin/card.ts'
 import { endsLikeCode, findByCode } from './guesses.ts'

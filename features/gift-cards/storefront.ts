@@ -23,7 +23,6 @@ import { forCustomer, mayChange, orderPath, type OrderAccess } from '#http/shop/
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { requireFound } from '#util/errors.ts'
-import { compact } from '#util/lists.ts'
 import { revealCode } from './codes.ts'
 import { findByCode } from './guesses.ts'
 import type { GiftCard } from './node/gift-card.ts'
@@ -38,7 +37,7 @@ export function describeCard({ i18n, branding }: AppContext, card: GiftCard) {
   const [text, name] = [message, from].map((typed) => (typed && !hasLink(typed) ? typed : ''))
   return {
     amount: i18n.money(card.balance, card.currency),
-    greeting: compact([text!, name ? i18n.t('giftCard.from', { name }) : '']),
+    greeting: [text!, name ? i18n.t('giftCard.from', { name }) : ''].filter((text) => text !== ''),
     advice: i18n.t('giftCard.use', { shop: branding.brand.name }),
   }
 }

@@ -3,7 +3,6 @@ import type { Context } from 'hono'
 import { workbookType } from '#http/core/csv/choices.ts'
 import { importSizeBytesMax } from '#http/core/csv/limits.ts'
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { partQuery } from '#http/core/routes/importable.ts'
 import {
   idempotencyKey,
@@ -43,7 +42,10 @@ export const importRoutes = [
     uploadSizeBytesMax: importSizeBytesMax,
     query: importQuery,
     headers: changeHeaders.extend({
-      Prefer: optionalString.describe('`respond-async`: respond with 202 and Location after the upload'),
+      Prefer: z
+        .string()
+        .optional()
+        .describe('`respond-async`: respond with 202 and Location after the upload'),
     }),
     body: z.string(),
     bodyTypes: importTypes,

@@ -7,12 +7,11 @@ import type { AppContext } from '#http/core/context.ts'
 import { type Header, LineError } from '#http/core/csv/table.ts'
 import { catalogChangeSizeBytesMax } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
+import { ascending } from '#util/comparators.ts'
 import { hasErrorCode, isSoukError, SoukError } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseCommandId, type Handle } from '#util/ids.ts'
-import { ascending, pluck } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
-import { addTo } from '#util/numbers.ts'
 import type { IgnoredColumn, ImportReport } from './schemas.ts'
 import {
   alreadyCountedWarning,
@@ -186,8 +185,10 @@ export class ImportTally {
   ): void {
     for (const column of details) this.#ignoredDetails.push(column)
     const columns = [...counts].sort(ascending(([column]) => column))
-    for (const [column, count] of columns.slice(0, ignoredColumnsMax))
-      addTo(this.ignoredValues, header.describe(column), count)
+    for (const [column, count] of columns.slice(0, ignoredColumnsMax)) {
+      const title = header.describe(column)
+      this.ignoredValues.set(title, (this.ignoredValues.get(title) ?? 0) + count)
+    }
     if (columns.length > ignoredColumnsMax)
       this.warnings.add(
         'unsupported',
@@ -366,7 +367,7 @@ function createLogSender({ shop, keyHash, by, copiesImages = false }: Sending): 
   let ownVersion = 0
   const importId = Number.parseInt(keyHash.slice(0, 12), 16)
   return async (batch, isFirst) => {
-    const changes = pluck(batch, 'change')
+    const changes = batch.map(({ change }) => change)
     const products = batch.map(({ change, stock, expectedQuantities }) =>
       omitUndefined({ change, stock, expectedQuantities }),
     )
@@ -420,7 +421,7 @@ export async function sendAll(
     }
     while (inFlight.length > 0) await finish()
   } finally {
-    await Promise.allSettled(pluck(inFlight, 'result'))
+    await Promise.allSettled(inFlight.map(({ result }) => result))
   }
   if (!dryRun) await shop.node.catalog.waitForVersion(tally.catalogVersion)
 }

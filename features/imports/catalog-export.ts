@@ -13,7 +13,6 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { batches } from '#util/batches.ts'
 import { conflict, rethrowUnless } from '#util/errors.ts'
 import type { VariantId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { formatCsvHeader, formatCsvProduct, type CsvLayout } from './csv/export.ts'
 import { formatExportedStock, type ExportedStock } from './exported-stock.ts'
 import { optionColumnsMin } from './formats/shopify-columns.ts'
@@ -57,7 +56,8 @@ async function* readBatches(node: NodeApi): AsyncGenerator<string[]> {
 type Levels = ReadonlyMap<VariantId, ExportedStock>
 
 async function readLevels({ stock }: NodeApi, products: Product[], tracking: Tracking): Promise<Levels> {
-  const ids = tracking === 'unknown' ? [] : products.flatMap(({ variants }) => pluck(variants, 'id'))
+  const ids =
+    tracking === 'unknown' ? [] : products.flatMap(({ variants }) => variants.map((variant) => variant.id))
   // Read the edits even if nothing is tracked, because a variant keeps its round when its tracking stops.
   const [levels, edits] = await Promise.all([
     tracking === 'some' ? stock.getLevels(ids) : ids.map((variant) => ({ variant, level: null })),

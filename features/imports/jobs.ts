@@ -3,11 +3,10 @@ import { EventEmitter } from 'node:events'
 import { roles, type Role, type Staff } from '#http/core/auth/roles.ts'
 import { defineService, type Services } from '#http/core/context.ts'
 import { toProblemOrInternal } from '#http/core/routes/problems.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { Logger } from '#util/clock.ts'
+import { descending } from '#util/comparators.ts'
 import { ignoreExpected, SoukError, requireFound } from '#util/errors.ts'
-import { descending, compact } from '#util/lists.ts'
 import { initialCounts } from './batches.ts'
 import { createPreviewFiles } from './preview-files.ts'
 import { columnChoiceSchema, type ColumnChoice, type ImportReport, type ImportJob } from './schemas.ts'
@@ -81,7 +80,7 @@ class ImportJobs {
     this.#now = now
     node.imports.register((id) => {
       if (id === null) return [...this.#jobs.values()].map(withoutDetails)
-      return compact([this.#jobs.get(id)])
+      return [this.#jobs.get(id)].filter((job) => job !== undefined)
     }, this.#importLocalPreview.bind(this))
   }
 
@@ -181,7 +180,7 @@ class ImportJobs {
       const task = await receive()
       const { type, dryRun, by } = task
       const id = randomUUID()
-      const startedAt = toIsoTime(this.#now())
+      const startedAt = new Date(this.#now()).toISOString()
       const job = { id, ...initialProgress, type, dryRun, by, startedAt }
       this.#change(id, { ...job, endedAt: null, answer: null, problem: null })
       const ended = this.#run(id, task)
@@ -197,7 +196,7 @@ class ImportJobs {
   /** Runs the job, then deletes its file, unless it is a preview that staff can confirm or correct. */
   async #run(id: string, { run, drop, next }: ImportTask): Promise<ImportReport> {
     const end = (change: Partial<ImportJob>): void =>
-      this.#change(id, { ...change, endedAt: toIsoTime(this.#now()) })
+      this.#change(id, { ...change, endedAt: new Date(this.#now()).toISOString() })
     try {
       const result = await run((progress) => this.#change(id, progress))
       const report = { ...result, ...(next && { preview: id }) }

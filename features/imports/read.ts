@@ -21,7 +21,6 @@ import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { stripBom } from '#util/bom.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import { compiled, omitUndefined } from '#util/id-schemas.ts'
-import { pluck } from '#util/lists.ts'
 import { atField, withValues, type Message } from '#util/message.ts'
 import { changeSizeBytesMax, type LineChange } from './batches.ts'
 import { readCsvProducts, type CsvOptions } from './csv/products.ts'
@@ -90,7 +89,7 @@ async function* readCsvChanges(
     currency: catalog.currency(),
     sellsGiftCards: settings.read(giftCardSetting).value.isMultiPurpose,
     current: (handle) => catalog.product(handle),
-    findBySku: (sku) => pluck(catalog.variantsBySkuInAnyCase(sku, 2), 'handle'),
+    findBySku: (sku) => catalog.variantsBySkuInAnyCase(sku, 2).map((variant) => variant.handle),
     nowMs: shop.now(),
     timeZone,
     locale,
@@ -175,7 +174,7 @@ function warnOfUnused({ description = '', images = [], variants = [] }: ProductP
       'markup',
       withValues("Descriptions have markup that is kept, but that pages don't show: {name}.", { name }),
     )
-  const sources = [...pluck(images, 'src'), ...variants.flatMap(({ image }) => image ?? [])]
+  const sources = [...images.map((image) => image.src), ...variants.flatMap(({ image }) => image ?? [])]
   if (sources.some((src) => findImageUrl(src) === null))
     warn('unsupported', "Images without a full URL (https://…) were kept, but pages don't show them.")
 }

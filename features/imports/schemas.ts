@@ -3,12 +3,10 @@ import { wordingLengthMax } from '#features/subscribers/node/subscriber.ts'
 import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import { tableChoiceSchema } from '#http/core/csv/choices.ts'
 import { createColumnsSchema } from '#http/core/csv/columns.ts'
-import { optionalString, nullableString, stringList, boundedString } from '#http/core/routes/field-schemas.ts'
 import type { Problem } from '#http/core/routes/problems.ts'
 import { dryRunQuery, flagSchema } from '#http/core/routes/request-schemas.ts'
 import { timeField, responseObject } from '#http/core/routes/response-schemas.ts'
 import { fieldChangeSchema } from '#http/shop/catalog/response-schemas.ts'
-import { optionalInt } from '#util/id-schemas.ts'
 import { formatMessage, type Message } from '#util/message.ts'
 
 const fileKindField = z.enum(['products', 'woocommerce', 'customers', 'redirects', 'subscribers'])
@@ -49,7 +47,9 @@ export const columnChoiceSchema = z.object({
     .describe('How to read a CSV file or a workbook. By default, its columns tell'),
   columns: createColumnsSchema('those of the `kind`, which docs/merchant/import.md lists'),
   language: languageField,
-  metafields: boundedString(100_000)
+  metafields: z
+    .string()
+    .max(100_000)
     .optional()
     .describe(
       'The Shopify metafields that become public attributes, such as `shopify.fabric,custom.care`. ' +
@@ -113,7 +113,10 @@ const ignoredColumnSchema = responseObject('IgnoredColumn', {
   isUniform: z.boolean().describe('All products have the same value, or the only value is 0 or FALSE'),
   values: z.array(
     z.object({
-      value: nullableString.describe('Its first 60 characters. Null stands for all values after the tenth'),
+      value: z
+        .string()
+        .nullable()
+        .describe('Its first 60 characters. Null stands for all values after the tenth'),
       count: z.int().describe('The products with this value'),
       products: productsField.describe('The first three of them'),
     }),
@@ -129,19 +132,27 @@ export const importResponse = responseObject('ImportAnswer', {
   updated: z.int().describe('For subscribers: the addresses that are unsubscribed'),
   unchanged: z.int(),
   rejected: z.array(z.object({ line: z.int(), reason: z.string() })),
-  variantsKept: optionalInt.describe('Variants that the file does not name, and that stay. Absent if 0'),
-  variantsDeleted: optionalInt.describe('Variants that `deleteVariants` deletes. Absent if 0'),
-  variantsUntaxed: optionalInt.describe('Variants that become untaxed, or are new and untaxed. Absent if 0'),
-  stockUpdated: optionalInt.describe('Variants whose stock the file changes. Absent if 0'),
-  redirectsCreated: optionalInt.describe('Redirects from the old URLs of the products. Absent if 0'),
+  variantsKept: z
+    .int()
+    .optional()
+    .describe('Variants that the file does not name, and that stay. Absent if 0'),
+  variantsDeleted: z.int().optional().describe('Variants that `deleteVariants` deletes. Absent if 0'),
+  variantsUntaxed: z
+    .int()
+    .optional()
+    .describe('Variants that become untaxed, or are new and untaxed. Absent if 0'),
+  stockUpdated: z.int().optional().describe('Variants whose stock the file changes. Absent if 0'),
+  redirectsCreated: z.int().optional().describe('Redirects from the old URLs of the products. Absent if 0'),
   translations: z
     .array(z.object({ locale: z.string(), count: z.int() }))
     .optional()
     .describe('How many translations are stored in each language. Absent if there are none'),
-  textEdits: optionalString.describe(
-    'Set if anybody edited translated texts during the import. Only the admin reads its value',
-  ),
-  ignoredColumns: stringList
+  textEdits: z
+    .string()
+    .optional()
+    .describe('Set if anybody edited translated texts during the import. Only the admin reads its value'),
+  ignoredColumns: z
+    .array(z.string())
     .optional()
     .describe('The first 500 CSV columns with values that were not kept, if any'),
   ignoredValues: z
@@ -154,7 +165,7 @@ export const importResponse = responseObject('ImportAnswer', {
     .describe('For a file of products: which products lose which values'),
   warnings: z.array(importWarningSchema).optional(),
   catalogVersion: z.int(),
-  preview: optionalString.describe('For a dry run with `retain`: the id to confirm'),
+  preview: z.string().optional().describe('For a dry run with `retain`: the id to confirm'),
   diff: z
     .array(
       z.object({
@@ -212,12 +223,12 @@ export const importJobResponse = responseObject('Import', {
   endedAt: timeField.nullable(),
   answer: importResponse.nullable(),
   problem: z.looseObject({}).nullable(),
-  importedAs: optionalString.describe('The import that applied this preview'),
-  previewedAs: optionalString.describe('The preview of the same file with other columns'),
+  importedAs: z.string().optional().describe('The import that applied this preview'),
+  previewedAs: z.string().optional().describe('The preview of the same file with other columns'),
   columns: z
     .object({
       kind: fileKindField,
-      titles: stringList.describe('Of the first 300 columns'),
+      titles: z.array(z.string()).describe('Of the first 300 columns'),
       fields: z.record(z.string(), z.int()).describe('The column of each field that has one, from 1'),
       metafields: z
         .array(z.object({ id: z.string(), name: z.string(), isChosen: z.boolean() }))
@@ -226,7 +237,7 @@ export const importJobResponse = responseObject('Import', {
       language: languageField,
       ...consentFields,
       ...tableChoiceSchema.shape,
-      sheets: stringList.optional().describe('The sheets of a workbook, if there is a choice'),
+      sheets: z.array(z.string()).optional().describe('The sheets of a workbook, if there is a choice'),
     })
     .optional()
     .describe('How a CSV file or a workbook is read. Absent in the list of imports'),

@@ -25,14 +25,12 @@ import {
   toStockEdit,
 } from '#node/shop/stock/stock.ts'
 import { type FieldChange, fieldChange, fieldChangesMax, limitChanges } from '#util/audit.ts'
-import { optionalBoolean } from '#util/id-schemas.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
-import { indexBy, pluck } from '#util/lists.ts'
 import { truncate } from '#util/unicode.ts'
 
 /** The stock of a variant in JSON Lines. Null means that it is not tracked. */
 export const stockField = z
-  .strictObject({ quantity: stockQuantitySchema, allowsOversell: optionalBoolean })
+  .strictObject({ quantity: stockQuantitySchema, allowsOversell: z.boolean().optional() })
   .nullish()
 
 /** The warning of a preview about the products in `alreadyCounted`. */
@@ -128,21 +126,21 @@ export async function previewBatch(
   shop: AppContext,
   products: readonly MergedProduct[],
 ): Promise<BatchResult> {
-  const { version, outcomes, history } = shop.node.catalog.preview(pluck(products, 'change'))
+  const { version, outcomes, history } = shop.node.catalog.preview(products.map((product) => product.change))
   const textEdits = shop.node.servicesOf(languagesModule).textEdits.listLast()
   const comparisons = products.map((product) => compareStock(shop, product))
   const current = await shop.node.stock.getLevels(comparisons.flatMap(({ ids }) => ids))
   const levels = new Map(current.map(({ variant, level }) => [variant, level]))
   const edits = await shop.node.stock.listEdits(comparisons.flatMap(({ editedIds }) => editedIds))
   const compared = comparisons.map(({ compare }) => compare(levels, edits))
-  const entries = indexBy(history, 'handle')
+  const entries = new Map(history.map((item) => [item.handle, item]))
   return {
     version,
     textEdits,
     alreadyCounted: products.flatMap(({ change }, at) =>
       compared[at]!.isAlreadyCounted ? change.handle : [],
     ),
-    seen: pluck(compared, 'seen'),
+    seen: compared.map(({ seen }) => seen),
     outcomes: outcomes.map((one, at) =>
       one.outcome === 'rejected' ? one : { ...one, stockUpdated: compared[at]!.stockUpdated },
     ),

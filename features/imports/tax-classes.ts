@@ -5,7 +5,6 @@ import { quote } from '#http/core/csv/cells.ts'
 import { chargesTax } from '#node/shop/quotes/checkout-settings.ts'
 import { readPostalKind } from '#node/shop/quotes/postal-rates.ts'
 import { findTaxClass } from '#node/shop/quotes/tax-rate.ts'
-import { unique } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { MergeChange } from './stock.ts'
 
@@ -39,7 +38,7 @@ export function createTaxClassRule({ node }: AppContext): TaxClassRule {
     const before = node.catalog.productStatus(previousHandle) ?? node.catalog.productStatus(handle)
     const publishes = before !== 'active' && (fields.status ?? before ?? 'active') === 'active'
     const isHeld = isTaxed && publishes && unrated.some(({ taxable }) => taxable !== false)
-    const names = unique(unrated.map(({ taxClass }) => quote(taxClass!)))
+    const names = [...new Set(unrated.map(({ taxClass }) => quote(taxClass!)))]
     return {
       change: isHeld ? { ...change, fields: { ...fields, status: before ?? 'draft' } } : change,
       warnings: names.map((name) => withValues(isHeld ? draftWarning : keptWarning, { name })),

@@ -8,7 +8,6 @@ import { writeEntries, type EntryChange } from '#features/languages/write.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { quote } from '#http/core/csv/cells.ts'
 import { isCleanText } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { retryBatch, type ProductTranslation } from './batches.ts'
 import { matchLanguage } from './formats/names.ts'
@@ -42,7 +41,7 @@ export async function writeTranslations(
     return []
   }
   const known = node.settings.read(languagesSetting).value
-  const existing = pluck(known.languages, 'locale')
+  const existing = known.languages.map((language) => language.locale)
   let planned = known
   const counts = []
   const used = new Set([i18n.locale])

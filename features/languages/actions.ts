@@ -5,7 +5,6 @@ import { hasPermission, type Staff } from '#http/core/auth/roles.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { requireFreshLogin } from '#http/core/routes/fresh-login.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { validateMessage } from '#http/core/ui/i18n/check.ts'
@@ -13,7 +12,6 @@ import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { legalPageKinds } from '#node/shop/content/legal.ts'
 import { requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { findBy } from '#util/lists.ts'
 import { type Message, withValues } from '#util/message.ts'
 import { listLocales } from './language.ts'
 import { isMessageContext } from './node/entry-ids.ts'
@@ -31,10 +29,14 @@ export const textsQuery = pageQuery.extend({
     .optional()
     .describe('`open` is `missing` or `outdated`. By default, all but `unused`'),
   kind: z.enum(kinds).optional(),
-  q: boundedString(queryTextLengthMax)
+  q: z
+    .string()
+    .max(queryTextLengthMax)
     .optional()
     .describe('A part of the text, its translation or its place'),
-  product: boundedString(queryTextLengthMax)
+  product: z
+    .string()
+    .max(queryTextLengthMax)
     .optional()
     .describe('Only the texts of the product with this handle'),
 })
@@ -92,7 +94,7 @@ export async function saveLanguages(shop: AppContext, value: Languages, revision
     const path = `languages.${index}`
     if (value.languages.findIndex((other) => other.locale === locale) < index)
       throw invalidField(path, withValues('the shop already has the language {locale}', { locale }))
-    const old = findBy(before, 'locale', locale)
+    const old = before.find((item) => item.locale === locale)
     const reason = (!old || (isPublished && !old.isPublished)) && checkLanguage(shop, locale, isPublished)
     if (reason) throw invalidField(path, reason)
   }

@@ -6,7 +6,6 @@ import type { AppContext } from '#http/core/context.ts'
 import { listLanguages } from '#http/core/languages.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator, tagged } from '#http/core/routes/endpoint.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import {
   createItemsSchema,
@@ -20,7 +19,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { forbidden } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { boundedText, optionalBoolean } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { atField } from '#util/message.ts'
 import { textContexts } from '#util/text-contexts.ts'
 import {
@@ -39,8 +38,9 @@ import { getPermission, states } from './texts.ts'
 const textsPath = '/api/admin/languages/{locale}/texts'
 
 const original = {
-  source: boundedText(descriptionLengthMax).describe('The whole text in the shop’s own language'),
-  context: boundedText(300)
+  source: text().max(descriptionLengthMax).describe('The whole text in the shop’s own language'),
+  context: text()
+    .max(300)
     .regex(
       new RegExp(`^(|${textContexts.join('|')}|(option|product):.+|[\\w-]+\\.[\\w.-]+)$`),
       'unknown context',
@@ -54,10 +54,10 @@ const original = {
 const textResponse = responseObject('TranslatedText', {
   ...original,
   place: z.string().describe('Where the text appears, such as `products/mug/title`'),
-  isHtml: optionalBoolean,
+  isHtml: z.boolean().optional(),
   state: z.enum(states),
   translation: z.string().describe('What shoppers read. Empty if they read the original or `builtIn`'),
-  builtIn: optionalString.describe('The message of Souk or an extension in this language'),
+  builtIn: z.string().optional().describe('The message of Souk or an extension in this language'),
   earlier: z
     .object({ source: z.string(), translation: z.string() })
     .optional()

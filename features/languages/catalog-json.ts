@@ -6,11 +6,10 @@ import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import type { ProductFacets, ProductQuery, VariantFacets } from '#node/shop/search/product-query.ts'
-import type { ByName } from '#util/objects.ts'
 import { toProductContext, type TextContext } from '#util/text-contexts.ts'
 import { findNameContext, kindsByKey } from './node/product-texts.ts'
 
-type Fields = ByName<unknown>
+type Fields = Readonly<Record<string, unknown>>
 type Facets = Partial<ProductFacets & VariantFacets>
 /**
  * Where a value is in a response. `field` is the top-level field of a product or of the facets, and `handle`

@@ -10,7 +10,7 @@ import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import { descriptionLengthMax } from '#node/shop/catalog/product.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
-import { nonEmptyText, optionalTrue, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { LruMap } from '#util/lru.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 import { type editsKind, editSchema } from './node/entries.ts'
@@ -43,12 +43,12 @@ export const entrySchema = z.object({
   /** Where the original was when it was translated. See `Original`. */
   place: text(),
   source: text(),
-  translation: nonEmptyText(descriptionLengthMax),
+  translation: text().min(1).max(descriptionLengthMax),
   /**
    * Set if staff have deleted the translation, and a general entry or an earlier wording would otherwise apply.
    * `translation` then repeats the original.
    */
-  isDeleted: optionalTrue,
+  isDeleted: z.literal(true).optional(),
 })
 
 /** The kind of the records that hold the edits. */

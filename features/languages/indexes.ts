@@ -10,7 +10,6 @@ import { withVendorAttributes } from '#http/shop/catalog/attributes.ts'
 import { vendorRecords } from '#node/shop/catalog/vendors.ts'
 import { minuteMs } from '#util/durations.ts'
 import type { Handle } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 import { dictionariesOf } from './dictionary.ts'
 import type { ChangedRow } from './node/entries.ts'
 import { toEntryId, toGeneralId } from './node/entry-ids.ts'
@@ -65,7 +64,7 @@ export class ProductTexts {
         const ids = texts.map(({ source, context }) => toEntryId(source, context))
         known = {
           hash,
-          ids: unique(ids),
+          ids: [...new Set(ids)],
           withoutLetters: ids.filter((_, at) => !hasLetter(texts[at]!.source)),
         }
       }

@@ -7,7 +7,6 @@ import type { ServedRoute } from '#http/core/routes/options.ts'
 import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
 import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import type { Look } from '#http/core/ui/theme/branding.ts'
-import { pluck } from '#util/lists.ts'
 import type { Translate } from '#util/text-contexts.ts'
 import { Dictionary } from './dictionary.ts'
 import { indexLabels } from './labels.ts'
@@ -28,7 +27,7 @@ export function getDictionary(shop: AppContext, locale: string): Dictionary {
 
 /** Returns the locales of the languages besides the shop's own, including the drafts. */
 export function listLocales({ node }: SharedContext): string[] {
-  return pluck(node.settings.read(languagesSetting).value.languages, 'locale')
+  return node.settings.read(languagesSetting).value.languages.map((language) => language.locale)
 }
 
 /** Returns the locales of the languages that shoppers can choose besides the shop's own. */

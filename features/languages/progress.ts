@@ -7,7 +7,6 @@ import { withVendorAttributes } from '#http/shop/catalog/attributes.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import { pageLengthMax } from '#util/batches.ts'
 import type { Handle } from '#util/ids.ts'
-import { compact, unique } from '#util/lists.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import type { TimeSlice } from '#util/timing.ts'
 import { dictionariesOf } from './dictionary.ts'
@@ -195,8 +194,8 @@ export class Progress {
   async findAll(generalId: string): Promise<Text[]> {
     this.#othersByGeneralId ??= Map.groupBy(this.#others.keys(), toGeneralId)
     const others = this.#othersByGeneralId.get(generalId) ?? []
-    const ids = unique([...others, ...this.#products.listIds(generalId)])
-    return compact(await Array.fromAsync(ids, (id) => this.find(id)))
+    const ids = [...new Set([...others, ...this.#products.listIds(generalId)])]
+    return (await Array.fromAsync(ids, (id) => this.find(id))).filter((text) => text !== null)
   }
 
   /** Returns the texts that match a filter in all but their state. */

@@ -28,7 +28,6 @@ import { barChart, figureHtml } from '#http/shop/dashboard/bars.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { addMonths } from '#node/shop/invoices/month.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
-import { compact, times } from '#util/lists.ts'
 import { Temporal } from '#util/temporal.ts'
 import { archivedDocumentsMax, downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
@@ -69,7 +68,7 @@ function exportHead(title: Html | string, query: FormValues): Html {
 function monthForm(month: string, currentMonth: string): Html {
   // List the months in a `<select>`, because desktop Firefox and Safari have no input field for a month.
   const newest = [addMonths(month, 12), currentMonth].toSorted()[0]!
-  const months = new Set([month, ...times(36, (age) => addMonths(newest, -age))])
+  const months = new Set([month, ...Array.from({ length: 36 }, (_, age) => addMonths(newest, -age))])
   const choices = [...months]
     .toSorted()
     .toReversed()
@@ -102,7 +101,7 @@ function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
   const more = uninvoiced.orders - links.length
   const hasSeller = shop.node.quotes.checkoutSettings.seller !== null
   const orders = html`${links}${more > 0 && ` ${t('and {count, number} more', { count: more })}`}`
-  const gaps = compact([
+  const gaps = [
     uninvoiced.orders > 0 &&
       tHtml(
         '{count, plural, one {# paid or shipped order} other {# paid or shipped orders}} of this {period, select, year {year} other {month}} without an invoice, for {amount}: {orders}. An invoice that you issue now counts in the current month.',
@@ -125,7 +124,7 @@ function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
         'Documents of {count, plural, one {# order} other {# orders}} were withheld after a restore, because the lost data may have had them.',
         { count: withheldAfterRestore },
       ),
-  ])
+  ].filter((gap) => gap !== false)
   if (gaps.length === 0) return ''
   return html`<div class="notice" role="status">
     ${strongText(t('These sums have only what is on invoices and credit notes.'))} ${itemList(gaps)}
@@ -188,7 +187,10 @@ function downloadHtml(summary: MonthEnd): Html | '' {
   const count = countDocuments(summary)
   if (count === 0) return ''
   const dayCount = Temporal.PlainYearMonth.from(month).daysInMonth
-  const days = times(dayCount, (index) => [`${index + 1}`, t('Day {day}', { day: index + 1 })] as const)
+  const days = Array.from(
+    { length: dayCount },
+    (_, index) => [`${index + 1}`, t('Day {day}', { day: index + 1 })] as const,
+  )
   const choices = count > archivedDocumentsMax ? days : [['', t('The whole month')] as const, ...days]
   const isLarge = count > quickDocumentsMax
   const marks = Object.entries({ point: t('CSV with decimal points'), comma: t('CSV with decimal commas') })

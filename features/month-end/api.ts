@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
+import { mapValues } from 'es-toolkit/object'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
 import { encode, serializeMoney } from '#http/core/routes/money.ts'
-import { mapValues } from '#util/objects.ts'
 import { downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
 import {

@@ -6,7 +6,7 @@ import { giftCardsOf } from '#features/gift-cards/service.ts'
 import { defineService, type AppContext, type AppRequest } from '#http/core/context.ts'
 import type { DecimalMark } from '#http/core/csv/report.ts'
 import { listLimitMax } from '#http/core/limits.ts'
-import { toDay, toStartOfDay, toIsoTime } from '#http/core/ui/i18n/days.ts'
+import { toDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import { streamZip, type ZipEntry } from '#http/core/zip.ts'
 import { tryRenderFiles } from '#http/shop/invoices/attachments.ts'
 import { formatInvoicesCsv } from '#http/shop/invoices/export.ts'
@@ -168,7 +168,7 @@ export async function downloadArchive(
   { month = getCurrentMonth(shop), day, decimalMark }: z.output<typeof archiveQuery>,
 ): Promise<Response> {
   const date = day === undefined ? month : `${month}-${String(day).padStart(2, '0')}`
-  if (!toIsoTime(date).startsWith(date)) throw invalidRequest(`day: ${month} has no day ${day}`)
+  if (!new Date(date).toISOString().startsWith(date)) throw invalidRequest(`day: ${month} has no day ${day}`)
   const summary = await shop.node.invoices.summarizeMonth(month)
   if (day === undefined && countDocuments(summary) > archivedDocumentsMax)
     throw invalidRequest('the month has too many documents for one archive; choose a day')

@@ -1,11 +1,11 @@
 /** What the shop owes to the holders of its gift cards, and how that has changed in a period. */
 
+import { sumBy } from 'es-toolkit/math'
+import { mapValues } from 'es-toolkit/object'
 import { reasonLabels } from '#features/gift-cards/actions.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
-import { sumBy } from '#util/lists.ts'
-import { mapValues } from '#util/objects.ts'
 
 /** The amounts of a debt, with their labels. Each but the last is signed, and the last is their sum. */
 export const debtLabels = {

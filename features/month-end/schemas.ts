@@ -1,11 +1,10 @@
 import { z } from '@hono/zod-openapi'
-import { optionalString, nullableString } from '#http/core/routes/field-schemas.ts'
+import { mapValues } from 'es-toolkit/object'
 import { moneyResponse } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { reportQuery } from '#http/shop/orders/schemas.ts'
 import { monthPattern, monthSummarySchema, yearPattern } from '#node/shop/invoices/month.ts'
 import { euSaleSchema, reasonSchema } from '#node/shop/quotes/exemption.ts'
-import { mapValues } from '#util/objects.ts'
 import { debtLabels } from './gift-cards.ts'
 
 const monthQuery = z.object({
@@ -67,7 +66,7 @@ const amountFields = {
   shippingGross: moneyResponse.describe('The part of `gross` that is shipping'),
 }
 const rateFields = {
-  taxCountry: nullableString.describe('The country whose tax was charged'),
+  taxCountry: z.string().nullable().describe('The country whose tax was charged'),
   rate: z.string().describe('A percentage'),
   exemption: z.enum(reasonSchema.options).nullable().describe('Why the rate is 0'),
 }
@@ -87,19 +86,19 @@ export const monthEndResponse = responseObject('MonthEnd', {
   month: z
     .string()
     .describe('A document belongs to the month of its printed date. For a year, its last month'),
-  year: optionalString.describe('Set if the sums are those of this whole year'),
+  year: z.string().optional().describe('Set if the sums are those of this whole year'),
   documents: monthSummarySchema.shape.documents.describe('The number of documents behind each amount'),
   total: z.object(amountFields),
   rows: z
-    .array(z.object({ destinationCountry: nullableString, ...rateFields, ...amountFields }))
+    .array(z.object({ destinationCountry: z.string().nullable(), ...rateFields, ...amountFields }))
     .describe('By destination, tax country and combined rate'),
   taxes: z
-    .array(z.object({ ...rateFields, name: nullableString, net: moneyResponse, tax: moneyResponse }))
+    .array(z.object({ ...rateFields, name: z.string().nullable(), net: moneyResponse, tax: moneyResponse }))
     .describe('By tax country and tax. Named taxes that are charged together each have the whole `net`'),
   euSales: z
     .array(
       z.object({
-        vatId: nullableString.describe('Null if the buyer was erased, and is not retained'),
+        vatId: z.string().nullable().describe('Null if the buyer was erased, and is not retained'),
         reason: z.enum(euSaleSchema.options),
         net: moneyResponse.describe('Invoices minus credit notes'),
       }),

@@ -1,5 +1,5 @@
 import type { AppContext } from '#http/core/context.ts'
-import { toDay, toLastDay, toStartOfDay, toIsoTime } from '#http/core/ui/i18n/days.ts'
+import { toDay, toLastDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import { addMonths, toMonths, type MonthSummary } from '#node/shop/invoices/month.ts'
 import { endOfTime } from '#node/shop/invoices/retention.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
@@ -16,7 +16,7 @@ export type MonthEnd = MonthSummary & {
 
 /** Returns the current day (`YYYY-MM-DD`) in the shop's time zone. */
 export function getToday(shop: AppContext): string {
-  return toDay(toIsoTime(shop.now()), shop.i18n.timeZone)
+  return toDay(new Date(shop.now()).toISOString(), shop.i18n.timeZone)
 }
 
 /** Returns the current month (`YYYY-MM`) in the shop's time zone. */

@@ -11,7 +11,6 @@ import { countryName } from '#http/shop/addresses/countries.ts'
 import { formatReason } from '#http/shop/quotes/admin/tax-form.ts'
 import type { MonthAmounts, MonthSummary } from '#node/shop/invoices/month.ts'
 import type { Balances } from '#node/shop/orders/balances/balances.ts'
-import { pluck } from '#util/lists.ts'
 import { debtLabels, type CardDebt, debtNames } from './gift-cards.ts'
 import { getCurrency } from './summary.ts'
 
@@ -156,7 +155,7 @@ export function currenciesTable(shop: AppContext, { currencies = [], total }: Mo
 /** Renders each currency's unconverted open balances. */
 export function owedTable(shop: AppContext, { currencies = [] }: Balances): Html {
   const body = currencies.map(({ currency, shippedUnpaid, unpaid, cancelledUnpaid, refundsDue }) => {
-    const amounts = pluck([shippedUnpaid, unpaid, cancelledUnpaid, refundsDue], 'amount')
+    const amounts = [shippedUnpaid, unpaid, cancelledUnpaid, refundsDue].map(({ amount }) => amount)
     return toCurrencyCells(shop, currency, amounts)
   })
   const heads = [
@@ -185,6 +184,6 @@ export function giftCardsTable({ i18n }: AppContext, debts: readonly CardDebt[])
     t(debtLabels[name]),
     ...debts.map(({ currency, amounts }) => formatSignedMoney(i18n, amounts[name], currency)),
   ])
-  const heads = [t('Movements'), ...pluck(debts, 'currency')]
+  const heads = [t('Movements'), ...debts.map((debt) => debt.currency)]
   return sumsTable(t('Gift cards'), heads, rows.slice(0, -1), rows.at(-1))
 }

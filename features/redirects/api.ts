@@ -2,7 +2,6 @@ import { z } from '@hono/zod-openapi'
 import type { AppRequest } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { administrator, JsonResult, textResponse } from '#http/core/routes/endpoint.ts'
-import { nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { pageQuery, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -23,7 +22,7 @@ const listPath = '/api/admin/redirects'
 
 /** The query of the list of redirects. */
 export const redirectsQuery = pageQuery.extend({
-  q: nonEmptyString(queryTextLengthMax).optional().describe('A part of the path or the target'),
+  q: z.string().min(1).max(queryTextLengthMax).optional().describe('A part of the path or the target'),
 })
 const urlField = z
   .string()

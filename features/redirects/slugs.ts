@@ -4,7 +4,6 @@
  */
 
 import { getSlugSpellings } from '#http/core/ui/format.ts'
-import { unique, pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { normalizeUnicode, plainSpellings } from '#util/unicode.ts'
 
@@ -42,7 +41,7 @@ function toSlug(title: string, letters: Letters): string {
 
 /** Returns the slugs that WordPress gives a title in its various languages. */
 export function listWordPressSlugs(title: string): string[] {
-  return unique(languages.map((letters) => toSlug(title, letters))).filter(Boolean)
+  return [...new Set(languages.map((letters) => toSlug(title, letters)))].filter(Boolean)
 }
 
 /**
@@ -50,7 +49,7 @@ export function listWordPressSlugs(title: string): string[] {
  * WordPress turns "Blaue Mütze" into `blaue-muetze`, while Souk's handle is `blaue-mutze`.
  */
 export function listSpellings(slug: string): string[] {
-  const positions = pluck([...slug.matchAll(digraph).take(digraphsMax)], 'index')
+  const positions = [...slug.matchAll(digraph).take(digraphsMax)].map(({ index }) => index)
   return positions.reduceRight(
     (spellings, at) => spellings.flatMap((one) => [one, one.slice(0, at) + one.slice(at + 1)]),
     [slug],

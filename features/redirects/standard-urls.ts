@@ -14,7 +14,6 @@ import { parseProducts } from '#http/shop/catalog/actions.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import type { LegalPageKind } from '#node/shop/content/legal.ts'
-import { compact, unique, pluck } from '#util/lists.ts'
 import { findLivePage, listSegments, toLocalUrl } from './live-pages.ts'
 import { toCanonicalPath } from './node/redirect.ts'
 import { redirectsOf } from './service.ts'
@@ -170,10 +169,10 @@ async function* listFiltered(
   const all = { status: 'active', sort: 'title', limit: 1 } as const
   for (const facet of facets) {
     const counts = facet === 'category' ? search.categories().slice(0, namesMax) : search.facets(all)[facet]
-    const names = pluck(counts, 'name')
+    const names = counts.map((count) => count.name)
     // The tag facet lists only the most frequent tags. To find a rarer tag, search for a product that has it.
     const listRare = (): string[] =>
-      unique([slug, listSpellings(slug).at(-1)!])
+      [...new Set([slug, listSpellings(slug).at(-1)!])]
         .flatMap((handle) => parseProducts(search.products({ ...all, tagHandles: [handle] })))
         .flatMap(({ tags }) => tags)
     const find = (among: readonly string[]) => findBySlug(among, slug, (name) => [name])
@@ -228,7 +227,8 @@ export async function* listStandardTargets(request: Lookup, url: URL): Candidate
   const last = segments.at(-1) ?? ''
   const path = segments.join('/')
   const join = (some: readonly string[]): string => `/${some.map(encodeURIComponent).join('/')}`
-  if (segments.length === 0) return yield* compact([translateHomeQuery(query)])
+  if (segments.length === 0)
+    return yield* [translateHomeQuery(query)].filter((target) => target !== undefined)
   if (/(?:^|\/)(?:page|seite)\/\d+$/.test(path)) return yield join(segments.slice(0, -2)) + search
   const isWordPress = segments.length > 1 || search === '' || translateHomeQuery(query) !== undefined
   // If the shop has French only for Switzerland, `/fr/cart` leads to `/fr-ch/cart`.
@@ -239,7 +239,8 @@ export async function* listStandardTargets(request: Lookup, url: URL): Candidate
   if (fixed !== undefined) return yield fixed[1]
   if (base === 'search' && segments.length <= 2)
     return yield `/products${toQueryString({ q: query.get('q') ?? slug })}`
-  if (under(shopBases).test(path)) return yield* compact([translateHomeQuery(query), '/products'])
+  if (under(shopBases).test(path))
+    return yield* [translateHomeQuery(query), '/products'].filter((target) => target !== undefined)
   if (/^collections\/[^/]+\/products\/[^/]+$/.test(path) || productUrl.test(path))
     yield productPath(listSegments(url).at(-1)!) + search
   if (base === 'products' && segments.length === 2)

@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { nullableString } from '#http/core/routes/field-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { formatMessage } from '#util/message.ts'
 import { copyStatusSchema, failureSchema, failuresPerPageMax, type CopyStatus } from './node/status.ts'
@@ -10,7 +9,7 @@ import { remoteImagesOf } from './service.ts'
 const path = '/api/admin/remote-images'
 const statusResponse = responseObject('RemoteImages', {
   ...copyStatusSchema.shape,
-  pauseReason: nullableString,
+  pauseReason: z.string().nullable(),
   failures: z
     .array(failureSchema.extend({ reason: z.string().describe('What went wrong, and what to do') }))
     .max(failuresPerPageMax),

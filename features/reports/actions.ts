@@ -4,7 +4,7 @@ import type { z } from '@hono/zod-openapi'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import type { Cell, Columns } from '#http/core/csv/report.ts'
 import { formatCsvPages } from '#http/core/routes/responses.ts'
-import { toDay, toStartOfDay, toIsoTime } from '#http/core/ui/i18n/days.ts'
+import { toDay, toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import { toMoneyCell } from '#http/shop/invoices/export.ts'
 import { invalidField, invalidRequest } from '#util/field-errors.ts'
 import { Temporal } from '#util/temporal.ts'
@@ -21,7 +21,7 @@ const periodDaysMax = 3_653
 
 /** Returns today's date in the shop's time zone. */
 export function getToday(shop: AppContext): Temporal.PlainDate {
-  return Temporal.PlainDate.from(toDay(toIsoTime(shop.now()), shop.i18n.timeZone))
+  return Temporal.PlainDate.from(toDay(new Date(shop.now()).toISOString(), shop.i18n.timeZone))
 }
 
 /**

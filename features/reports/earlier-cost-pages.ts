@@ -22,7 +22,6 @@ import { productSections } from '#http/shop/catalog/slots.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
-import { compact } from '#util/lists.ts'
 import { getRevision } from '#util/revisions.ts'
 import { listEarlierCosts } from './earlier-costs.ts'
 import { reportsModule } from './node/module.ts'
@@ -71,7 +70,7 @@ export const earlierCostPages = editPages({
         const next =
           nextCost === undefined ? '' : t('Then changed to {amount}', { amount: formatMoney(shop, nextCost) })
         inputs[`cost-${id}`] = input.money(title || variant, {
-          hint: compact([sku, next]).join(' · '),
+          hint: [sku, next].filter(Boolean).join(' · '),
         })
       }
       inputs[`mistake-${version}`] = input.checkbox(

@@ -4,7 +4,6 @@ import type { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { Handle } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { reportsModule } from './node/module.ts'
 import type { earlierCostsQuery } from './schemas.ts'
 
@@ -19,7 +18,7 @@ export async function listEarlierCosts(
   const product = handle === undefined ? undefined : node.catalog.product(handle as Handle)
   if (product === null) throw invalidField('handle', 'there is no such product')
   const { items, hasMore } = await node.servicesOf(reportsModule).listEarlierCosts({
-    variants: product && pluck(product.variants, 'id'),
+    variants: product && product.variants.map((variant) => variant.id),
     beforeId: cursor === undefined ? undefined : Number(cursor),
     limit,
   })

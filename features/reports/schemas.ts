@@ -1,5 +1,4 @@
 import { z } from '@hono/zod-openapi'
-import { nullableString, nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { moneyBody, moneyResponse } from '#http/core/routes/money.ts'
 import { createLimitSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
@@ -41,12 +40,12 @@ export const salesResponse = responseObject('SalesReport', {
   series: z
     .array(z.object({ from: z.string(), netSales: moneyResponse }))
     .describe('By day, or by calendar month if the period has more than 92 days'),
-  next: nullableString,
+  next: z.string().nullable(),
 })
 
 /** The query of a page of earlier costs. */
 export const earlierCostsQuery = z.object({
-  handle: nonEmptyString(255).optional().describe('Lists only the costs of this product’s variants'),
+  handle: z.string().min(1).max(255).optional().describe('Lists only the costs of this product’s variants'),
   limit: createLimitSchema(earlierCostsPerPageMax, 100),
   cursor: cursorField,
 })
@@ -56,7 +55,7 @@ export const earlierCostsResponse = createListSchema(
   responseObject('EarlierCost', {
     id: z.int(),
     variant: z.string(),
-    sku: nullableString,
+    sku: z.string().nullable(),
     title: z.string(),
     until: z.string().describe('When the cost was replaced. It applies to the orders before then'),
     cost: moneyResponse,

@@ -14,7 +14,6 @@ import { linkTo, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { dashboardSections, dashboardNotices } from '#http/shop/dashboard/slots.ts'
 import { taxGapsNotice } from '#http/shop/quotes/tax-gaps.ts'
-import type { ByName } from '#util/objects.ts'
 import { isSkippable, readChecklist, setSkipped, stepIds, type Checklist, type Step } from './checklist.ts'
 import { confirmRecoveryFile } from './recovery.ts'
 import { keepSample, partsExceptRates, removeSample, countSampleItems } from './sample.ts'
@@ -31,7 +30,7 @@ type Action = (visit: AdminVisit, form: FormValues) => Promise<void>
  * The checklist's form actions, by the last segment of their path. Each has the confirmation message to show,
  * and the function to run.
  */
-const actions: ByName<readonly [done: string, run: Action]> = {
+const actions: Readonly<Record<string, readonly [done: string, run: Action]>> = {
   skip: [msg('Step skipped.'), ({ shop }, form) => setSkipped(shop, readStep(form), true)],
   unskip: [msg('Step reopened.'), ({ shop }, form) => setSkipped(shop, readStep(form), false)],
   'recovery-file': [

@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { checklistResponse, readChecklist, setSkipped, stepIds } from './checklist.ts'
 import { confirmRecoveryFile } from './recovery.ts'
@@ -40,7 +39,7 @@ export const setupRoutes = [
   }),
   administrator('system').post('/api/admin/setup/recovery-file', {
     summary: 'Confirm that the recovery file is stored elsewhere, by the code in its last line',
-    body: z.strictObject({ code: boundedString(100) }),
+    body: z.strictObject({ code: z.string().max(100) }),
     response,
     handler: ({ shop, body }) => respondAfter(shop, confirmRecoveryFile(shop, body.code)),
   }),

@@ -5,7 +5,6 @@
 
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
-import { nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { getAdminLanguage, msg, t } from '#http/core/ui/i18n/admin.ts'
 import { legalPageLabels } from '#http/shop/content/legal.ts'
@@ -13,7 +12,6 @@ import { describeTaxGaps } from '#http/shop/quotes/tax-gaps.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { defaultBrand } from '#node/shop/theme/schema/brand.ts'
 import { invalidField } from '#util/field-errors.ts'
-import type { ByName } from '#util/objects.ts'
 import { checkRecoveryFile } from './recovery.ts'
 import {
   countSample,
@@ -28,7 +26,7 @@ import {
 /** The steps of the checklist that the merchant has skipped. */
 export const skippedSetting: Setting<string[]> = {
   name: 'skipped-steps',
-  schema: stringList,
+  schema: z.array(z.string()),
   initial: [],
 }
 
@@ -190,7 +188,7 @@ const definitions = {
     path: '/admin/setup',
     check: checkRecoveryFile,
   },
-} satisfies ByName<StepDefinition>
+} satisfies Readonly<Record<string, StepDefinition>>
 
 /** A step of the checklist. */
 export type StepId = keyof typeof definitions
@@ -210,7 +208,7 @@ export const checklistResponse = responseObject('Checklist', {
       title: z.string(),
       path: z.string().describe('The admin page for this step'),
       status: z.enum(['open', 'done', 'skipped']),
-      todo: nullableString.describe('What is missing'),
+      todo: z.string().nullable().describe('What is missing'),
     }),
   ),
   sample: z.record(z.enum(sampleParts), z.int()).describe('The unedited items of the sample shop'),

@@ -3,12 +3,11 @@
  * The file is needed to restore a backup.
  */
 
+import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
-import { stringList } from '#http/core/routes/field-schemas.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { unique } from '#util/lists.ts'
 
 /**
  * How many confirmed codes are remembered. Several are needed, because hosts have different recovery files
@@ -20,7 +19,7 @@ const codesMax = 3
 export const recoveryCodesSetting: Setting<string[]> = {
   name: 'recovery-codes',
   secretFields: 'all',
-  schema: stringList,
+  schema: z.array(z.string()),
   initial: [],
 }
 
@@ -52,5 +51,5 @@ export async function confirmRecoveryFile(
   const normalize = (text: string): string => text.toLowerCase().replace(/^.*:/, '').replaceAll(/\W/g, '')
   if (code === null || normalize(typed) !== normalize(code))
     throw invalidField('code', t('this is not the code of the current recovery file'))
-  await node.settings.update(recoveryCodesSetting, (codes) => unique([...codes, code]).slice(-codesMax))
+  await node.settings.update(recoveryCodesSetting, (codes) => [...new Set([...codes, code])].slice(-codesMax))
 }

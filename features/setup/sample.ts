@@ -4,13 +4,13 @@
  */
 
 import { hash } from 'node:crypto'
+import { chunk } from 'es-toolkit/array'
 import { z } from 'zod'
 import { getDictionary, listLocales } from '#features/languages/language.ts'
 import { languagesSetting } from '#features/languages/settings.ts'
 import { writeEntries } from '#features/languages/write.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { collectionPath } from '#http/core/paths.ts'
-import { stringList, nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { readWelcome, updateWelcome } from '#http/shop/theme/welcome.ts'
 import { catalogChangeItemsMax, type ProductChange } from '#node/shop/catalog/product.ts'
@@ -19,11 +19,8 @@ import { paymentSetting } from '#node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { Seller } from '#node/shop/quotes/seller.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { chunks } from '#util/batches.ts'
 import { ignoreExpected, rethrowUnless } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
-import { compact } from '#util/lists.ts'
-import { filterKeys, fromKeys } from '#util/objects.ts'
 
 /** The parts of the sample that live in settings. Their items are recognized by a hash of their content. */
 const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates', 'currencies'] as const
@@ -49,7 +46,7 @@ const recordSchema = z.object({
   discounts: versionsSchema,
   /** Locales with the revisions of their dictionaries. */
   languages: versionsSchema,
-  ...fromKeys(contentParts, () => stringList.optional()),
+  ...Object.fromEntries(contentParts.map((key) => [key, z.array(z.string()).optional()])),
 })
 /**
  * The record of the sample content as it was loaded. Products, discounts and languages are listed with their
@@ -182,14 +179,17 @@ export async function countSample(shop: AppContext): Promise<SampleCounts> {
   return {
     products: listProducts(shop).length,
     discounts: (await listDiscounts(shop)).length,
-    ...(fromKeys(contentParts, (part) => countSampleItems(shop, part)) as Record<ContentPart, number>),
+    ...(Object.fromEntries(contentParts.map((part) => [part, countSampleItems(shop, part)])) as Record<
+      ContentPart,
+      number
+    >),
     seller: fingerprint(clearSeller(seller, createTest(shop, 'seller'))) === fingerprint(seller) ? 0 : 1,
     languages: listLanguages(shop).length,
   }
 }
 
 /** A list of handles, codes or locales. */
-const names = (countMax: number) => z.array(nonEmptyString(255)).max(countMax).optional()
+const names = (countMax: number) => z.array(z.string().min(1).max(255)).max(countMax).optional()
 
 /** The items to record as sample content. */
 export const selectionBody = requestObject('SampleSelection', {
@@ -216,7 +216,7 @@ export async function markSample(shop: AppContext, selection: z.output<typeof se
         .map(({ handle, catalogVersion }) => [handle, catalogVersion]),
     }),
     ...(codes && {
-      discounts: compact(codes).map(({ code, revision }) => [code, revision]),
+      discounts: codes.filter((code) => code !== null).map(({ code, revision }) => [code, revision]),
     }),
     ...(selection.languages && {
       languages: selection.languages.map((locale) => [locale, getRevision(shop, locale)]),
@@ -226,7 +226,9 @@ export async function markSample(shop: AppContext, selection: z.output<typeof se
         .flatMap((handle) => shop.node.collections.find(handle) ?? [])
         .map(fingerprint),
     }),
-    ...fromKeys(selection.settings ?? [], (part) => listItems(shop, part).map(fingerprint)),
+    ...Object.fromEntries(
+      (selection.settings ?? []).map((part) => [part, listItems(shop, part).map(fingerprint)]),
+    ),
   }
   await settings.update(sampleSetting, (record) => ({ ...record, ...marks }))
 }
@@ -237,7 +239,7 @@ export async function markSample(shop: AppContext, selection: z.output<typeof se
  */
 export async function keepSample({ node }: AppContext, parts: readonly SamplePart[]): Promise<void> {
   await node.settings.update(sampleSetting, (record) =>
-    filterKeys(record, (name) => !parts.includes(name as SamplePart)),
+    Object.fromEntries(Object.entries(record).filter(([name]) => !parts.includes(name as SamplePart))),
   )
 }
 
@@ -271,7 +273,7 @@ async function removeWelcome(shop: AppContext, isSample: Test): Promise<void> {
   const empty = { heading: '', text: '', image: null, button: null }
   await updateWelcome(shop, (home) => {
     const cleared = homeFields.filter((name) => isSample(home[name]))
-    return { ...home, ...fromKeys(cleared, (name) => empty[name]) }
+    return { ...home, ...Object.fromEntries(cleared.map((name) => [name, empty[name]])) }
   })
 }
 
@@ -281,7 +283,7 @@ async function removeProducts(shop: AppContext, by: string): Promise<void> {
     handle: handle as Handle,
     ifMatch,
   }))
-  for (const batch of chunks(changes, catalogChangeItemsMax)) await shop.node.catalog.change(batch, by)
+  for (const batch of chunk(changes, catalogChangeItemsMax)) await shop.node.catalog.change(batch, by)
 }
 
 async function removeDiscounts(shop: AppContext): Promise<void> {
@@ -338,7 +340,7 @@ async function removeContent(shop: AppContext, part: ContentPart): Promise<void>
       const cleared = methods.filter((name) => isSample(current[name].instructions))
       return {
         ...current,
-        ...fromKeys(cleared, (name) => clear(current[name])),
+        ...Object.fromEntries(cleared.map((name) => [name, clear(current[name])])),
       }
     })
   } else {

@@ -1,10 +1,10 @@
+import { sumBy } from 'es-toolkit/math'
 import { requireRole } from '#http/core/auth/auth.ts'
 import { rolesByPermission, type Staff } from '#http/core/auth/roles.ts'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { check } from '#http/core/routes/input.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { requireValid } from '#util/field-errors.ts'
-import { sumBy } from '#util/lists.ts'
 import { createPolicy, policyLengthMax } from './policy.ts'
 import { type Snippet, snippetsSchema, type Snippets, snippetRecords } from './schemas.ts'
 

@@ -14,7 +14,6 @@ import { Invalid } from '#http/core/ui/forms/input.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { unique } from '#util/lists.ts'
 import { writeSnippets, readSnippets } from './actions.ts'
 import { listWarnings } from './inspect.ts'
 import { countMax, htmlLengthMax, isOrigin, nameLengthMax, type Snippet } from './schemas.ts'
@@ -92,7 +91,7 @@ function listView(visit: AdminVisit): View {
 
 function parseOrigins(text: string): string[] | Invalid {
   const typed = text.split(/[\s,]+/).filter(Boolean)
-  const origins = unique(typed.map((origin) => origin.toLowerCase().replace(/\/$/, '')))
+  const origins = [...new Set(typed.map((origin) => origin.toLowerCase().replace(/\/$/, '')))]
   const wrong = origins.find((origin) => !isOrigin(origin))
   if (wrong !== undefined)
     return new Invalid(

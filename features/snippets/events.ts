@@ -3,6 +3,7 @@
  * decimal numbers, and amounts in events exclude tax. None of the data is personal.
  */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import type { SharedContext } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
@@ -18,7 +19,6 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { allocateTaxes, sumTax } from '#node/shop/quotes/totals.ts'
-import { sum, sumOf } from '#util/lists.ts'
 import { listEnabled } from './actions.ts'
 
 type Line = Pick<CartItemView, 'variant' | 'title' | 'quantity'>
@@ -97,7 +97,7 @@ export function describePurchase(visited: SharedContext, order: OrderRecord): Sn
   const { lines, quote } = getCurrent(order)
   const total = toDecimal(shop, quote.total)
   const tax = toDecimal(shop, sumTax(quote.taxes))
-  const shipping = sumOf(quote.shipping, 'amount')
+  const shipping = sumBy(quote.shipping, ({ amount }) => amount)
   const included = quote.pricesIncludeTax ? allocateTaxes(quote) : null
   const nets = quote.lines.map(({ amount, discount }, at) => amount - discount - (included?.lines[at] ?? 0))
   const items = lines.map((line, at) => {

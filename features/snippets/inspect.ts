@@ -7,11 +7,9 @@ import { hash } from 'node:crypto'
 import { Parser } from 'htmlparser2'
 import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import { compact, unique } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import type { Placement, Snippet } from './schemas.ts'
 
-type Attributes = ByName<string>
+type Attributes = Readonly<Record<string, string>>
 
 /** The parts of a snippet. */
 type Inspection = {
@@ -51,7 +49,7 @@ function findOrigins({ scripts, elements }: Inspection): string[] {
   const origins = [...urls, ...scripts]
     .flatMap((text) => [...text.matchAll(urlPattern)])
     .map(([, scheme = 'https', host, port = '']) => `${scheme}://${host}${port}`.toLowerCase())
-  return unique(origins)
+  return [...new Set(origins)]
 }
 
 function parse({ html, placement }: Snippet): Inspection {
@@ -126,8 +124,8 @@ export function listWarnings({ isAdminOriginShared }: AppContext, snippet: Snipp
     .filter(([, name]) => placeholders[snippet.placement]?.test(name!) !== true)
     .map(([written]) => written)
   const list = (items: readonly string[], describe: (names: string) => string): string | false =>
-    items.length > 0 && describe(unique(items).slice(0, 20).join(', '))
-  return compact([
+    items.length > 0 && describe([...new Set(items)].slice(0, 20).join(', '))
+  return [
     list(origins, (names) => t('It names origins that are not allowed yet: {names}', { names })),
     list(handlers, (names) =>
       t('Code in attributes doesn’t run: {names}. Use addEventListener in a script instead.', { names }),
@@ -147,5 +145,5 @@ export function listWarnings({ isAdminOriginShared }: AppContext, snippet: Snipp
       t(
         'Its script runs at the admin’s address, where it could imitate the login. Ask your operator to give the admin its own host name with --admin-url.',
       ),
-  ])
+  ].filter((text) => text !== false)
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { nonEmptyText, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** Where a snippet appears. */
 const placements = ['head', 'product', 'footer', 'confirmation'] as const
@@ -34,7 +34,7 @@ const snippetSchema = z.strictObject({
   name: text().trim().min(1).max(nameLengthMax).describe('Unique. Only staff see it'),
   placement: z.enum(placements),
   purpose: z.enum(purposes).default('marketing').describe('All but `necessary` wait for consent'),
-  html: nonEmptyText(htmlLengthMax),
+  html: text().min(1).max(htmlLengthMax),
   origins: z
     .array(z.string().refine(isOrigin, 'must be an origin such as https://example.com, without a path or *'))
     .max(countMax)

@@ -13,8 +13,6 @@ import type { Arrival } from '#http/shop/orders/slots.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { dayMs } from '#util/durations.ts'
 import { notFound } from '#util/errors.ts'
-import { unique } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import { listEnabled } from './actions.ts'
 import { describePurchase } from './events.ts'
 import { inspect, needsBrowser } from './inspect.ts'
@@ -52,7 +50,7 @@ export function listConsentPurposes(shop: SharedContext) {
     if (name === 'necessary' || snippets === undefined) return []
     return {
       name,
-      origins: unique(snippets.flatMap((one) => [...one.origins, ...inspect(one).namedOrigins])),
+      origins: [...new Set(snippets.flatMap((one) => [...one.origins, ...inspect(one).namedOrigins]))],
     }
   })
 }
@@ -114,7 +112,7 @@ function withConsent(shop: SharedContext, view: ViewParts, data: object): ViewPa
   }
 }
 
-function metaHtml({ name, property, content }: ByName<string>): Html {
+function metaHtml({ name, property, content }: Readonly<Record<string, string>>): Html {
   return name === undefined
     ? html`<meta property="${property}" content="${content}" />`
     : html`<meta name="${name}" content="${content}" />`

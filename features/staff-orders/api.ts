@@ -3,7 +3,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId, idempotencyKey } from '#http/core/routes/input.ts'
 import {
   createMoneyCodec,
@@ -49,7 +48,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { conflict } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { nonNegativeInt, omitUndefined, positiveInt, optionalBoolean } from '#util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { currencySchema } from '#util/money.ts'
 import {
@@ -65,7 +64,7 @@ import { staffOrdersOf } from './service.ts'
 const lineFields = {
   variant: variantField.optional(),
   sku: skuField.optional().describe('Instead of `variant`'),
-  quantity: positiveInt.max(lineQuantityMax),
+  quantity: z.int().min(1).max(lineQuantityMax),
   metadata: newMetadataField.describe('Default: that of the line that it continues'),
   unitPrice: moneyBody
     .optional()
@@ -87,11 +86,11 @@ const draftFields = {
         'An edit keeps the price of an unchanged method, and an exchange ships free',
     ),
   discountCode: choiceFields.discountCode,
-  total: createMoneyCodec(priceBody.extend({ amount: nonNegativeInt }))
+  total: createMoneyCodec(priceBody.extend({ amount: z.int().min(0) }))
     .optional()
     .describe('Precondition: the `total` or `current.total` that a dry run has shown'),
 }
-const lineIndex = nonNegativeInt.describe('An index into the order’s `lines`, from 0')
+const lineIndex = z.int().min(0).describe('An index into the order’s `lines`, from 0')
 const continuingLines = z
   .array(z.strictObject({ ...lineFields, line: lineIndex.optional() }))
   .max(orderLinesMax)
@@ -100,7 +99,7 @@ const createBody = requestObject('NewStaffOrder', {
   ...draftFields,
   ...orderBody.pick({ contact: true, note: true, paymentMethod: true }).shape,
   metadata: newMetadataField.describe('Only staff see it'),
-  locale: optionalString.describe('The customer’s language, such as `fr`. Default: the shop’s own'),
+  locale: z.string().optional().describe('The customer’s language, such as `fr`. Default: the shop’s own'),
   currency: currencySchema.optional().describe('Of the order and its amounts. Default: the shop’s own'),
   taxExemption: buyerExemptionSchema.optional().describe('Charges no tax. Check the buyer’s VAT ID yourself'),
 })
@@ -111,19 +110,23 @@ const editBody = requestObject('OrderEdit', {
       'Each continues `line`, also with another variant. Default: one with its variant or product',
   ),
   discountCode: choiceFields.discountCode.nullable().describe('Default: the order’s code. Null removes it'),
-  ignorePacking: optionalBoolean.describe(
-    'Edit the order although it has `packedAt`, because its parcel has not left',
-  ),
+  ignorePacking: z
+    .boolean()
+    .optional()
+    .describe('Edit the order although it has `packedAt`, because its parcel has not left'),
 })
 const exchangeBody = requestObject('NewExchange', {
   returns: z
-    .array(z.strictObject({ line: lineIndex, quantity: positiveInt }))
+    .array(z.strictObject({ line: lineIndex, quantity: z.int().min(1) }))
     .max(orderLinesMax)
     .describe('The units that come back'),
-  restock: optionalBoolean.describe(
-    '`true` if they have arrived, and go into stock now. `false` if they never go into stock. ' +
-      'By default, the order awaits their return',
-  ),
+  restock: z
+    .boolean()
+    .optional()
+    .describe(
+      '`true` if they have arrived, and go into stock now. `false` if they never go into stock. ' +
+        'By default, the order awaits their return',
+    ),
   ...draftFields,
   lines: continuingLines.describe('The new items. Each continues the returned `line`, as in an edit'),
   paymentMethod: orderBody.shape.paymentMethod,

@@ -31,7 +31,6 @@ import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { parseVariantId, type VariantId } from '#util/ids.ts'
 import { mergeMetadata, metadataPatchSchema, type Metadata } from '#util/metadata.ts'
-import { filterKeys } from '#util/objects.ts'
 import { readCurrency, readLocale } from './actions.ts'
 import { lineQuantityMax, type Draft } from './node/draft.ts'
 import { countExchangeable } from './node/problems.ts'
@@ -117,7 +116,10 @@ const orderFieldPattern =
  * cleared.
  */
 export function withCustomer(shop: AppContext, typed: FormValues, customer: Prefill): FormValues {
-  return { ...filterKeys(typed, (name) => orderFieldPattern.test(name)), ...toCustomerValues(shop, customer) }
+  return {
+    ...Object.fromEntries(Object.entries(typed).filter(([name]) => orderFieldPattern.test(name))),
+    ...toCustomerValues(shop, customer),
+  }
 }
 
 /**
@@ -169,7 +171,9 @@ function prefillExchange({ node }: AppContext, order: OrderRecord, typed: FormVa
  */
 export function applyButton(shop: AppContext, task: Task, { add, remove, ...typed }: FormValues): FormValues {
   if (remove !== undefined)
-    return filterKeys(typed, (name) => !name.endsWith(`-${remove}`) || name.startsWith('returned-'))
+    return Object.fromEntries(
+      Object.entries(typed).filter(([name]) => !name.endsWith(`-${remove}`) || name.startsWith('returned-')),
+    )
   if (add === undefined) return typed
   const variant = parseVariantId(add)
   const rows = listRows(typed)
@@ -230,7 +234,10 @@ function readCustomer(shop: AppContext, typed: FormValues, email: string | undef
   const isNeeded = (name: string): boolean => name === 'name' || Boolean(typed[name]?.trim())
   return {
     contact: { ...address, ...omitUndefined({ email }), ...billing.billing },
-    customerErrors: { ...filterKeys(errors, isNeeded), ...billing.errors },
+    customerErrors: {
+      ...Object.fromEntries(Object.entries(errors).filter(([name]) => isNeeded(name))),
+      ...billing.errors,
+    },
     addressErrors: errors,
   }
 }

@@ -26,10 +26,9 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import type { StockItem } from '#node/shop/stock/stock.ts'
+import { descending } from '#util/comparators.ts'
 import { SoukError, ignoreNotFound, isSoukError, conflict } from '#util/errors.ts'
 import type { OrderId, Sku } from '#util/ids.ts'
-import { descending } from '#util/lists.ts'
-import { fromKeys } from '#util/objects.ts'
 import { changePaymentMethod, withPaymentMethod, requireDraftFields } from './actions.ts'
 import {
   applyButton,
@@ -171,7 +170,7 @@ async function submit(visit: AdminVisit, kind: Task['kind']): Promise<View | Res
   const typed = isChoice ? withCustomer(shop, sent, await customersOf(shop).get(customer)) : sent
   const outdated = listOutdatedPrices(typed)
   if (outdated.length > 0) {
-    const cleared = { ...typed, ...fromKeys(outdated, () => '') }
+    const cleared = { ...typed, ...Object.fromEntries(outdated.map((key) => [key, ''])) }
     const currency = t('Your own prices were in another currency, and have been cleared. Enter them again.')
     return await show(shop, task, cleared, { status: 200, errors: { currency } })
   }

@@ -45,7 +45,6 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel } from '#node/shop/orders/shipments/fulfillment.ts'
 import { canSell, type StockItem } from '#node/shop/stock/stock.ts'
 import type { VariantId } from '#util/ids.ts'
-import { compact, pluck, unique } from '#util/lists.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
 import { createDraftInputs, formatPriceField, listTextFields, type Task } from './form.ts'
 import type { Preview } from './node/draft.ts'
@@ -211,7 +210,7 @@ function searchHtml({ shop, currency, form, results }: DraftPage): Html {
     const price = shop.i18n.money(convertPrice(catalog.variant(variant)?.price ?? 0, currency), currency.code)
     const stock = level && (canSell(level) ? t('{count} in stock', { count: level.quantity }) : t('Sold out'))
     return html`${photo(shop, variant)}<span
-        >${title}<small>${compact([sku, price, stock]).join(' · ')}</small></span
+        >${title}<small>${[sku, price, stock].filter(Boolean).join(' · ')}</small></span
       >
       <button
         class="secondary outline"
@@ -229,7 +228,7 @@ function searchHtml({ shop, currency, form, results }: DraftPage): Html {
 function customerSearchHtml({ form, customers }: DraftPage): Html {
   const items = customers.map((customer) => {
     const { id, name, email, addresses } = customer
-    const details = compact([name && formatEmail(email), addresses[0]?.city]).join(' · ')
+    const details = [name && formatEmail(email), addresses[0]?.city].filter(Boolean).join(' · ')
     const title = nameCustomer(customer)
     return html`<span>${title}<small>${details}</small></span>
       <button
@@ -277,7 +276,9 @@ function customerHtml(page: DraftPage): Html {
 function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
   const { shippingOptions, quote } = preview
   const placed = task.order?.quote?.shippingMethod?.name
-  const names = unique([...(placed === undefined ? [] : [placed]), ...pluck(shippingOptions, 'name')])
+  const names = [
+    ...new Set([...(placed === undefined ? [] : [placed]), ...shippingOptions.map((option) => option.name)]),
+  ]
   if (names.length === 0)
     return createDraftInputs(shop).shippingMethod.definition.render(form, 'shippingMethod')
   const typed = { shippingMethod: quote.shippingMethod?.name ?? '' }

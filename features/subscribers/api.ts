@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, anybody, tagged, textResponse } from '#http/core/routes/endpoint.ts'
-import { boundedString, trimmedString } from '#http/core/routes/field-schemas.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { emailField, pageQuery, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -9,8 +8,6 @@ import { createListSchema, responseObject } from '#http/core/routes/response-sch
 import { mapPage } from '#http/core/routes/responses.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
-import { compact } from '#util/lists.ts'
 import { getWording, isListOffered, requestSubscription } from './actions.ts'
 import { exportQuery, exportSubscribers } from './export.ts'
 import { subscriberStatuses, subscribersPerPageMax, wordingLengthMax } from './node/subscriber.ts'
@@ -22,7 +19,7 @@ const path = '/api/admin/subscribers'
 /** The query of the list of subscribers. */
 export const subscribersQuery = pageQuery.extend({
   status: z.enum(subscriberStatuses).default('subscribed'),
-  email: boundedString(254).optional().describe('Finds one address, whatever its status'),
+  email: z.string().max(254).optional().describe('Finds one address, whatever its status'),
   cursor: z
     .string()
     .regex(/^\d{1,15}$/)
@@ -34,7 +31,7 @@ export async function listSubscribers(shop: AppContext, query: z.output<typeof s
   const { status, email, cursor, limit } = query
   if (email)
     return {
-      items: compact([await subscribersOf(shop).find(email)]),
+      items: [await subscribersOf(shop).find(email)].filter((item) => item !== null),
       next: null,
     }
   const { items, next } = await subscribersOf(shop).list({
@@ -46,7 +43,7 @@ export async function listSubscribers(shop: AppContext, query: z.output<typeof s
 }
 
 const importBody = requestObject('SubscriberImport', {
-  wording: trimmedString(wordingLengthMax).describe('How these people have agreed'),
+  wording: z.string().trim().min(1).max(wordingLengthMax).describe('How these people have agreed'),
   subscribers: z
     .array(
       z.strictObject({
@@ -112,7 +109,7 @@ export const subscriberRoutes = [
       const addresses = body.subscribers.map(({ email, status, confirmedAt: at }) => ({
         email,
         isSubscribed: status === 'subscribed',
-        confirmedAt: at && toIsoTime(at),
+        confirmedAt: at && new Date(at).toISOString(),
       }))
       return subscribersOf(shop).import(addresses, body.wording)
     },

@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import type { EventFormat } from '#http/core/events.ts'
-import { optionalString, nullableString } from '#http/core/routes/field-schemas.ts'
 import { pickFields, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
@@ -36,7 +35,10 @@ export const subscriberResponse = responseObject('Subscriber', {
   requestedAt: timeField,
   confirmedAt: timeField.nullable(),
   unsubscribedAt: timeField.nullable(),
-  locale: optionalString.describe('The language in which the person subscribed, unless it is the shop’s own'),
+  locale: z
+    .string()
+    .optional()
+    .describe('The language in which the person subscribed, unless it is the shop’s own'),
 })
 
 /** Serializes a subscriber without its secrets. */
@@ -53,9 +55,10 @@ export const subscriberEvents: EventFormat<ShopEvent<typeof subscribersModule>> 
       .object({
         id: z.string(),
         now: z.union([subscriberResponse, z.null()]),
-        unsubscribePath: nullableString.describe(
-          'Follows the shop’s URL in the link that unsubscribes. Null for roles that only read',
-        ),
+        unsubscribePath: z
+          .string()
+          .nullable()
+          .describe('Follows the shop’s URL in the link that unsubscribes. Null for roles that only read'),
       })
       .optional()
       .describe('`now` is the current subscriber, or null if it was erased or its request has expired'),

@@ -42,7 +42,6 @@ import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { ignoreExpected } from '#util/errors.ts'
-import type { ByName } from '#util/objects.ts'
 import { changeWithdrawal, exportWithdrawals } from './actions.ts'
 import { openCountMax, withdrawalIdSchema, type Withdrawal } from './node/withdrawal.ts'
 import { returnCard } from './return-admin.ts'
@@ -167,7 +166,7 @@ function receiptLink(shop: AppContext, { id, receivedAt, statement, receipt }: W
 
 function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
   const { receivedAt, statement, receipt } = withdrawal
-  const facts: ByName<Html | string> = {
+  const facts: Readonly<Record<string, Html | string>> = {
     [t('withdrawal|Received')]: shop.branding.admin.date(receivedAt, exactTime),
     ...(statement && {
       [t('Name')]: statement.name,

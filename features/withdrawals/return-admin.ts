@@ -1,5 +1,6 @@
 /** The cards with which staff confirm or decline a return, and the settings of returns. */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { hasPermission, type Permission } from '#http/core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check } from '#http/core/routes/input.ts'
@@ -23,7 +24,6 @@ import { prefills, type PrefilledForm } from '#http/shop/orders/slots.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { listExchanges } from '#node/shop/orders/ledger/exchanges.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { findBy, sum, sumOf } from '#util/lists.ts'
 import { listUnsettled } from './node/returns.ts'
 import { statementLengthsMax, type Withdrawal } from './node/withdrawal.ts'
 import { describeItems, listOfOrder, listShown } from './returns.ts'
@@ -39,7 +39,7 @@ function listFields(order: OrderRecord, one: Withdrawal) {
   // Select the shipping if the customer keeps nothing, not even a replacement.
   const isAll =
     listExchanges(order).every(({ isVoided }) => isVoided) &&
-    sumOf(refunded, 'quantity') === sum(getRemainder(order).quantities)
+    sumBy(refunded, ({ quantity }) => quantity) === sum(getRemainder(order).quantities)
   const exchange = exchanged.map(({ line, quantity, exchangeFor }) => ({
     [`returned-${line}`]: `${quantity}`,
     [`variant-${line}`]: exchangeFor!,
@@ -61,7 +61,7 @@ export const returnPrefill = prefills.fill({
   async read({ shop, context }, order, form) {
     const query = context.req.query()
     if (query['revision'] !== formatRevision(shop, order)) return {}
-    const one = findBy(await listOfOrder(shop, order), 'id', query['return'])
+    const one = (await listOfOrder(shop, order)).find((item) => item.id === query['return'])
     const lines = one?.return && one.resolvedAt === null ? listFields(order, one)[form] : []
     return Object.assign({}, ...lines) as FormValues
   },

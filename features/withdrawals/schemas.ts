@@ -1,17 +1,15 @@
 /** The schemas and the serializer of withdrawals. */
 
 import { z } from '@hono/zod-openapi'
+import { sumBy } from 'es-toolkit/math'
 import type { Context } from 'hono'
 import type { EventFormat } from '#http/core/events.ts'
 import { listLimitDefault } from '#http/core/limits.ts'
-import { optionalString, boundedString, trimmedString } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { emailField, createLimitSchema, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import type { Setting, ShopEvent } from '#node/api.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
-import { nonNegativeInt } from '#util/id-schemas.ts'
-import { pluck, sumOf } from '#util/lists.ts'
 import type { withdrawalsModule } from './node/module.ts'
 import {
   requestedItemSchema,
@@ -27,11 +25,14 @@ const statusSchema = z.enum(['open', 'resolved'])
 
 /** What a consumer declares. */
 export const statementBody = requestObject('WithdrawalStatement', {
-  name: trimmedString(statementLengthsMax.name),
+  name: z.string().trim().min(1).max(statementLengthsMax.name),
   email: emailField.describe('Where the receipt goes'),
-  order: trimmedString(statementLengthsMax.order).describe(
-    'The order number, or any other text that identifies the contract',
-  ),
+  order: z
+    .string()
+    .trim()
+    .min(1)
+    .max(statementLengthsMax.order)
+    .describe('The order number, or any other text that identifies the contract'),
   items: z
     .string()
     .trim()
@@ -44,10 +45,12 @@ export const statementBody = requestObject('WithdrawalStatement', {
 export const addressLengthMax = 1_000
 /** The settings of returns. */
 export const returnSettingsFields = {
-  days: nonNegativeInt
+  days: z
+    .int()
+    .min(0)
     .max(365)
     .describe('For how long after delivery or collection a return is offered. 0 is never'),
-  address: trimmedString(addressLengthMax).describe('Where to send the parcel, as plain text'),
+  address: z.string().trim().min(1).max(addressLengthMax).describe('Where to send the parcel, as plain text'),
 }
 /** The setting of returns. Its name is stored, so it never changes. */
 export const returnsSetting: Setting<{ days: number; address: string }> = {
@@ -63,19 +66,22 @@ export const returnBody = requestObject('ReturnRequest', {
     .array(z.strictObject(requestedItemSchema.shape))
     .min(1)
     .max(orderLinesMax)
-    .refine((items) => new Set(pluck(items, 'line')).size === items.length, 'must name each line once'),
+    .refine(
+      (items) => new Set(items.map(({ line }) => line)).size === items.length,
+      'must name each line once',
+    ),
 })
 
 /** Why staff decline a return. */
 export const declineBody = requestObject('ReturnDecline', {
-  message: trimmedString(statementLengthsMax.reply),
+  message: z.string().trim().min(1).max(statementLengthsMax.reply),
 })
 
 /** A return, as its customer and staff see it. */
 export const returnResponse = responseObject('Return', {
   id: z.string(),
   state: z.enum(['requested', 'completed', 'declined']),
-  message: optionalString.describe('Why staff have declined it'),
+  message: z.string().optional().describe('Why staff have declined it'),
   items: z.array(
     z.object({
       ...returnItemSchema.omit({ credits: true }).shape,
@@ -94,7 +100,7 @@ export function getReturnState({ resolvedAt, return: request }: Withdrawal) {
 export function serializeReturn(withdrawal: Withdrawal): z.input<typeof returnResponse> | undefined {
   const items = withdrawal.return?.items.map(({ credits, ...item }) => ({
     ...item,
-    settled: sumOf(credits, 'quantity'),
+    settled: sumBy(credits, (credit) => credit.quantity),
   }))
   return (
     items && {
@@ -107,11 +113,11 @@ export function serializeReturn(withdrawal: Withdrawal): z.input<typeof returnRe
 }
 
 const statementResponse = z.object({
-  locale: optionalString.describe('The language of the form, unless it is the shop’s own'),
+  locale: z.string().optional().describe('The language of the form, unless it is the shop’s own'),
   name: z.string(),
   email: z.string(),
   order: z.string(),
-  items: optionalString,
+  items: z.string().optional(),
 })
 
 /** The acknowledgment of a withdrawal. It says nothing about the order. */
@@ -171,7 +177,7 @@ export const withdrawalsQuery = z.object({
 /** A change of a withdrawal. */
 export const withdrawalPatchBody = requestObject('WithdrawalPatch', {
   status: statusSchema.optional(),
-  orderNumber: boundedString(200).nullable().optional().describe('Assigns this order, or none'),
+  orderNumber: z.string().max(200).nullable().optional().describe('Assigns this order, or none'),
 })
 
 /**

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import { anybody, shopper } from '#http/core/routes/endpoint.ts'
-import { stringList } from '#http/core/routes/field-schemas.ts'
 import { idempotencyKey } from '#http/core/routes/input.ts'
 import { writeProblems, lookupProblems } from '#http/core/routes/problems.ts'
 import { keyHeader } from '#http/core/routes/request-schemas.ts'
@@ -34,7 +33,7 @@ export const withdrawalRoutes = [
     isTranslated: true,
     response: z.object({
       items: z.array(returnResponse),
-      offered: z.array(z.object({ line: z.int(), quantity: z.int(), exchangeFor: stringList })),
+      offered: z.array(z.object({ line: z.int(), quantity: z.int(), exchangeFor: z.array(z.string()) })),
       address: z.string(),
     }),
     problems: lookupProblems,

@@ -6,8 +6,6 @@
 import { z } from '@hono/zod-openapi'
 import { type ShopEvent, essentialEventTypes } from '#node/api.ts'
 import type { Currency } from '#util/currencies.ts'
-import { unique } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import { PasswordLinks } from './auth/password-links.ts'
 import { responseObject } from './routes/response-schemas.ts'
 
@@ -26,7 +24,7 @@ export type EventFormat<Event = ShopEvent> = {
    * The schemas of the fields that `serialize` returns. They are optional, because all events share one
    * schema.
    */
-  readonly fields: ByName<z.ZodOptional>
+  readonly fields: Readonly<Record<string, z.ZodOptional>>
   /**
    * Returns an event's `data`. `links` is null if the recipient must not get password reset links, which
    * grant access to accounts. If `isReadOnly` is true, the result must contain no link that can change
@@ -43,7 +41,7 @@ export type EventFormat<Event = ShopEvent> = {
 /** Returns the types, the schema and the serializer of all events. */
 export function combineEventFormats(formats: readonly EventFormat[]) {
   const findFormat = (type: string) => formats.find(({ subject }) => type.startsWith(`${subject}.`))
-  const types = unique([...essentialEventTypes, ...formats.flatMap((format) => format.types ?? [])])
+  const types = [...new Set([...essentialEventTypes, ...formats.flatMap((format) => format.types ?? [])])]
   return {
     types,
     schema: responseObject('ShopEvent', {

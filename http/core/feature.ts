@@ -6,9 +6,8 @@
 
 import { existsSync } from 'node:fs'
 import type { z } from 'zod'
+import { ascending } from '#util/comparators.ts'
 import { assert } from '#util/errors.ts'
-import { ascending, findBy, pluck } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import type { AppContext, OldUrls } from './context.ts'
 import { type EventFormat, combineEventFormats } from './events.ts'
 import { isForOperators } from './routes/audience.ts'
@@ -39,7 +38,7 @@ export type Feature = {
   /** The rules for which event triggers which e-mail, and to whom. */
   readonly mails?: readonly MailRule[]
   /** The extra fields in the feature's error responses, for the OpenAPI document. */
-  readonly problemFields?: ByName<z.ZodOptional>
+  readonly problemFields?: Readonly<Record<string, z.ZodOptional>>
   /**
    * What the feature inserts into the slots (extension points) of other features' pages and of the layout.
    * Create each entry with the slot's `fill` method.
@@ -79,7 +78,7 @@ function buildMenu(items: readonly MenuItem[], routes: Feature['routes']): Menu 
   }
   const rank = ({ position = Number.MAX_SAFE_INTEGER }: MenuItem): number => position
   const menu = items.map((item) => {
-    const page = findBy(pages, 'path', item.href)
+    const page = pages.find((page) => page.path === item.href)
     assert(page !== undefined, `a feature has the page ${item.href}, to which a menu item links`)
     return { ...item, permission: page.permission }
   })
@@ -106,10 +105,10 @@ function joinParts(features: readonly Feature[]) {
   const problemFields = features.flatMap((feature) => Object.entries(feature.problemFields ?? {}))
   const names = {
     route: routes.map(({ method, path }) => `${method} ${toRouterPath(path).replace(/:\w+/g, '*')}`),
-    'menu item': pluck(items, 'href'),
-    asset: pluck(definedAssets, 'name'),
+    'menu item': items.map(({ href }) => href),
+    asset: definedAssets.map((asset) => asset.name),
     file: assets.flatMap(({ files }) => files.map(String)),
-    'event subject': pluck(formats, 'subject'),
+    'event subject': formats.map((format) => format.subject),
     'event field': formats.flatMap(({ fields }) => Object.keys(fields)),
     'e-mail': mails.map(({ on, to }) => `about ${on} for the ${to}`),
     'problem field': problemFields.map(([name]) => name),

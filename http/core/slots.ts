@@ -4,7 +4,7 @@
  * Vendure.
  */
 
-import { ascending, pluck } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
 
 /** One feature's contribution to a slot. List it in the feature's `fills`. */
 export type Fill = { readonly slot: object; readonly position: number; readonly part: object }
@@ -36,5 +36,5 @@ export function defineSlot<Part extends object>(): Slot<Part> {
 export function combineFills(fills: readonly Fill[]): Filled['fills'] {
   const sorted = fills.toSorted(ascending(({ position }) => position))
   const bySlot = Map.groupBy(sorted, ({ slot }) => slot)
-  return new Map([...bySlot].map(([slot, own]) => [slot, pluck(own, 'part')]))
+  return new Map([...bySlot].map(([slot, own]) => [slot, own.map((fill) => fill.part)]))
 }

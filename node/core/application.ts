@@ -11,7 +11,6 @@ import type { StateDefinition } from '#node/core/state/definition.ts'
 import { createLayout } from '#node/core/state/layout.ts'
 import { stateRpcs } from '#node/core/state/messages.ts'
 import { assert } from '#util/errors.ts'
-import { pluck } from '#util/lists.ts'
 import type { Core } from './core.ts'
 import type { Module, Services } from './module.ts'
 
@@ -43,13 +42,16 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
         `module ${name} needs ${needed.name} before it in the list`,
       )
   const changes = modules.flatMap((module) => module.changes ?? [])
-  const fields = [...modules.flatMap((module) => module.fields ?? []), ...pluck(changes, 'announcement')]
+  const fields = [
+    ...modules.flatMap((module) => module.fields ?? []),
+    ...changes.map((change) => change.announcement),
+  ]
   const rpcs = [
     logRpcs,
     clusterRpcs,
     homeRpcs,
     stateRpcs,
-    pluck(changes, 'rpc'),
+    changes.map((change) => change.rpc),
     ...modules.map((module) => module.rpcs ?? []),
   ]
     .flat()

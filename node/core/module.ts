@@ -8,7 +8,6 @@ import type { Rpc, Topic } from '#node/core/network/messages.ts'
 import type { Combined, Events, ModuleState } from '#node/core/state/definition.ts'
 import type { CoreRows } from '#node/core/state/rows.ts'
 import type { CounterHelp } from '#util/metrics.ts'
-import type { ByName } from '#util/objects.ts'
 import type { Core } from './core.ts'
 
 export { command } from '#node/core/log/commands.ts'
@@ -25,7 +24,7 @@ export type { Combined, Database, Events, PersonalData, StoredEvent } from '#nod
  * - `beforeRetirement`, before the node stops because a restored cluster has replaced its cluster. It must
  *   resolve within seconds too.
  */
-export type Services = ByName<object>
+export type Services = Readonly<Record<string, object>>
 
 /**
  * The types of a module's rows, services, ports and events, from which the type of the whole node is built.

@@ -10,7 +10,6 @@ import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
 import { SoukError, StaleDataError, isSoukError } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { MemberId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { Metrics } from '#util/metrics.ts'
 import { NodeClock } from '#util/node-clock.ts'
 import { noPrimary, pause } from '#util/timing.ts'
@@ -60,7 +59,9 @@ export class ClusterNode<Modules extends readonly Module[]> {
   constructor(application: Application<Modules>, outer: CoreOptions & Combined<Modules, 'ports'>) {
     this.#clock = new NodeClock(outer.clock)
     const selfId = outer.stores.log.identity().memberId
-    const metrics = new Metrics(Object.assign({}, coreCounters, ...pluck(application.modules, 'counters')))
+    const metrics = new Metrics(
+      Object.assign({}, coreCounters, ...application.modules.map((module) => module.counters)),
+    )
     const options = { ...(outer as CoreOptions), clock: this.#clock, selfId, metrics }
     this.#options = outer
     const { stores, transport } = options

@@ -33,7 +33,6 @@ import { mapConcurrently } from '#util/concurrency.ts'
 import { findForkIndex, type Generations } from '#util/generations.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
-import { findBy } from '#util/lists.ts'
 import { downloadBackup, type ReplayPorts } from './bucket-replay.ts'
 import { snapshotChunks } from './restore.ts'
 
@@ -185,7 +184,7 @@ async function copyEntries(
       // Check that the first command from the bucket was computed on top of this node's log, by comparing the
       // logs' checksums. A process that was resumed from a VM snapshot makes changes of its own within the
       // same Raft term, so comparing terms doesn't reveal that its log has forked.
-      const command = findBy(fresh, 'kind', 'command')
+      const command = fresh.find((item) => item.kind === 'command')
       if (
         command &&
         fresh[0]!.index === afterIndex + 1 &&
@@ -300,7 +299,7 @@ export async function compareWithBucket(
   // After a power cut, `shop.db` may be older than a fork, so that both sides continue it. The node's log then
   // shows which side it was on: only that side has its later terms.
   const findSharedTerm = (one: History): number =>
-    survivor.generations.findLastIndex(({ id }) => findBy(one.generations, 'id', id))
+    survivor.generations.findLastIndex(({ id }) => one.generations.find((generation) => generation.id === id))
   const sharedTerm = Math.max(...continuations.map(findSharedTerm))
   const closest = continuations.filter((one) => findSharedTerm(one) === sharedTerm)
   // Catch up only if exactly one log in the bucket continues this node's log. If there are several, as after

@@ -37,7 +37,6 @@ import { findForkIndex } from '#util/generations.ts'
 import type { ClusterId, LogIndex, OrderId } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
 import { tryParseJson } from '#util/json.ts'
-import { pluck, unique } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import { applyDifferential } from './bucket-carts.ts'
 import { listUsedImages, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
@@ -324,7 +323,7 @@ class Restore {
     const used = listUsedImages(stores)
     const names = new Set([
       ...listed,
-      ...pluck(existing, 'name'),
+      ...existing.map((image) => image.name),
       ...[...used].filter((name) => copies.has(name) || !absent.has(name)),
     ])
     const { size } = used.difference(names)
@@ -376,7 +375,7 @@ class Restore {
       },
     )
     for (const each of related) {
-      const complete = new Set(pluck(listCompleteBackups(each), 'upload'))
+      const complete = new Set(listCompleteBackups(each).map((backup) => backup.upload))
       for (const [position, backup] of each.full.entries()) {
         if (!isReadable(backup)) continue
         if (!complete.has(backup.upload)) refuse(`${reader.locate(backup.key)} lacks a part`)
@@ -414,7 +413,7 @@ export async function restoreFromBucket(
   choice: RestoreChoice,
   ports: BucketRestorePorts,
 ): Promise<BucketRestore> {
-  const origins = new Set(pluck(listing.timelines, 'origin'))
+  const origins = new Set(listing.timelines.map((timeline) => timeline.origin))
   const stored = await Promise.all([...origins].map((origin) => readFencingRecords(bucket, origin)))
   const records = stored.flat()
   const timelines = await listHistories(bucket, listing.timelines)
@@ -425,7 +424,7 @@ export async function restoreFromBucket(
   const related = others.filter(({ origin }) => origin === target.origin)
   const listReplaced = () => listClusters(related, stored[[...origins].indexOf(target.origin)]!)
   try {
-    const timelines = unique([target, ...kept])
+    const timelines = [...new Set([target, ...kept])]
     const restore = new Restore(bucket, { ...listing, timelines }, choice, { ...ports, listReplaced })
     const restored = await restore.run(target, head)
     const { shop } = restored.stores

@@ -15,10 +15,10 @@ import { listLostOrders, listUnreplayed } from '#node/restore/bucket-restore.ts'
 import type { RestoringStores } from '#node/restore/restore.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 import { RestoreWorkspace } from '#server/recovery/restore-workspace.ts'
+import { ascending } from '#util/comparators.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import { SoukError, isSoukError, conflict, requireFound } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
-import { ascending, pluck } from '#util/lists.ts'
 import { openBucket, type BackupSource } from './backup-target.ts'
 
 /** Describes the orders that `unwanted` has and `live` lacks, one statement per line. */
@@ -108,7 +108,7 @@ export async function discardHistory(
   // First delete only the log segments that are not in `unwanted.log`, and leave the others for the loop
   // below. Those are the segments by which a listing detects these backups, so after an interruption the
   // command can still find them.
-  const listed = new Set(pluck(unwanted.log, 'key'))
+  const listed = new Set(unwanted.log.map((stored) => stored.key))
   const isOwn = ({ key, stamp }: Stored<'log'>): boolean =>
     !listed.has(key) &&
     belongsTo(unwanted.generations, stamp) &&

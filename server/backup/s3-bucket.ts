@@ -5,7 +5,6 @@ import { Parser } from 'htmlparser2'
 import { isRefused, type Bucket, type ListedObject, type ListOptions } from '#node/ops/backup/bucket/port.ts'
 import type { BucketAddress, S3Flags } from '#server/flags/backup-flags.ts'
 import { SoukError } from '#util/errors.ts'
-import type { ByName } from '#util/objects.ts'
 import type { S3Credentials } from './s3-credentials.ts'
 
 /** How long a server may stay silent. An upload also gets the time that it takes at `uploadBytesPerMsMin`. */
@@ -22,7 +21,7 @@ const markerSize = 'none'
 /** Only reads and deletions are retried here. An upload is retried by its caller, under a new key. */
 const retryDelaysMs = [200, 1_000]
 
-const remedies: ByName<string> = {
+const remedies: Readonly<Record<string, string>> = {
   NoSuchBucket: 'create the bucket first',
   InvalidAccessKeyId: 'check the credentials and --s3-endpoint',
   SignatureDoesNotMatch: 'check the credentials and --s3-region',

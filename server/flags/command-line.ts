@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import type { z } from 'zod'
 import { getErrorMessage } from '#util/errors.ts'
-import type { ByName } from '#util/objects.ts'
 
 /** An invalid command line. The message is meant for the user. */
 export class UsageError extends Error {
@@ -28,7 +27,7 @@ type Flag = {
   readonly typed?: true
 }
 /** Flag definitions by long name. */
-export type FlagTable = ByName<Flag>
+export type FlagTable = Readonly<Record<string, Flag>>
 
 type CamelCase<Name extends string> = Name extends `${infer First}-${infer Rest}`
   ? `${First}${Capitalize<CamelCase<Rest>>}`
@@ -54,7 +53,7 @@ type CommandLine<Table extends FlagTable> = {
 }
 
 /** Unparsed flags, by the names of their environment variables. An empty value stands for the default. */
-export type Variables = ByName<string>
+export type Variables = Readonly<Record<string, string>>
 
 /** Returns a flag's environment variable: `cart-acks` → `SOUK_CART_ACKS`. */
 export function environmentName(flag: string): string {

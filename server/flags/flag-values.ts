@@ -5,7 +5,6 @@ import { z } from 'zod'
 import type { Address } from '#node/core/network/address.ts'
 import { isReachable } from '#server/network/reachable.ts'
 import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
-import type { ByName } from '#util/objects.ts'
 
 /** `HOST:PORT`. An IPv6 address goes in brackets. */
 export const hostPort = z
@@ -24,7 +23,7 @@ export function joinHostPort(host: string, port: number): string {
   return `${isIP(host) === 6 ? `[${host}]` : host}:${port}`
 }
 
-const unitsMs: ByName<number> = {
+const unitsMs: Readonly<Record<string, number>> = {
   ms: 1,
   s: 1_000,
   m: minuteMs,

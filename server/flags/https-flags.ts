@@ -2,7 +2,6 @@ import { isIP } from 'node:net'
 import { domainToASCII } from 'node:url'
 import { z } from 'zod'
 import { aliasesMax } from '#node/ops/certificates/state.ts'
-import { unique } from '#util/lists.ts'
 import { UsageError, type FlagTable, type FlagValues } from './command-line.ts'
 import { commaSeparated, hostPort, splitHostPort } from './flag-values.ts'
 
@@ -99,7 +98,7 @@ export function checkHttpsFlags(given: Given) {
     throw new UsageError('--https: give --public-url too, such as https://shop.example')
   if (https === httpRedirect) throw new UsageError('--https and --http-redirect: give different ports')
   const name = url.hostname.replace(/^\[|[\].]$/g, '')
-  const aliases = unique(alias).filter((other) => other !== name)
+  const aliases = [...new Set(alias)].filter((other) => other !== name)
   // The admin's host name needs a certificate only without --admin-http. With that flag, the HTTPS port
   // doesn't serve the admin.
   const admin = given.adminHttp === null ? URL.parse(given.adminUrl ?? '') : null

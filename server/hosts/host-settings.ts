@@ -1,10 +1,10 @@
 /** Which settings the hosts of a shop share, and which of them name files. */
 
+import { mapValues } from 'es-toolkit/object'
 import { environmentName, type Variables } from '#server/flags/command-line.ts'
 import { splitHostPort } from '#server/flags/flag-values.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { isWildcard } from '#server/network/reachable.ts'
-import { filterKeys, mapValues } from '#util/objects.ts'
 
 /** The flags that are specific to one host, and so are not shared with other hosts. */
 const ownFlags: readonly string[] = [
@@ -60,8 +60,10 @@ export function isHostSpecific(variable: string, value: string): boolean {
  * address keeps only its port.
  */
 export function toPortable(variables: Variables): Variables {
-  return mapValues(filterKeys(variables, isShared), (value, name) =>
-    isHostSpecific(name, value) ? `${listenHosts.get(name)}:${splitHostPort(value).port}` : value,
+  return mapValues(
+    Object.fromEntries(Object.entries(variables).filter(([name]) => isShared(name))),
+    (value, name) =>
+      isHostSpecific(name, value) ? `${listenHosts.get(name)}:${splitHostPort(value).port}` : value,
   )
 }
 

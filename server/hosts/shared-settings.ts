@@ -2,14 +2,13 @@
 
 import { readFileSync } from 'node:fs'
 import { BlockList } from 'node:net'
+import { mapValues } from 'es-toolkit/object'
 import type { SharedSettings } from '#node/ops/agreement/agreement.ts'
 import { readBackupKey } from '#server/backup/backup-key.ts'
 import { readS3Credentials } from '#server/backup/s3-credentials.ts'
 import { environmentName, toCamelCase, type Variables } from '#server/flags/command-line.ts'
 import { nodeFlags, type NodeFlags } from '#server/flags/flags.ts'
 import { Keyring } from '#server/secrets/keyring.ts'
-import { unique } from '#util/lists.ts'
-import { mapValues, type ByName } from '#util/objects.ts'
 import { isShared } from './host-settings.ts'
 
 /**
@@ -42,10 +41,11 @@ function readText(path: string | null | undefined): string | null {
 
 function toForm(value: unknown): string {
   const plain = value instanceof BlockList ? value.rules : value
-  return JSON.stringify(Array.isArray(plain) ? unique(plain.map(String)).sort() : (plain ?? null))
+  return JSON.stringify(Array.isArray(plain) ? [...new Set(plain.map(String))].sort() : (plain ?? null))
 }
 
-const toForms = (values: ByName<unknown>): SharedSettings => mapValues(values, (value) => [toForm(value)])
+const toForms = (values: Readonly<Record<string, unknown>>): SharedSettings =>
+  mapValues(values, (value) => [toForm(value)])
 
 /**
  * Returns the values to compare for flags whose text is not enough, such as the content of a file instead of
@@ -73,7 +73,7 @@ function readContents(flags: NodeFlags) {
 }
 
 /** Returns the values of the flags whose default is not in the flag table. */
-function listDerived({ nodeConfig, backups, https }: NodeFlags): ByName<unknown> {
+function listDerived({ nodeConfig, backups, https }: NodeFlags): Readonly<Record<string, unknown>> {
   return {
     heartbeat: nodeConfig.heartbeatMs,
     'acme-url': https?.directoryUrl,

@@ -4,7 +4,6 @@ import { isatty } from 'node:tty'
 import { findCulprit } from '#http/ops/extensions/scope.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 import { isSoukError } from '#util/errors.ts'
-import { pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { Trouble } from '#util/troubles.ts'
 import { readReloadableConfig } from './config-files.ts'
@@ -40,7 +39,7 @@ export function handleSignals(parts: ProcessParts, shutdown: Shutdown): void {
  * it hasn't touched the node's own state. Any other error ends the process.
  */
 function onUnhandled(parts: ProcessParts, error: unknown, what: string): void {
-  const scopes = pluck(parts.extensions, 'scope')
+  const scopes = parts.extensions.map((extension) => extension.scope)
   const culprit = findCulprit(scopes, error)
   if (culprit === null) failUnlessFenced(parts, error, what)
   else parts.node.api.extensions.reportFailure(culprit, 'its background work', error)

@@ -8,7 +8,6 @@ import { type DnsResolver, formatAddress, parseAddress, type Address } from '#no
 import { findListenHosts } from '#node/core/network/listen.ts'
 import { systemClock } from '#server/runtime/system.ts'
 import { getImageDirectory } from '#server/storage/image-directory.ts'
-import { pluck } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import type { ProcessParts } from './context.ts'
 import type { Shutdown } from './stop.ts'
@@ -40,7 +39,10 @@ export function logStart({ flags, stores, logger, version, extensions, machineId
         `later orders may be lost, and their numbers given again. ${seePage('snapshots')}`,
     )
   for (const { name, hash, gateways } of extensions)
-    logger.info({ extension: name, hash, gateways: pluck(gateways, 'id') }, 'loaded an extension')
+    logger.info(
+      { extension: name, hash, gateways: gateways.map((gateway) => gateway.id) },
+      'loaded an extension',
+    )
 }
 
 /** Starts the node. Resolves once it listens, or earlier if a shutdown has begun. */

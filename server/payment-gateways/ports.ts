@@ -1,5 +1,6 @@
 /** Connects gateways to their secret files, the network and the clock. */
 
+import { mapValues } from 'es-toolkit/object'
 import { checkGateway, type CheckOptions, type CheckStep } from '#node/shop/payments/check.ts'
 import type { GatewayDefinition, GatewayHost, GatewayRequest } from '#node/shop/payments/gateway.ts'
 import { findDefinitionProblem, GuardedGateway, type GatewayEnvironment } from '#node/shop/payments/guard.ts'
@@ -8,8 +9,6 @@ import { readFlagFile, UsageError } from '#server/flags/command-line.ts'
 import type { GatewayFlags } from '#server/flags/gateway-flags.ts'
 import { systemClock } from '#server/runtime/system.ts'
 import { initialCurrency } from '#util/currencies.ts'
-import { compact } from '#util/lists.ts'
-import { mapValues } from '#util/objects.ts'
 import { readAtMost } from '#util/streams.ts'
 import { definePayPal } from './paypal.ts'
 import { defineStripe, toServerConfig } from './stripe.ts'
@@ -29,10 +28,10 @@ export function listBuiltInGateways(flags: GatewayFlags): GatewayDefinition[] {
   const { stripeKeyFile: key, stripeWebhookSecretFile: webhook, paypalCredentialsFile: credentials } = flags
   const webhookFile = webhook && { 'stripe-webhook-secret-file': webhook }
   const server = toServerConfig(flags.stripeApiUrl)
-  return compact([
-    key && defineStripe({ 'stripe-key-file': key, ...webhookFile }, server),
-    credentials && definePayPal(credentials, flags.paypalApiUrl),
-  ])
+  return [
+    key ? defineStripe({ 'stripe-key-file': key, ...webhookFile }, server) : null,
+    credentials ? definePayPal(credentials, flags.paypalApiUrl) : null,
+  ].filter((gateway) => gateway !== null)
 }
 
 async function fetchBounded(url: string, { method = 'GET', headers = {}, body }: GatewayRequest) {

@@ -4,7 +4,6 @@
  */
 
 import type { GatewayHost } from '#node/shop/payments/gateway.ts'
-import type { ByName } from '#util/objects.ts'
 
 type Currency = GatewayHost['currency']
 
@@ -50,7 +49,7 @@ export function fromStripeAmount(amount: number, currency: Currency): number {
 }
 
 /** The smallest charge in Stripe's units, for the currencies in which it is not 50. */
-const chargesMin: ByName<number> = {
+const chargesMin: Readonly<Record<string, number>> = {
   AED: 200,
   BGN: 100,
   CZK: 1_500,
@@ -70,7 +69,7 @@ const chargesMin: ByName<number> = {
  * The number of digits of the largest charge that every payment method accepts, for the currencies in which
  * it is not 8.
  */
-const chargeDigitsMax: ByName<number> = { COP: 10, IDR: 12, INR: 9 }
+const chargeDigitsMax: Readonly<Record<string, number>> = { COP: 10, IDR: 12, INR: 9 }
 
 /**
  * Returns whether an amount in the shop's minor units is within Stripe's limits for a charge. An account that

@@ -17,7 +17,6 @@ import type {
   Recipient,
   Webhook,
 } from '#node/shop/payments/gateway.ts'
-import type { ByName } from '#util/objects.ts'
 import { canChargeAtStripe, fromStripeAmount, stripeCurrencies, toStripeAmount } from './stripe-amounts.ts'
 import { toDispute } from './stripe-disputes.ts'
 
@@ -399,7 +398,7 @@ class StripeGateway implements PaymentGateway {
 
 /** Returns the gateway to Stripe Checkout. `secretFiles` maps each flag's name to the path of its file. */
 export function defineStripe(
-  secretFiles: ByName<string>,
+  secretFiles: Readonly<Record<string, string>>,
   config: Stripe.StripeConfig = {},
 ): GatewayDefinition {
   return {

@@ -7,7 +7,6 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { BackupComparison } from '#node/restore/bucket-catch-up.ts'
 import { formatCount } from '#util/format-count.ts'
 import { findForkIndex } from '#util/generations.ts'
-import { compact } from '#util/lists.ts'
 import { seePage } from '#util/pages.ts'
 import type { Survivor } from './survivor.ts'
 
@@ -180,9 +179,9 @@ export function listChoices(survivor: Survivor, backup: Comparison): string[] {
     'tests, repeat with --copy.'
   const nothing = !isNeeded && 'To go on as before, just start the node.'
   const choices = backup.own === null ? [nothing, moved, full] : [withoutChanges, full, moved, nothing]
-  return compact([
+  return [
     seePage(`troubles/${others.length === 0 || move ? 'on-hold' : 'quorum-lost'}`),
     isNeeded && original,
     ...choices,
-  ])
+  ].filter((text) => typeof text === 'string')
 }

@@ -19,7 +19,6 @@ import type { Logger, Random } from '#util/clock.ts'
 import { assert, hasErrorCode, SoukError, StorageError, rethrowUnexpected } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
-import { times } from '#util/lists.ts'
 import { Metrics } from '#util/metrics.ts'
 import { seePage } from '#util/pages.ts'
 import {
@@ -207,9 +206,9 @@ function listRenumbered({ shop }: RecoveryStores): string[] {
   assert(timeline !== null, 'a recovery begins a timeline')
   const { id, forkOrder } = timeline
   const skippedTo = skipOrderNumbers(forkOrder, id)
-  return times(
-    shop.orders.numberCount() - skippedTo,
-    (index) =>
+  return Array.from(
+    { length: shop.orders.numberCount() - skippedTo },
+    (_, index) =>
       `Order ${formatOrderNumber(forkOrder + index + 1)} is now ` +
       `${formatOrderNumber(skippedTo + index + 1)}.\n`,
   )

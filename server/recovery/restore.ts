@@ -23,7 +23,6 @@ import { minuteMs } from '#util/durations.ts'
 import { SoukError, isSoukError } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
 import type { ClusterId } from '#util/ids.ts'
-import { compact } from '#util/lists.ts'
 import { RestoreWorkspace } from './restore-workspace.ts'
 import { createTakeoverPorts, type TakeoverFlags } from './takeover-ports.ts'
 
@@ -62,7 +61,7 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
     atMs > nowMs + clockToleranceMs
       ? 'which is in the future by this clock'
       : `${formatAge(nowMs - atMs)} old`
-  return compact([
+  return [
     `a backup of ${formatMinute(atMs)}, ${age}, of cluster ${cluster} through log entry ${index}`,
     `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, ` +
       `catalog version: ${catalogVersion}, images: ${images}`,
@@ -72,7 +71,7 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
     unreached.length > 0 &&
       `not in it: changes of carts that were only on ${unreached.join(', ')}, which did not respond`,
     missingImages > 0 && `incomplete: images that are in use and that no live member had: ${missingImages}`,
-  ])
+  ].filter((text) => text !== false)
 }
 
 /**
@@ -126,7 +125,7 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
       'it holds personal data that no later erasure reaches, so delete it when you are done',
       start,
     ]
-  return compact([
+  return [
     erasedCount > 0 &&
       `accounts, guests and orders that were noted as erased, and are erased again: ${erasedCount}`,
     `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
@@ -138,7 +137,7 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
       'first revoke again those that were revoked since that time',
     'old hosts stop by themselves only if this node starts with the same cluster secret and --backup-to',
     start,
-  ])
+  ].filter((text) => text !== false)
 }
 
 /**

@@ -7,7 +7,6 @@ import type { ShopStores } from '#node/modules.ts'
 import { StorageError } from '#util/errors.ts'
 import { extendGenerations, type Generations } from '#util/generations.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
-import { findBy, pluck } from '#util/lists.ts'
 
 const readSizeBytes = 1024 * 1024
 
@@ -87,7 +86,7 @@ export function inspectSurvivor(stores: RecoveryStores) {
   const clusterId = marker?.from ?? log.identity().clusterId
   const selfId = log.identity().memberId
   const members = shop.members.all()
-  const member = marker?.member ?? findBy(members, 'id', selfId)
+  const member = marker?.member ?? members.find((member) => member.id === selfId)
   if (clusterId === null || shop.currency.code() === null)
     return refuse('this node was never in a bootstrapped cluster: there is nothing to recover')
   if (member === undefined)
@@ -121,7 +120,7 @@ export function inspectSurvivor(stores: RecoveryStores) {
      * outside the log. It may exceed `lastIndex`.
      */
     pulledIndex: Math.max(local.sales.watermark(), local.revocations.watermark()),
-    others: pluck(others, 'node'),
+    others: others.map(({ node }) => node),
     staleReason: stores.staleReason(),
     counts: {
       orders: countRows(stores, 'shop', 'orders'),

@@ -2,7 +2,6 @@ import { createHmac, createSecretKey, hkdfSync, timingSafeEqual, type KeyObject 
 import { Emitter } from '#util/emitter.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { compact, pluck } from '#util/lists.ts'
 
 /** Minimum size of a key in the cluster secret file: 128 bits, to resist brute force. */
 const keySizeBytesMin = 16
@@ -116,7 +115,7 @@ export class Keyring {
     const derived = keyLabels.map(
       (label) => [label, keys.map(({ secret }) => derive(secret, label))] as const,
     )
-    this.#keys = { ids: pluck(keys, 'id'), derived: new Map(derived) }
+    this.#keys = { ids: keys.map((key) => key.id), derived: new Map(derived) }
   }
 
   /** The key ids, which are safe to log. */
@@ -131,7 +130,7 @@ export class Keyring {
 
   /** Returns whether any signature matches any key. Each comparison takes constant time. */
   verify(label: KeyLabel, payload: string, signatures: readonly string[]): boolean {
-    const given = compact(signatures.map(decode))
+    const given = signatures.map(decode).filter((item) => item !== null)
     if (given.length === 0) return false
     return this.#macs(label, payload).some((mac) => given.some((bytes) => timingSafeEqual(bytes, mac)))
   }

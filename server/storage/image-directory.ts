@@ -8,7 +8,6 @@ import { makeDirectory } from '#node/core/state/storage.ts'
 import type { StoredImage, ImageStorage } from '#node/shop/images/storage.ts'
 import { SoukError } from '#util/errors.ts'
 import { imageNameSchema, type ImageName } from '#util/image.ts'
-import { clamp } from '#util/numbers.ts'
 import { writeAtomically } from './atomic-write.ts'
 
 const tempSuffix = '.part'
@@ -71,7 +70,7 @@ export class ImageDirectory implements ImageStorage {
       // extra trip through the thread pool would cost more.
       const restBytes =
         sizeBytes > smallReadSizeBytesMax ? (await files.stat(descriptor)).size - start : sizeBytes
-      const buffer = Buffer.allocUnsafeSlow(clamp(sizeBytes, 0, restBytes))
+      const buffer = Buffer.allocUnsafeSlow(Math.max(0, Math.min(sizeBytes, restBytes)))
       const { bytesRead } = await files.read(descriptor, buffer, 0, buffer.length, start)
       return buffer.subarray(0, bytesRead)
     } finally {

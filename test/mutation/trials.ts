@@ -1,6 +1,6 @@
 /** Decides which tests each mutant faces, and in which order. */
 
-import { ascending } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
 import { runJobs, type TestResult } from './jobs.ts'
 import type { Mutant } from './mutants.ts'
 import type { Job } from './worker.ts'

@@ -1,8 +1,8 @@
 /** The second language of the sample shop. */
 
 import { readFileSync } from 'node:fs'
+import { chunk } from 'es-toolkit/array'
 import type { ClusterClient } from '#cli/client.ts'
-import { chunks } from '#util/batches.ts'
 
 /** A text of the shop, as the API lists it. */
 type Text = { readonly source: string; readonly context?: string; readonly place: string }
@@ -67,7 +67,7 @@ export async function addSampleLanguage(
     const french = toFrench(source)
     return french === null ? [] : { source, context, translation: locale === 'fr' ? french : source }
   })
-  for (const some of chunks(items, itemsMax)) await client.writeJson('PATCH', path, { items: some })
+  for (const some of chunk(items, itemsMax)) await client.writeJson('PATCH', path, { items: some })
   if (!texts.some(({ place }) => place.startsWith('pages/'))) await save(true)
   await client.writeJson('POST', '/api/admin/sample', { languages: [locale] })
 }

@@ -5,7 +5,6 @@
 
 import { parse } from 'csv-parse/sync'
 import type { ClusterClient } from '#cli/client.ts'
-import { pluck, unique } from '#util/lists.ts'
 import { sampleCollections, samplePromotionCode } from './collections.ts'
 import { readSampleCatalog, sampleCode, sampleName } from './shop.ts'
 
@@ -13,7 +12,7 @@ import { readSampleCatalog, sampleCode, sampleName } from './shop.ts'
 export async function markSampleProducts(client: ClusterClient): Promise<void> {
   const rows: { Handle: string }[] = parse(readSampleCatalog(2), { columns: true })
   await client.writeJson('POST', '/api/admin/sample', {
-    products: unique(pluck(rows, 'Handle')),
+    products: [...new Set(rows.map((row) => row.Handle))],
   })
 }
 

@@ -3,6 +3,7 @@
  * customer's orders through the indexes of `order_contacts`.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import { pickAddress, type Contact } from '#crdt/order-details.ts'
 import { parseInstant } from '#node/core/log/outcome.ts'
 import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
@@ -23,8 +24,6 @@ import { owner } from '#node/shop/orders/reads/order-pages.ts'
 import { OrderSearch, type Slice as OrderSlice } from '#node/shop/orders/search/order-search.ts'
 import { contactEmail, formerLocale, parseOrder } from '#node/shop/orders/stored-order.ts'
 import { toComparableEmail, toStoredEmail } from '#util/email.ts'
-import { compact, pluck, sumBy } from '#util/lists.ts'
-import { clamp } from '#util/numbers.ts'
 import type { Address } from '#util/postal-address.ts'
 import {
   examinedOrdersMax,
@@ -151,7 +150,7 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
   const getSpent = ({ order, total, credited }: (typeof ledgers)[number]): number =>
     isCardPurchase(order) ? 0 : total - credited
   const ownOrders = orders.filter((one) => ownUsers.has(one.owner) || isByStaff(one))
-  const contacts = pluck(ownOrders, 'contact')
+  const contacts = ownOrders.map((order) => order.contact)
   const locale = (ownOrders[0] ?? ownAccount)?.locale
   const addresses = listAddresses(reader, contacts, ownAccount)
   const contact = contacts[0] ?? { name: ownAccount?.name, ...addresses[0], email: account?.email }
@@ -160,7 +159,7 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
     email: contact.email ?? email,
     name: contacts[0]?.billingAddress?.name ?? contacts[0]?.name ?? ownAccount?.name ?? null,
     ...(isDetailed && { contact, ...(locale && { locale }) }),
-    ...(isDetailed && email === '' && { orderIds: pluck(orders, 'id') }),
+    ...(isDetailed && email === '' && { orderIds: orders.map((order) => order.id) }),
     account: account
       ? {
           id: account.id,
@@ -171,7 +170,7 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
       : null,
     orderCount: orders.length,
     spent: sumBooked(getSpent),
-    paid: sumBooked((one) => clamp(getSpent(one), 0, one.paid - one.refunded)),
+    paid: sumBooked((one) => Math.max(0, Math.min(getSpent(one), one.paid - one.refunded))),
     amountDue: sumBooked(({ order }) => getAmountDue(order)),
     refundDue: sumBooked(({ balance }) => Math.max(0, -balance)),
     isComplete: rows.length <= examinedOrdersMax,
@@ -311,7 +310,8 @@ function* readMatches(
 
 function* readPage(reader: Reader, query: Request): Steps<CustomerPage> {
   const { id, q } = query
-  if (id !== undefined) return { items: compact([findCustomer(reader, id, query.needsEmail)]), next: null }
+  if (id !== undefined)
+    return { items: [findCustomer(reader, id, query.needsEmail)].filter((item) => item !== null), next: null }
   const named = q?.includes('@') ? readCustomer(reader, { email: toStoredEmail(q) }, false) : null
   if (named !== null) return { items: [named], next: null }
   const search = q === undefined ? null : new OrderSearch(reader, q)

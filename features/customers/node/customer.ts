@@ -8,15 +8,11 @@ import { z } from 'zod'
 import { contactSchema } from '#crdt/order-details.ts'
 import { accountRecordSchema } from '#node/shop/accounts/account.ts'
 import {
-  boundedText,
   createSearchPageSchema,
-  nonEmptyText,
   orderIdSchema,
-  positiveInt,
   requestLocaleSchema,
   text,
   userIdSchema,
-  nullableText,
 } from '#util/id-schemas.ts'
 import { addressSchema } from '#util/postal-address.ts'
 
@@ -41,10 +37,10 @@ export const noteSchema = z.object({
   subject: subjectSchema,
   /** True for a note about the customer, and false for a note about the order itself. */
   isAboutCustomer: z.boolean(),
-  text: nonEmptyText(noteLengthMax),
-  by: boundedText(100),
+  text: text().min(1).max(noteLengthMax),
+  by: text().max(100),
   /** The id of the person or API key that wrote it. An imported or older note has none. */
-  authorId: boundedText(100).optional(),
+  authorId: text().max(100).optional(),
   at: text(),
 })
 /** A note that only staff see. */
@@ -59,7 +55,7 @@ const customerSchema = z.object({
   id: subjectSchema,
   /** Empty if the customer has none. */
   email: text(),
-  name: nullableText,
+  name: text().nullable(),
   account: z
     .object({ id: userIdSchema, createdAt: text(), isEmailVerified: z.boolean(), hasPassword: z.boolean() })
     .nullable(),
@@ -100,9 +96,9 @@ export type Customer = z.infer<typeof customerSchema>
  */
 export const customerQuerySchema = z.object({
   id: subjectSchema.optional(),
-  q: boundedText(200).optional(),
-  limit: positiveInt.max(200),
-  cursor: boundedText(200).optional(),
+  q: text().max(200).optional(),
+  limit: z.int().min(1).max(200),
+  cursor: text().max(200).optional(),
 })
 /** A query for customers. */
 export type CustomerQuery = z.infer<typeof customerQuerySchema>

@@ -4,9 +4,8 @@ import { query } from '#node/core/module.ts'
 import { cleanEmail } from '#node/shop/accounts/accounts.ts'
 import { recordPasswordReset, verifyEmail } from '#node/shop/accounts/commands.ts'
 import { requireFound } from '#util/errors.ts'
-import { boundedText, orderIdSchema } from '#util/id-schemas.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
 import { createAccountId, type CommandId, type LogIndex, type OrderId, type UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { customerReport } from './customer-report.ts'
 import {
   customerPageSchema,
@@ -35,7 +34,7 @@ const notesQuery = query('order-notes', {
 })
 const freeEmailsQuery = query('free-emails', {
   level: 1,
-  request: z.object({ emails: z.array(boundedText(254)).max(customersPerCommandMax) }),
+  request: z.object({ emails: z.array(text().max(254)).max(customersPerCommandMax) }),
   response: z.array(z.boolean()),
 })
 
@@ -84,7 +83,7 @@ export function createCustomerService({ log, random, reports, shop }: Core<NoteR
 
     /** Returns for each customer whether `import` would create an account, without changing anything. */
     previewImport: (batch: readonly ImportedCustomer[]): Promise<boolean[]> =>
-      log.query(freeEmailsQuery, { emails: pluck(batch, 'email') }),
+      log.query(freeEmailsQuery, { emails: batch.map((customer) => customer.email) }),
 
     /** Returns the notes on an order, newest first. */
     listNotes: (order: OrderId): Promise<Note[]> => log.query(notesQuery, { order }),

@@ -8,7 +8,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, succeeded } from '#node/core/module.ts'
 import { createAccount, saveAddress } from '#node/shop/accounts/commands.ts'
 import { describeBatch } from '#util/audit.ts'
-import { boundedText, omitUndefined } from '#util/id-schemas.ts'
+import { omitUndefined, text } from '#util/id-schemas.ts'
 import { customersPerCommandMax, importedCustomerSchema } from './customer.ts'
 import type { NoteRows } from './notes.ts'
 
@@ -21,7 +21,7 @@ export const importCustomers = command('customers.import', {
   level: 1,
   body: z.object({
     customers: z.array(importedCustomerSchema).min(1).max(customersPerCommandMax),
-    by: boundedText(100),
+    by: text().max(100),
   }),
   result: z.array(z.boolean()),
   isRepeatableForDay: true,

@@ -32,7 +32,6 @@ import { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
-import { compact } from '#util/lists.ts'
 
 /** The path of the list of cards. */
 export const listPath = '/admin/gift-cards'
@@ -76,7 +75,7 @@ async function movementsHtml({ shop, context }: AdminVisit, { id, currency }: Gi
   const rows = items.map(({ at, by, reason, order, reference, note, amount, balance }) => [
     withDetail(
       order === undefined ? t(movementLabels[reason]) : textLink(orderHref(order), t(movementLabels[reason])),
-      compact([branding.admin.time(at), by, note ?? reference]).join(' · '),
+      [branding.admin.time(at), by, note ?? reference].filter(Boolean).join(' · '),
     ),
     formatSignedMoney(i18n, amount, currency),
     i18n.money(balance, currency),

@@ -1,12 +1,12 @@
 /** The admin's list of gift cards, the form that issues one, and their settings. */
 
+import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import { issueCard, requireCard, cardsQuery } from '#features/gift-cards/actions.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
@@ -34,7 +34,7 @@ import { invalidField } from '#util/field-errors.ts'
 import { cardHref, listPath, nameCard, noteInput, seeCode, statusBadge, toReference } from './card.ts'
 
 const settingsPath = '/admin/gift-card-settings'
-const listQuery = cardsQuery.extend({ q: boundedString(254).optional() })
+const listQuery = cardsQuery.extend({ q: z.string().max(254).optional() })
 
 async function listView({ shop, context, staff }: AdminVisit, message: Content = ''): Promise<View> {
   const { q, ...page } = checkQuery(nonEmptyQuery(context), listQuery)

@@ -22,7 +22,6 @@ import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderId } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
 import { cardHref, nameCard } from './card.ts'
 
 function payForm(order: OrderId): Html {
@@ -41,7 +40,7 @@ export const orderGiftCards = orderCards.fill({
     const used = listEventsOf(order, 'paid', 'refunded').flatMap((event) => event.giftCards ?? [])
     const mayHaveIssued = isPurchase || used.length > 0
     const issued = mayHaveIssued ? await bestEffort(giftCards.list({ order: order.id, limit: 100 })) : null
-    const cards = indexBy([...used, ...(issued?.items ?? [])], 'id')
+    const cards = new Map([...used, ...(issued?.items ?? [])].map((item) => [item.id, item]))
     const links = Array.from(cards.values(), (card) => textLink(cardHref(card.id), nameCard(card)))
     const canPay = !isPurchase && getAmountDue(order) > 0 && hasPermission(staff, 'payments:write')
     if (links.length === 0 && !canPay) return ''

@@ -1,6 +1,8 @@
 /** Reads a file of open gift cards, and imports them. No error quotes a code. */
 
 import { hash, randomUUID } from 'node:crypto'
+import { chunk } from 'es-toolkit/array'
+import { mapValues } from 'es-toolkit/object'
 import type { NewCard } from '#features/gift-cards/actions.ts'
 import { digestCode, parseCardCode } from '#features/gift-cards/codes.ts'
 import { batchMax } from '#features/gift-cards/node/gift-card.ts'
@@ -26,12 +28,9 @@ import {
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { parsePrice } from '#http/core/ui/i18n/price.ts'
-import { chunks } from '#util/batches.ts'
-import { compact } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { nested, withValues } from '#util/message.ts'
 import { priceAmountMax } from '#util/money.ts'
-import { mapValues } from '#util/objects.ts'
 
 /** The size limit of a file. */
 export const fileSizeBytesMax = 4 * 1024 * 1024
@@ -95,7 +94,10 @@ function readBalance(shop: AppContext, { numbers }: Table, row: Row, columns: Co
   if (number !== null && 'ambiguity' in number) throw row.toError(number.ambiguity)
   // Take the sign from the text, because a workbook's number has it only in its format.
   const sign = row.text(columns.balance)?.replaceAll(/[\d\s.,'’–-]/g, '') ?? ''
-  const [currency, other] = listCurrencies(shop, compact([row.textOrEmpty(columns.currency), sign]))
+  const [currency, other] = listCurrencies(
+    shop,
+    [row.textOrEmpty(columns.currency), sign].filter((text) => text !== ''),
+  )
   const { digits } = shop.node.currency.resolve(currency ?? shop.node.currency.own().code)
   const amount = number?.isNegative === false && parsePrice(`${number.whole}.${number.fraction}`, digits)
   if (typeof amount !== 'number' || amount > priceAmountMax)
@@ -166,7 +168,7 @@ export async function readCardFile(shop: AppContext, table: Table) {
  */
 export async function importCards(shop: AppContext, by: string, cards: FileCard[], isDryRun: boolean) {
   const created: FileCard[] = []
-  for (const batch of chunks(cards, batchMax)) {
+  for (const batch of chunk(cards, batchMax)) {
     // Hash one code at a time, so that logins don't wait for the thread pool.
     const hashed = await Array.fromAsync(batch, async ({ line: _line, code, ...card }) => ({
       ...card,

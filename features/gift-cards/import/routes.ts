@@ -1,6 +1,7 @@
 /** The page and the endpoint that import open gift cards. Neither stores the file. */
 
 import { z } from '@hono/zod-openapi'
+import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import { listPath } from '#features/gift-cards/admin/card.ts'
 import { tableChoiceSchema, workbookType } from '#http/core/csv/choices.ts'
@@ -8,7 +9,6 @@ import { createColumnsSchema } from '#http/core/csv/columns.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { stringList } from '#http/core/routes/field-schemas.ts'
 import { readUpload } from '#http/core/routes/input.ts'
 import { seeOther } from '#http/core/routes/page.ts'
 import { dryRunQuery } from '#http/core/routes/request-schemas.ts'
@@ -20,7 +20,6 @@ import { untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import { type TablePreview, tableUpload, tableUploadForm } from '#http/core/ui/forms/table-upload.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
-import { sumOf } from '#util/lists.ts'
 import { cardFields, fileSizeBytesMax, importCards, openCardFile, readCardFile } from './file.ts'
 
 const path = `${listPath}/import`
@@ -51,7 +50,11 @@ async function respond(visit: AdminVisit, table: Table, preview: TablePreview): 
   if (preview.isConfirmed) return seeOther(shop, `${listPath}?done=imported`)
   const sums = Array.from(
     Map.groupBy(created, ({ currency }) => currency),
-    ([currency, cards]) => shop.i18n.money(sumOf(cards, 'amount'), currency),
+    ([currency, cards]) =>
+      shop.i18n.money(
+        sumBy(cards, (card) => card.amount),
+        currency,
+      ),
   )
   const facts = factList('totals', [
     [t('New cards'), counts.created],
@@ -94,7 +97,7 @@ export const importRoutes = [
       mailed: z.int().describe('The created cards that get a new code by e-mail'),
       unchanged: z.int().describe('The cards that were imported before. They keep their balance'),
       skipped: z.int().describe('The cards that are spent, disabled or expired'),
-      ignoredColumns: stringList,
+      ignoredColumns: z.array(z.string()),
     }),
     handler: async (request) => {
       const { dryRun = false, ...choice } = request.query

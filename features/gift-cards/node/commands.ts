@@ -5,7 +5,7 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
 import { describeBatch, diffValues, type Describe } from '#util/audit.ts'
-import { boundedText, orderIdSchema, optionalText } from '#util/id-schemas.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { deliver, getForgetAt, getSpendable, issue, spend } from './cards.ts'
 import {
@@ -173,7 +173,7 @@ export const closeCard = command('gift-card.close', {
   audit: (rows: GiftCardRows, { id }) => watchCard(rows, id, 'closed'),
 })
 
-const replaceBody = byStaff.extend({ email: boundedText(254).optional() })
+const replaceBody = byStaff.extend({ email: text().max(254).optional() })
 /** The body of `gift-card.replace`. */
 export type ReplaceBody = z.infer<typeof replaceBody>
 
@@ -199,8 +199,8 @@ export function isRevealable({ isClosed, last4, secret }: StoredCard): boolean {
 
 const codeBody = codeDigestSchema.extend({
   id: orderIdSchema,
-  seed: boundedText(64),
-  previous: optionalText,
+  seed: text().max(64),
+  previous: text().optional(),
 })
 /** The body of `gift-card.add-code`. */
 export type CodeBody = z.infer<typeof codeBody>

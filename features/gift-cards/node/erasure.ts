@@ -5,7 +5,7 @@ import { command, query, succeeded, type PersonalData } from '#node/core/module.
 import { named } from '#util/audit.ts'
 import type { Clock } from '#util/clock.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { boundedText, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { mergeMetadata } from '#util/metadata.ts'
 import { yieldToEventLoop } from '#util/timing.ts'
@@ -18,7 +18,7 @@ const holderIdSchema = text().regex(/^o[0-9a-f]{32}(\/\d{1,4})?$/)
 /** Returns a page of the ids of the cards and the ordered cards that have a recipient's address. */
 export const cardsOfPerson = query('gift-cards-of-person', {
   level: 4,
-  request: z.object({ emailKey: text(), afterId: boundedText(40) }),
+  request: z.object({ emailKey: text(), afterId: text().max(40) }),
   response: z.array(holderIdSchema),
 })
 

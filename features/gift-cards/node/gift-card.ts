@@ -1,21 +1,11 @@
 /** The types of gift cards and their movements. Amounts are in minor units of the card's currency. */
 
 import { hash } from 'node:crypto'
+import { sum } from 'es-toolkit/math'
 import { z } from 'zod'
 import { referenceLengthMax } from '#node/shop/orders/order.ts'
-import {
-  boundedText,
-  nonEmptyText,
-  optionalTrue,
-  orderIdSchema,
-  positiveInt,
-  requestLocaleSchema,
-  text,
-  optionalInt,
-  optionalText,
-} from '#util/id-schemas.ts'
+import { orderIdSchema, requestLocaleSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sum } from '#util/lists.ts'
 import { currencySchema, orderTotalMax } from '#util/money.ts'
 
 /** The events about a card. Their subject is its id. */
@@ -27,7 +17,7 @@ export const deliveryKeys = { to: 'giftCard.to', message: 'giftCard.message', da
 /** The most cards that one command issues, and the most cards or movements on a page. */
 export const batchMax = 200
 
-export const codeDigestSchema = z.object({ hash: text().length(64), last4: boundedText(4) })
+export const codeDigestSchema = z.object({ hash: text().length(64), last4: text().max(4) })
 /** What is stored of a code: its hash, and its last characters, by which people tell cards apart. */
 export type CodeDigest = z.infer<typeof codeDigestSchema>
 
@@ -39,43 +29,43 @@ export const giftCardSchema = z.object({
   id: orderIdSchema,
   currency: currencySchema,
   /** The balance at `issuedAt`. */
-  amount: positiveInt.max(orderTotalMax),
+  amount: z.int().min(1).max(orderTotalMax),
   balance: z.int(),
   issuedAt: text(),
   /** A card is `frozen` while its purchase is disputed, or lacks its payment. Only an `active` card pays. */
   status: z.enum(['active', 'frozen', 'closed']),
   origin: originSchema,
   /** Absent until the card has a code. */
-  last4: optionalText,
+  last4: text().optional(),
   /** The order that bought the card, or whose refund became the card. */
   order: orderIdSchema.optional(),
   locale: requestLocaleSchema,
   /** Who gets the code by e-mail, and the buyer's words and name. An erasure deletes it. */
-  recipient: z.object({ email: text(), message: optionalText, from: optionalText }).optional(),
+  recipient: z.object({ email: text(), message: text().optional(), from: text().optional() }).optional(),
   /** Set while the card waits for the day of its delivery. */
-  sendAt: optionalText,
+  sendAt: text().optional(),
   /** Set once staff have replaced the code. */
-  isReplaced: optionalTrue,
+  isReplaced: z.literal(true).optional(),
 })
 /** A gift card, or store credit. */
 export type GiftCard = z.infer<typeof giftCardSchema>
 
 export const storedCardSchema = giftCardSchema.omit({ status: true }).extend({
-  isClosed: optionalTrue,
+  isClosed: z.literal(true).optional(),
   /** The recipient's address, from `normalizeEmail`. */
-  emailKey: optionalText,
+  emailKey: text().optional(),
   /** The day of the delivery, until `sendAt` is that day's start in the shop's time zone. */
-  sendDay: optionalText,
+  sendDay: text().optional(),
   /** The index of the order's line that bought the card. */
-  line: optionalInt,
+  line: z.int().optional(),
   /** What refunds and chargebacks of the purchase have taken off the card. */
-  revoked: optionalInt,
+  revoked: z.int().optional(),
   /** How many restores and recoveries the shop had when the card was issued. */
   restores: z.int(),
   /** With the cluster secret, the `seed` gives the code that has the `hash`. */
   secret: z.object({ seed: text(), hash: text() }).optional(),
   /** When `secret` is deleted. */
-  forgetAt: optionalText,
+  forgetAt: text().optional(),
 })
 /** A card as the voters store it. */
 export type StoredCard = z.infer<typeof storedCardSchema>
@@ -92,10 +82,10 @@ export const movementSchema = z.object({
   reason: z.enum([...originSchema.options, 'spent', 'returned', 'corrected', 'closed', 'revoked']),
   at: text(),
   /** The name of the administrator or API key. */
-  by: boundedText(60).optional(),
+  by: text().max(60).optional(),
   order: orderIdSchema.optional(),
-  reference: nonEmptyText(referenceLengthMax).optional(),
-  note: boundedText(500).optional(),
+  reference: text().min(1).max(referenceLengthMax).optional(),
+  note: text().max(500).optional(),
 })
 /** A change of a card's balance. Movements are never changed or deleted. */
 export type Movement = z.infer<typeof movementSchema>
@@ -107,7 +97,7 @@ export const movementSumSchema = movementSchema
 export type MovementSum = z.infer<typeof movementSumSchema>
 
 const pageFields = {
-  limit: positiveInt.max(batchMax),
+  limit: z.int().min(1).max(batchMax),
   cursor: text()
     .regex(/^\d{1,15}$/)
     .optional(),
@@ -115,7 +105,7 @@ const pageFields = {
 
 export const cardQuerySchema = z.object({
   order: orderIdSchema.optional(),
-  email: boundedText(254).optional(),
+  email: text().max(254).optional(),
   last4: codeDigestSchema.shape.last4.optional(),
   ...pageFields,
 })

@@ -5,7 +5,7 @@ import { cardShareSchema } from '#node/shop/orders/order.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { requireFound, rethrowUnless } from '#util/errors.ts'
-import { boundedText, createPageSchema, orderIdSchema, optionalText } from '#util/id-schemas.ts'
+import { createPageSchema, orderIdSchema, text } from '#util/id-schemas.ts'
 import type { CommandId, OrderId } from '#util/ids.ts'
 import { toGiftCard, usedSettingName } from './cards.ts'
 import {
@@ -47,13 +47,13 @@ const lookupTimeoutMs = 1_000
 
 const cardQuery = query('gift-card', {
   level: 4,
-  request: z.object({ id: orderIdSchema.optional(), hash: boundedText(64).default('') }),
+  request: z.object({ id: orderIdSchema.optional(), hash: text().max(64).default('') }),
   response: giftCardSchema.nullable(),
 })
 const seedQuery = query('gift-card-seed', {
   level: 4,
   request: z.object({ id: orderIdSchema }),
-  response: z.object({ seed: optionalText, hash: optionalText }).nullable(),
+  response: z.object({ seed: text().optional(), hash: text().optional() }).nullable(),
 })
 const pageQuery = query('gift-cards', {
   level: 4,
@@ -67,7 +67,7 @@ const movementsQuery = query('gift-card-movements', {
 })
 const sumsQuery = query('gift-card-sums', {
   level: 4,
-  request: z.object({ from: boundedText(40), to: boundedText(40) }),
+  request: z.object({ from: text().max(40), to: text().max(40) }),
   response: z.array(movementSumSchema),
 })
 const refundQuery = query('gift-card-refund', {

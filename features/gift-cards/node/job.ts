@@ -6,7 +6,7 @@ import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, succeeded } from '#node/core/module.ts'
 import { findDayStart } from '#node/shop/quotes/validation.ts'
-import { boundedText, orderIdSchema } from '#util/id-schemas.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { repeatingTask } from '#util/timing.ts'
 import { deliver } from './cards.ts'
@@ -24,7 +24,7 @@ const proposedMax = 20
 export const attendCard = command('gift-card.attend', {
   level: 4,
   /** `dayStart` is when the card's `sendDay` begins in the shop's time zone. */
-  body: z.object({ id: orderIdSchema, dayStart: boundedText(40).optional() }),
+  body: z.object({ id: orderIdSchema, dayStart: text().max(40).optional() }),
   result: z.boolean(),
   apply(rows: GiftCardRows, { id, dayStart }, position) {
     const { giftCards, orders } = rows

@@ -20,7 +20,6 @@ import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { putInReview } from '#node/shop/orders/ledger/holds.ts'
 import { changesMax, tooManyChanges, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
-import { clamp } from '#util/numbers.ts'
 import { getSpendable, issue, spend } from './cards.ts'
 import { codeDigestSchema, toCardId, type StoredCard } from './gift-card.ts'
 import type { GiftCardRows } from './gift-cards-table.ts'
@@ -55,7 +54,7 @@ export function planRefund(rows: GiftCardRows, order: OrderRecord, total: number
     if (!isClosed) return { id, last4, amount }
     const debt = debts.get(purchase) ?? (origin === 'sold' && purchase ? sumDebt(rows, read(purchase)) : 0)
     debts.set(purchase, debt - amount)
-    const settled = clamp(amount, 0, debt)
+    const settled = Math.max(0, Math.min(amount, debt))
     const newId = toCardId(order.id, getRevision(order), id)
     const credit = { id: newId, amount: amount - settled, isStoreCredit: true, replaces: id } as const
     return [{ id, last4, amount: settled }, credit].filter((share) => share.amount > 0)

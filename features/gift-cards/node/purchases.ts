@@ -3,6 +3,7 @@
  * credited on the order is taken off its cards.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
@@ -18,10 +19,9 @@ import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listPreorderedDownloads } from '#node/shop/orders/shipments/fulfillment.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
+import { descending } from '#util/comparators.ts'
 import { dayMs } from '#util/durations.ts'
-import { descending, sumBy, sumOf } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
-import { clamp } from '#util/numbers.ts'
 import { issue } from './cards.ts'
 import { batchMax, deliveryKeys, toCardId, type StoredCard } from './gift-card.ts'
 import type { GiftCardRows } from './gift-cards-table.ts'
@@ -75,7 +75,7 @@ function issueCards(rows: GiftCardRows, order: OrderRecord, { atMs, index }: Ent
 /** Returns what the buyer owes because of chargebacks, even if staff have written it off. */
 function sumChargebackDebt(order: OrderRecord): number {
   const { balance, writtenOff } = getExpectedLedger(order)
-  return clamp(sumChargedBack(order), 0, balance + writtenOff)
+  return Math.max(0, Math.min(sumChargedBack(order), balance + writtenOff))
 }
 
 /** Returns what is credited on a purchase, and has not been taken off its cards. */
@@ -86,7 +86,7 @@ function sumUntaken(order: OrderRecord, cards: readonly StoredCard[]): number {
 /** Returns how much the cards of a purchase have spent of money that the shop has lost or paid back since. */
 export function sumDebt(rows: GiftCardRows, order: OrderRecord): number {
   const cards = listCards(rows, order)
-  return sumChargebackDebt(order) + sumUntaken(order, cards) - sumOf(cards, 'balance')
+  return sumChargebackDebt(order) + sumUntaken(order, cards) - sumBy(cards, (card) => card.balance)
 }
 
 /** Rejects a credit beyond what is unspent, and the void of a credit whose cards are gone. */

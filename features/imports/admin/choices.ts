@@ -12,7 +12,6 @@ import { disclosure, field, section, type Choice } from '#http/core/ui/forms/fie
 import { tableChoiceSelects } from '#http/core/ui/forms/table-choices.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { pluck } from '#util/lists.ts'
 
 type Columns = NonNullable<ImportJob['columns']>
 
@@ -94,7 +93,10 @@ export function choiceForms(job: ImportJob, action: string): Html | '' {
   if (columns.titles.length === 0) return sheetForm(columns, action)
   const { kind, sheet, encoding, decimalMark, dateOrder } = columns
   const choices = Object.entries(fileKinds).map(([name, { label }]) => [name, t(label)] as const)
-  const messages = [...pluck(answer?.rejected ?? [], 'reason'), ...pluck(answer?.warnings ?? [], 'message')]
+  const messages = [
+    ...(answer?.rejected ?? []).map(({ reason }) => reason),
+    ...(answer?.warnings ?? []).map((warning) => warning.message),
+  ]
   const question = messages.find(asksForChoice)
   const kindForm = postForm(
     action,

@@ -32,7 +32,6 @@ import { attempt } from '#http/core/ui/forms/submission.ts'
 import { readTableChoice } from '#http/core/ui/forms/table-choices.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import { compact } from '#util/lists.ts'
 import { choiceForms, consentFields } from './choices.ts'
 import { reportHtml, titledTable } from './report.ts'
 
@@ -181,7 +180,7 @@ function countsHtml({ kind, created, updated, unchanged, rejectedLines, dryRun, 
     describe('deleted', variantsDeleted),
     rejectedLines > 0 && t('{count, plural, one {# line} other {# lines}} skipped', { count: rejectedLines }),
   ]
-  return paragraph(compact(parts).join(' · '), 'counts')
+  return paragraph(parts.filter(Boolean).join(' · '), 'counts')
 }
 
 function nextStepHtml(shop: AppContext, job: ImportJob): Html | '' {

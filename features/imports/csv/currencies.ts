@@ -4,7 +4,6 @@ import { quote } from '#http/core/csv/cells.ts'
 import { Header, normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
 import { findIsoCurrency } from '#util/currencies.ts'
 import { withValues } from '#util/message.ts'
-import type { ByName } from '#util/objects.ts'
 
 const currencyTitles = [
   'Currency',
@@ -22,7 +21,7 @@ const commonWord = /^(?:all|bob|cup|gel|mad|mop|pen|top|try)$/i
  * The signs that people write for a currency, and that `Intl` lacks, by its code. The Japanese and Korean code
  * pages have their sign at the byte of the backslash.
  */
-const localSigns: ByName<string> = {
+const localSigns: Readonly<Record<string, string>> = {
   AUD: 'au$',
   BGN: 'лв',
   CAD: 'c$',

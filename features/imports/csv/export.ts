@@ -12,9 +12,9 @@ import { formatPrice } from '#http/core/ui/i18n/price.ts'
 import type { Audience } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
+import { ascending } from '#util/comparators.ts'
 import { InvariantError } from '#util/errors.ts'
 import type { VariantId } from '#util/ids.ts'
-import { ascending, pluck, times } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { getCustomTitle } from './patch.ts'
 
@@ -65,7 +65,7 @@ function formatLine(fields: readonly string[], options: readonly string[], attri
  * Returns the header row. Without the byte order mark, Excel would not read UTF-8.
  */
 export function formatCsvHeader(layout: CsvLayout): string {
-  const options = times(layout.options, (index) => getOptionTitles(index))
+  const options = Array.from({ length: layout.options }, (_, index) => getOptionTitles(index))
   const titles = listFields(layout).map((field): string => shopifyTitles[field][0])
   // Number a repeated key, because an import chooses columns by key. A slug never has an underscore.
   const keys = new Set<string>()
@@ -175,7 +175,7 @@ function formatStock(stock: ExportedStock | undefined): Cells {
  */
 function formatOptions({ options, variants }: Product, row: number, columns: number): string[] {
   const variant = variants[row]
-  return times(columns, (index) => {
+  return Array.from({ length: columns }, (_, index) => {
     const name = options[index]?.name
     if (variant === undefined || (name === undefined && index > 0)) return ['', '']
     const value = name === undefined ? singleVariantTitle : (variant.options[name] ?? '')
@@ -202,7 +202,7 @@ function formatAttributes({ handle, attributes }: Product, columns: AttributeCol
   const isInColumnOrder = sorted.every((attribute, at) => attribute === attributes[at])
   return {
     text: text + ','.repeat(columns.size - previous),
-    order: isInColumnOrder ? '' : escapeText(pluck(attributes, 'name').join('\n')),
+    order: isInColumnOrder ? '' : escapeText(attributes.map((attribute) => attribute.name).join('\n')),
   }
 }
 
@@ -217,7 +217,7 @@ export function formatCsvProduct(
     throw new InvariantError(`${product.handle} gained options during the export`)
   const attributes = formatAttributes(product, layout.attributes)
   const fields = listFields(layout)
-  const lines = times(Math.max(product.variants.length, product.images.length), (row) => {
+  const lines = Array.from({ length: Math.max(product.variants.length, product.images.length) }, (_, row) => {
     const variant = product.variants[row]
     const image = product.images[row]
     const cells: Cells = {

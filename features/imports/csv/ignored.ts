@@ -3,8 +3,7 @@
 import type { IgnoredColumn } from '#features/imports/schemas.ts'
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import type { Column, Header, Row } from '#http/core/csv/table.ts'
-import { ascending } from '#util/lists.ts'
-import { addTo } from '#util/numbers.ts'
+import { ascending } from '#util/comparators.ts'
 
 /** The most distinct values that are listed for one column. All further values are counted together. */
 const valuesMax = 10
@@ -39,7 +38,7 @@ export function collectIgnored() {
     add: (row: Row, column: Column): void => {
       const text = row.text(column)?.slice(0, valueLengthMax).toWellFormed()
       if (column === undefined || !text) return
-      addTo(cellCounts, column, 1)
+      cellCounts.set(column, (cellCounts.get(column) ?? 0) + 1)
       const values = byColumn.getOrInsertComputed(column, () => new Map())
       const value = values.size < valuesMax || values.has(text) ? text : null
       const entry = values.getOrInsert(value, { value, count: 0, products: [] })

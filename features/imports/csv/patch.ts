@@ -18,8 +18,7 @@ import {
   type Variant,
   type VariantPatch,
 } from '#node/shop/catalog/variant.ts'
-import { isIdenticalJson } from '#util/json.ts'
-import { ascending, compact, findBy, indexBy, pluck, unique } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
 import { nested, withValues } from '#util/message.ts'
 
 /**
@@ -95,7 +94,7 @@ function fitFields(given: FileProduct['fields'], before: ProductFields | null, w
       'Texts have characters such as "Ã©", which were kept. A program has probably misread the file as it opened it.',
     )
   if (tags !== undefined)
-    fields.tags = fitList(unique(tags.slice(0, tagsReadMax)), 'tags', warn).map((tag) =>
+    fields.tags = fitList([...new Set(tags.slice(0, tagsReadMax))], 'tags', warn).map((tag) =>
       shorten(tag, 255, 'Tags', warn),
     )
   return fields
@@ -115,7 +114,10 @@ function warnOfConversions(
   before: ProductFields | null,
   warn: Warn,
 ): void {
-  const converted = listConverted(fields, pluck(variants, 'patch'))
+  const converted = listConverted(
+    fields,
+    variants.map((variant) => variant.patch),
+  )
   if (converted.length === 0) return
   const known = new Set(before && listConverted(before, before.variants))
   if (converted.some((text) => !known.has(text)))
@@ -140,9 +142,9 @@ export function getCustomTitle({ title, options }: Pick<Variant, 'title' | 'opti
  */
 function findMatches({ variants }: FileProduct, known: readonly Variant[]): (Variant | undefined)[] {
   if (known.length === 0) return []
-  const patches = pluck(variants, 'patch')
+  const patches = variants.map((variant) => variant.patch)
   const hasTitles = patches.some(({ title }) => title !== undefined)
-  const byId = indexBy(known, 'id')
+  const byId = new Map(known.map((item) => [item.id, item]))
   const comparable = known.map((variant) => ({ ...variant, title: hasTitles ? getCustomTitle(variant) : '' }))
   return matchVariants(patches, comparable).map((match) => match && byId.get(match.id))
 }
@@ -178,7 +180,7 @@ export function keepVariantOrder(product: FileProduct, before: ProductFields | n
     return { variant, position: (match && positions.get(match.id)) ?? positions.size }
   })
   positioned.sort(ascending(({ position }) => position))
-  return { ...product, variants: pluck(positioned, 'variant') }
+  return { ...product, variants: positioned.map(({ variant }) => variant) }
 }
 
 function chooseTitle({ title, options }: VariantPatch, match: Variant | undefined): string | undefined {
@@ -200,7 +202,8 @@ function chooseOptions(
 ): ProductPatch['options'] {
   const all = variants.map(({ patch }, index) => ({ options: patch.options ?? matches[index]?.options }))
   const isSame = all.every(
-    ({ options }, index) => known[index] !== undefined && isIdenticalJson(options, known[index].options),
+    ({ options }, index) =>
+      known[index] !== undefined && JSON.stringify(options) === JSON.stringify(known[index].options),
   )
   if (isSame || variants.every(({ patch }) => patch.options === undefined)) return undefined
   return deriveOptions(all).sort(ascending(({ name }) => optionNames.indexOf(name)))
@@ -211,7 +214,7 @@ function chooseOptions(
  * cell for the focal point. Only Souk's export has that column, so other files would erase the focal points.
  */
 function keepFocalPoints(images: ProductFields['images'] | undefined, stored: ProductFields['images'] = []) {
-  return images?.map((image) => ({ ...findBy(stored, 'src', image.src), ...image }))
+  return images?.map((image) => ({ ...stored.find((item) => item.src === image.src), ...image }))
 }
 
 /**
@@ -222,7 +225,7 @@ function keepFocalPoints(images: ProductFields['images'] | undefined, stored: Pr
  * `kept` is empty, so the file's images replace the existing ones.
  */
 function chooseImages(product: FileProduct, kept: ProductFields['images'], warn: Warn) {
-  const known = new Set(pluck(kept, 'src'))
+  const known = new Set(kept.map(({ src }) => src))
   const added = product.images.filter(({ src }) => !known.has(src) && isUrlKept(src, warn))
   if (added.length === 0) return undefined
   const images = added.map((image) => ({ ...image, alt: shorten(image.alt, 500, 'Alt texts', warn) }))
@@ -269,7 +272,10 @@ export function toPatch(
   const { attributes = [], ...others } = fields
   const patch = fitFields(others, before, warn)
   if (attributes.length > 0) patch.attributes = setAttributes(before?.attributes ?? [], attributes)
-  const keepsVariants = variants.length > 0 && !deletesVariants && compact(matches).length < known.length
+  const keepsVariants =
+    variants.length > 0 &&
+    !deletesVariants &&
+    matches.filter((match) => match !== undefined).length < known.length
   const isPartial = keepsVariants || product.isContinuation === true
   patch.images = keepFocalPoints(
     chooseImages(product, isPartial ? (before?.images ?? []) : [], warn),

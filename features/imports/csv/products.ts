@@ -25,9 +25,7 @@ import { checkRow, LineError, Row, type RowArguments } from '#http/core/csv/tabl
 import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
-import { addTo } from '#util/numbers.ts'
 import { createCurrencyCheck } from './currencies.ts'
 import { collectIgnored } from './ignored.ts'
 import { keepVariantOrder, toPatch } from './patch.ts'
@@ -88,15 +86,18 @@ async function countRows({ table, reader, tally }: CsvImport, spool: RowSpool): 
       tally.rejectLine(error)
       continue
     }
-    if (typeof owner === 'string') addTo(counts, owner, 1)
-    else addTo(references, JSON.stringify(owner), 1)
+    if (typeof owner === 'string') counts.set(owner, (counts.get(owner) ?? 0) + 1)
+    else {
+      const reference = JSON.stringify(owner)
+      references.set(reference, (references.get(reference) ?? 0) + 1)
+    }
     checkCount(Math.max(counts.size, references.size))
     await spool.appendLine(JSON.stringify([owner, row.toArguments(), row.language]))
   }
   let resolved = 0
   for (const [reference, count] of references) {
     const handle = findHandle(reader, JSON.parse(reference) as ParentReference)
-    if (handle !== undefined) addTo(counts, handle, count)
+    if (handle !== undefined) counts.set(handle, (counts.get(handle) ?? 0) + count)
     if ((resolved += 1) % referencesPerTick === 0) await setImmediate()
   }
   return counts
@@ -209,7 +210,7 @@ function readProduct(
     const stock = product.variants.map(({ stock: given, exportedStock }, at) =>
       exportedStock ? selectStock(given, exportedStock, !fields.variants?.[at]?.id) : given,
     )
-    const stockLines = pluck(product.variants, 'line')
+    const stockLines = product.variants.map((variant) => variant.line)
     const isTaken = (one: Handle): boolean => inFile.has(one) || current(one) !== null
     const listOldPaths = ({ mainRow = rows[0], oldPaths: guesses = [] }: FileProduct): string[] =>
       csv.readOldPaths(mainRow, handle, guesses, isTaken)

@@ -19,7 +19,6 @@ import type { Currency } from '#util/currencies.ts'
 import { parseSku, type Sku } from '#util/ids.ts'
 import { isMessage, nested, withValues, type Message } from '#util/message.ts'
 import type { Money } from '#util/money.ts'
-import type { ByName } from '#util/objects.ts'
 import type { CurrencyCheck } from './currencies.ts'
 import { isCurrency, toPrice } from './prices.ts'
 
@@ -281,7 +280,7 @@ export class ValueReader {
    * Reads a boolean. `words` maps the format's own lowercase words to booleans, in addition to TRUE and
    * FALSE. Returns undefined for an empty cell.
    */
-  boolean(row: Row, column: Column, words: ByName<boolean> = {}): boolean | undefined {
+  boolean(row: Row, column: Column, words: Readonly<Record<string, boolean>> = {}): boolean | undefined {
     const text = row.text(column)?.toLowerCase()
     if (!text) return undefined
     if (Object.hasOwn(words, text)) return words[text]

@@ -11,7 +11,6 @@ import type { Column, Header, Row } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 
 /**
  * Matches the title of a URL column. Most translations retain one of these words, such as the German
@@ -93,6 +92,6 @@ export function createOldUrlReader(
       ...slugs.map((path) => fromSlug(path)[0] ?? path),
       ...guesses.filter((path) => slugs.length === 0 || !isSlugCurrent || path.includes('?')),
     ]
-    return unique(paths).filter((path) => findProductSlug(path) !== own && path.length <= urlLengthMax)
+    return [...new Set(paths)].filter((path) => findProductSlug(path) !== own && path.length <= urlLengthMax)
   }
 }

@@ -3,12 +3,11 @@
  * export writes, followed by the titles in other versions of the format.
  */
 
+import { mapValues } from 'es-toolkit/object'
 import type { ValueReader } from '#features/imports/csv/values.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import type { Column, Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
-import { times } from '#util/lists.ts'
-import { mapValues } from '#util/objects.ts'
 import { listMetafields } from './metafields.ts'
 
 /** The most options that a file may have columns for. Shopify itself allows three. */
@@ -158,7 +157,7 @@ export type ShopifyColumns = ReturnType<typeof findShopifyColumns>
  */
 export function findShopifyColumns(header: Header, chosenMetafields?: string) {
   const kept = mapValues(shopifyTitles, (titles) => header.keep(titles)) as Record<ShopifyField, Column>
-  const options = times(optionColumnsMax, (index) => {
+  const options = Array.from({ length: optionColumnsMax }, (_, index) => {
     const [name, value] = getOptionTitles(index)
     if (!header.has(value)) return []
     const linkedTo = header.find(`Option${index + 1} Linked To`)

@@ -3,12 +3,12 @@
  * changes only the stock and the customs data.
  */
 
+import { sum } from 'es-toolkit/math'
 import type { ValueReader } from '#features/imports/csv/values.ts'
 import { normalizeTitle, unreadable, type Header, type Row } from '#http/core/csv/table.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { stockQuantityMax } from '#node/shop/stock/stock.ts'
-import { sum } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { CsvFormat, FileProduct, Rows } from './format.ts'
 import { deriveHandle, identifyBySku, readKey } from './names.ts'

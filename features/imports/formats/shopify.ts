@@ -13,12 +13,11 @@ import { splitLines } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type VariantPatch, deliveryNames } from '#node/shop/catalog/variant.ts'
 import type { ImportedStock } from '#node/shop/stock/stock.ts'
+import { ascending } from '#util/comparators.ts'
 import { focalPointSchema } from '#util/image.ts'
 import { tryParseJson } from '#util/json.ts'
-import { ascending, pluck } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
-import { hasFields } from '#util/objects.ts'
 import type { CsvFormat, FileProduct, Rows } from './format.ts'
 import { readMetafields, toFeedMetadata, toWords } from './metafields.ts'
 import { checkOptionNames, readCategoryPath } from './names.ts'
@@ -138,7 +137,7 @@ function readMetadata(reading: Reading, head: Row): FileProduct['fields']['metad
     if (value) meanings[toPropertyKey(field)] = value
   }
   const metadata = readJson(reading, head, 'metadata', metadataPatchSchema)
-  return hasFields(meanings) ? { ...meanings, ...metadata } : metadata
+  return Object.keys(meanings).length > 0 ? { ...meanings, ...metadata } : metadata
 }
 
 function readFields(reading: Reading, head: Row, before: ProductFields | null): FileProduct['fields'] {
@@ -175,7 +174,10 @@ function readFields(reading: Reading, head: Row, before: ProductFields | null): 
  * from the product's main row, `head`. Values that merely repeat `head` are not counted.
  */
 function ignoreProductFields({ columns, values }: Reading, row: Row, head: Row | undefined): void {
-  const all = [...productColumns.map((field) => columns[field]), ...pluck(columns.metafields, 'column')]
+  const all = [
+    ...productColumns.map((field) => columns[field]),
+    ...columns.metafields.map((metafield) => metafield.column),
+  ]
   for (const column of all) if (row.text(column) !== head?.text(column)) values.ignore(row, column)
 }
 

@@ -3,12 +3,11 @@
  * values are not.
  */
 
+import { mapValues } from 'es-toolkit/object'
 import { findGramsPerUnit, type ValueReader } from '#features/imports/csv/values.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
 import { Header, type Column } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
-import { times } from '#util/lists.ts'
-import { mapValues } from '#util/objects.ts'
 import { listOptionFields } from './shopify-columns.ts'
 
 /**
@@ -251,7 +250,7 @@ export function findWooColumns(header: Header) {
   const columns = mapValues(titlesByField, (titles, field) =>
     field === 'position' ? header.find(titles) : header.keepFirst(titles),
   )
-  const attributes = times(attributesMax, (index) => {
+  const attributes = Array.from({ length: attributesMax }, (_, index) => {
     const list = (part: keyof typeof attributeTranslations): string[] => listAttributeTitles(index, part)
     if (!header.has(list('name')) || !header.has(list('value'))) return []
     const visible = header.keepFirst(list('visible'))

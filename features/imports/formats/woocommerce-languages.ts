@@ -12,7 +12,6 @@ import type { Warnings } from '#features/imports/warnings.ts'
 import { quote } from '#http/core/csv/cells.ts'
 import { importProductsMax } from '#http/core/csv/limits.ts'
 import { Row, unreadable, type Header, type RowArguments } from '#http/core/csv/table.ts'
-import { compact } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { FileRow, FormatContext } from './format.ts'
 import { matchLanguage, readKey } from './names.ts'
@@ -37,7 +36,7 @@ const rowsMax = 5 * importProductsMax
  */
 export function listCopyKeys(columns: WooColumns, row: Row): string[] {
   const group = readKey(row, columns.translationGroup)
-  return compact([group && `(${group})`, readKey(row, columns.sku)])
+  return [group && `(${group})`, readKey(row, columns.sku)].filter((text) => text !== '')
 }
 
 function listMarks(cell: string): string[] {

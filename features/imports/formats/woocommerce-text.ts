@@ -2,7 +2,6 @@
 
 import { DomUtils, parseDocument, Parser } from 'htmlparser2'
 import { blockElements, parseMarkup, toNames } from '#util/html.ts'
-import { compact } from '#util/lists.ts'
 
 /** The elements that WordPress puts into no paragraph. `!--` stands for a comment. */
 const blocks = blockElements.union(toNames('style script !--'))
@@ -18,7 +17,7 @@ export function decodeName(text: string): string {
 /** Splits a list at its commas. A comma inside an item is written `\,`. */
 export function splitList(text: string): string[] {
   const items = text.split(/(?<!\\),/).map((item) => item.replaceAll('\\,', ',').trim())
-  return compact(items)
+  return items.filter((item) => item !== '')
 }
 
 /** Restores the line breaks of a description, which the export writes as `\n`. */

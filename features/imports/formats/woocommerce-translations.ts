@@ -3,7 +3,6 @@
 import type { Warn } from '#features/imports/warnings.ts'
 import type { EntryChange } from '#features/languages/write.ts'
 import type { Handle } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
 import { toProductContext, toValueContext, type TextContext } from '#util/text-contexts.ts'
 import type { FileVariant, ProductCopy } from './format.ts'
 import type { WooColumns } from './woocommerce-columns.ts'
@@ -14,7 +13,7 @@ import { listCopyKeys } from './woocommerce-languages.ts'
  * row, its line serves as the key.
  */
 function groupVariants(columns: WooColumns, { rows, product }: ProductCopy) {
-  const byLine = indexBy(rows, 'line')
+  const byLine = new Map(rows.map((row) => [row.line, row]))
   const inherited = listCopyKeys(columns, product.mainRow ?? rows[0])
   return Map.groupBy(
     product.variants,

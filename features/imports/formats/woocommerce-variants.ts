@@ -2,11 +2,9 @@
 
 import { parseBoolean } from '#http/core/csv/cells.ts'
 import { LineError, Row, type Column } from '#http/core/csv/table.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { variantsMax, type VariantPatch, type Variant } from '#node/shop/catalog/variant.ts'
-import { ascending, compact, pluck } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
 import { withValues } from '#util/message.ts'
-import { filterKeys } from '#util/objects.ts'
 import type { FileProduct, FileVariant } from './format.ts'
 import { checkOptionNames } from './names.ts'
 import type { WooReading } from './woocommerce-columns.ts'
@@ -35,7 +33,8 @@ export function readAttributes({ columns, values }: WooReading, row: Row, parent
       values.ignore(row, value)
       return []
     }
-    const list = parent === undefined ? splitList(text) : compact([text.replaceAll('\\,', ',')])
+    const list =
+      parent === undefined ? splitList(text) : [text.replaceAll('\\,', ',')].filter((text) => text !== '')
     return [{ name, values: list, isVisible: parseBoolean(row.textOrEmpty(visible)) !== false }]
   })
 }
@@ -46,7 +45,7 @@ export function readAttributes({ columns, values }: WooReading, row: Row, parent
  * have passed.
  */
 function readPeriod({ columns, values, nowMs }: WooReading, row: Row) {
-  const now = toIsoTime(nowMs)
+  const now = new Date(nowMs).toISOString()
   const read = (column: Column, isEnd: boolean): string | null | undefined => {
     if (!row.isFilled(column)) return null
     const { instants, ambiguity } = values.saleTimes(row, column, isEnd)
@@ -115,7 +114,10 @@ export function readVariant(reading: WooReading, row: Row, parent = row): Varian
   const inherited = new Row(
     row.line,
     row.cells.map((cell, at) => cell || (parent.cell(at) ?? '')),
-    row.values && { ...filterKeys(parent.values ?? {}, (at) => !row.cell(Number(at))), ...row.values },
+    row.values && {
+      ...Object.fromEntries(Object.entries(parent.values ?? {}).filter(([at]) => !row.cell(Number(at)))),
+      ...row.values,
+    },
   )
   const { barcode, pluginBarcode } = columns
   const barcodeColumn = !row.isFilled(barcode) && row.isFilled(pluginBarcode) ? pluginBarcode : barcode
@@ -166,7 +168,11 @@ export function readKnownVariants(reading: WooReading, rows: readonly Row[]): Fi
   const { columns, values } = reading
   const { published, description, shortDescription, categories, tags, brands, images } = columns
   const unread = [published, description, shortDescription, categories, tags, brands, images]
-  unread.push(columns.seoTitle, columns.seoDescription, ...pluck(columns.attributes, 'value'))
+  unread.push(
+    columns.seoTitle,
+    columns.seoDescription,
+    ...columns.attributes.map((attribute) => attribute.value),
+  )
   return rows.map((row) => {
     for (const column of unread) values.ignore(row, column)
     const { options: _options, cost, weightGrams, unitPriceMeasurement, ...patch } = readVariant(reading, row)
@@ -222,7 +228,7 @@ export function readVariations(
   const used = new Map(variations.flatMap(({ own }) => [...own]))
   const declared = new Map(attributes.filter((one) => used.has(toKey(one))).map((one) => [toKey(one), one]))
   for (const [key, one] of used) declared.getOrInsert(key, { ...one, values: [] })
-  const optionNames = pluck([...declared.values()], 'name')
+  const optionNames = [...declared.values()].map((attribute) => attribute.name)
   checkOptionNames(parent, optionNames)
   const variants = new Map<string, Variation & { readonly isAny: boolean }>()
   let count = 0

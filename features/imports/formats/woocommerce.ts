@@ -6,7 +6,6 @@ import { LineError, unreadable, type Column, type Header, type Row } from '#http
 import { splitLines } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields, ProductStatus } from '#node/shop/catalog/product.ts'
 import type { Handle } from '#util/ids.ts'
-import { compact, pluck } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { FileProduct, FileRow, FormatContext, FormatReader, RowOwner, Rows } from './format.ts'
 import {
@@ -140,7 +139,7 @@ function readDescription(
     values.ignore(row, columns.shortDescription)
     return undefined
   }
-  const parts = compact([long.startsWith(short) ? '' : short, long])
+  const parts = [long.startsWith(short) ? '' : short, long].filter((part) => part !== '')
   const text = parts.join('\n\n')
   if (/\[\/[a-z][\w-]{1,40}\]|\[[a-z][\w-]{1,40} [\w-]{1,40}=/.test(text))
     values.warn(
@@ -164,7 +163,7 @@ function listCategoryPaths(columns: WooColumns, row: Row): string[] {
  */
 function readCategoryAndTags({ columns, values }: WooReading, row: Row, before: ProductFields | null) {
   const names = listCategoryPaths(columns, row).map((path) => readCategoryPath(path, values.warn))
-  const [category = '', ...others] = compact(names).map(decodeName)
+  const [category = '', ...others] = names.filter((name) => name !== '').map(decodeName)
   if (others.length > 0)
     values.warn('shortened', 'A product has one category in Souk. Its other categories became tags.')
   const given = row.text(columns.tags)
@@ -277,7 +276,10 @@ function readProduct(
   const { variants, optionNames } = readVariants(reading, row, variations, before, filled)
   if (variants.length === 0 && before === null)
     throw row.toError('the file has no variation of this product that is enabled and has a price')
-  const options = [...optionNames, ...(variants.length === 0 ? pluck(before?.options ?? [], 'name') : [])]
+  const options = [
+    ...optionNames,
+    ...(variants.length === 0 ? (before?.options ?? []).map((option) => option.name) : []),
+  ]
   const others = attributes.filter(({ name }) => !options.includes(name))
   if (others.some(({ isVisible, values }) => !isVisible && values.length > 0))
     reading.values.warn('unsupported', 'Attributes that are neither options nor visible were not kept.')

@@ -3,6 +3,7 @@
  * cells contain personal data and every staff role can read an import's report.
  */
 
+import { mapValues } from 'es-toolkit/object'
 import {
   customersPerCommandMax,
   noteLengthMax,
@@ -23,8 +24,6 @@ import { countryCodes, isCountry } from '#util/countries.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
 import { forbidden } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { compact, unique } from '#util/lists.ts'
-import { hasFields, mapValues } from '#util/objects.ts'
 import { addressSchema, type Address } from '#util/postal-address.ts'
 import { truncate } from '#util/unicode.ts'
 import type { ListReader, RowNotes } from './list.ts'
@@ -123,7 +122,7 @@ function readAddress(
     fiveDigitCountries.has(country ?? '') && /^\d{3,4}$/.test(cells.postalCode)
       ? cells.postalCode.padStart(5, '0')
       : cells.postalCode
-  const street = compact([cells.street, cells.street2]).join('\n')
+  const street = [cells.street, cells.street2].filter((part) => part !== '').join('\n')
   const fields = {
     name,
     address: street,
@@ -138,7 +137,7 @@ function readAddress(
     country === undefined ? { address: given, problems: { country: 'missing' } } : checkAddress(given)
   const { data } = addressSchema.safeParse(address)
   if (data === undefined) warn('unreadable-value', 'Addresses that are too long were not kept.')
-  else if (hasFields(problems))
+  else if (Object.keys(problems).length > 0)
     warn(
       'unreadable-value',
       'Addresses are incomplete, or have an invalid part that was not kept. The checkout asks for it.',
@@ -169,7 +168,7 @@ function readCustomer(
   if (email === '') throw row.toError('the customer has no email address, which an account needs')
   if (!isEmail(email) || email.toLowerCase().length > 254) throw row.toError('the email address is not valid')
   const name = shorten(`${cells.firstName} ${cells.lastName}`.trim() || cells.name, nameLengthMax, notes)
-  const phones = unique([cells.addressPhone, cells.phone]).filter(Boolean)
+  const phones = [...new Set([cells.addressPhone, cells.phone])].filter(Boolean)
   const phone = normalizePhone(phones[0] ?? '') ?? undefined
   const address = cells.street === '' ? undefined : readAddress(cells, name ?? '', phone, notes)
   if (cells.street === '')

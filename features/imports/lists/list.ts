@@ -15,7 +15,6 @@ import type { CsvFile } from '#http/core/csv/records.ts'
 import { checkErrorValues, checkRow, Row, type Column, type RowArguments } from '#http/core/csv/table.ts'
 import { parseCommandId, type CommandId } from '#util/ids.ts'
 import { withValues, type Message } from '#util/message.ts'
-import { addTo } from '#util/numbers.ts'
 
 /** An item and its line. */
 type Numbered<Item> = readonly [line: number, item: Item]
@@ -76,7 +75,7 @@ async function spoolItems<Item>(
   const { header } = file
   const ignored = new Map<number, number>()
   const ignore = (column: Column): void => {
-    if (column !== undefined) addTo(ignored, column, 1)
+    if (column !== undefined) ignored.set(column, (ignored.get(column) ?? 0) + 1)
   }
   const lines = new Map<string, number>()
   const add = async (row: Row): Promise<void> => {

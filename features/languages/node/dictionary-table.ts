@@ -5,7 +5,6 @@ import type { Database } from '#node/core/module.ts'
 import { Table } from '#node/core/state/table.ts'
 import { fromPermanentId, toPermanentId } from '#node/shop/records/product-ids.ts'
 import type { RecordRows, RecordsTable } from '#node/shop/records/records-table.ts'
-import type { ByName } from '#util/objects.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import { editsKind, type ChangedRow, type Edit, type EditRange, type Entry, type Match } from './entries.ts'
 import {
@@ -226,7 +225,7 @@ export class DictionaryTable extends Table {
    * If a message has no entry, shoppers read the built-in message of their language. If the merchant has
    * replaced a wording that was translated, by staff or by Souk, shoppers read the new wording.
    */
-  readMessages(locale: string, wordings: ByName<string>, keys: readonly string[]) {
+  readMessages(locale: string, wordings: Readonly<Record<string, string>>, keys: readonly string[]) {
     const texts: { [key: string]: string } = {}
     for (const key of keys) {
       const match = this.matchMessage(locale, key, wordings[key])

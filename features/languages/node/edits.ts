@@ -3,6 +3,7 @@
  * so every route to an edit is covered: a form, the API, an import and an extension.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import type { Command, Observer } from '#node/core/log/commands.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { observeProductRenames } from '#node/shop/catalog/renames.ts'
@@ -12,8 +13,6 @@ import { settingsKind, type RecordsWrite } from '#node/shop/records/commands.ts'
 import { changesMax } from '#node/shop/records/messages.ts'
 import { renameRowsMax } from '#node/shop/records/product-ids.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { isIdenticalJson } from '#util/json.ts'
-import { pluck, sumBy } from '#util/lists.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import type { DictionaryTable } from './dictionary-table.ts'
 import { editsKind, type Edit } from './entries.ts'
@@ -171,7 +170,7 @@ export class EditRecorder {
       const old = listComparedTexts({ ...before, handle })
       const texts = after === null ? [] : listComparedTexts(after)
       // Most changes, such as of prices, leave the texts alone.
-      if (handle === before.handle && isIdenticalJson(old, texts)) return []
+      if (handle === before.handle && JSON.stringify(old) === JSON.stringify(texts)) return []
       return { before: old, after: texts, handles: [before.handle, handle] as const }
     })
   }
@@ -200,7 +199,7 @@ export class EditRecorder {
     // All wordings of a message share one entry, so its edit names the translated wordings by their hashes.
     // A message without any entry gets an edit too, because Souk has translated its built-in wording.
     const wordings = new Map(removed.map(({ context, source }) => [context, source]))
-    const keys = pluck([...removed, ...added], 'context').filter(isMessageContext)
+    const keys = [...removed, ...added].map((original) => original.context).filter(isMessageContext)
     for (const id of new Set(keys)) {
       const translated = locales.flatMap((locale) => dictionaries.getEntry(locale, id)?.source ?? [])
       const hashes = new Set([hashText(wordings.get(id) ?? ''), ...(dictionaries.getEdit(id)?.earlier ?? [])])

@@ -1,7 +1,7 @@
 /** The stored entries of a dictionary, and the edits that link a text to its earlier wordings. */
 
 import { z } from 'zod'
-import { optionalText, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The kind of the records that link an edited text to its earlier wordings. */
 export const editsKind = 'text-edits'
@@ -27,9 +27,9 @@ export const editSchema = z.object({
    */
   corrected: z.array(text()),
   /** The handle of the edited product, if the text is a product's. */
-  product: optionalText,
+  product: text().optional(),
   /** The name of who has made the edit. It is absent for Souk's own jobs, and below feature level 4. */
-  by: optionalText,
+  by: text().optional(),
   clusterTimeMs: z.number(),
 })
 

@@ -3,7 +3,6 @@
 import { productRules, variantRules, type FieldRules, type FieldValues } from '#node/shop/catalog/fields.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { variantTitle } from '#node/shop/catalog/variant.ts'
-import type { ByName } from '#util/objects.ts'
 import { toValueContext, type TextContext } from '#util/text-contexts.ts'
 import type { Original } from './texts.ts'
 
@@ -34,7 +33,7 @@ const allFields = [...productFields, ...variantFields]
 export const kindsByKey = new Map(allFields.flatMap(({ kinds }) => kinds))
 
 /** The context of the names in each field, by the field's name in a product or in the facets of a list. */
-const nameContexts: ByName<TextContext> = {
+const nameContexts: Readonly<Record<string, TextContext>> = {
   category: 'category',
   categories: 'category',
   tags: 'tag',

@@ -1,6 +1,5 @@
 /** Finds out which new text of a product, a record or a setting has replaced which old text. */
 
-import { pluck } from '#util/lists.ts'
 import { isValueContext } from './entry-ids.ts'
 import type { Original } from './texts.ts'
 
@@ -35,7 +34,7 @@ function subtract(groups: Map<string, Original[]>, others: Map<string, Original[
 export function compareTexts(before: readonly Original[], after: readonly Original[]) {
   const [old, kept] = [Map.groupBy(before, toKey), Map.groupBy(after, toKey)]
   const removed = old.entries().flatMap(([key, texts]) => {
-    const places = pluck(kept.get(key) ?? [], 'place')
+    const places = (kept.get(key) ?? []).map((original) => original.place)
     if (places.length >= texts.length) return []
     const held = new Set(places)
     return texts.filter(({ place }) => !held.has(place))

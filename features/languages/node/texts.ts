@@ -5,8 +5,6 @@ import type { Collection } from '#node/shop/collections/collection.ts'
 import type { Discount } from '#node/shop/discounts/discount.ts'
 import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import { compact, pluck } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 import { mapTexts } from './look.ts'
 
@@ -23,7 +21,7 @@ export type Original = {
   readonly position?: string
 }
 
-type Fields = ByName<string | undefined>
+type Fields = Readonly<Record<string, string | undefined>>
 
 /** Returns a text for each field that is not empty. The fields `description` and `text` hold HTML. */
 function toTexts(context: string, place: string, fields: Fields): Original[] {
@@ -81,7 +79,7 @@ export function listCheckoutTexts(
   payments: Partial<PaymentSettings> = {},
 ): Original[] {
   const taxNames = taxRates.flatMap(({ parts = [], exemption }) => [
-    ...pluck(parts, 'name'),
+    ...parts.map((part) => part.name),
     exemption?.note ?? '',
   ])
   return [
@@ -89,7 +87,9 @@ export function listCheckoutTexts(
       toTexts('shipping', `shipping/${index}`, { name, instructions: pickup?.instructions }),
     ),
     // A name has no id, so its place ends in the name itself, as in `taxes/VAT`.
-    ...compact(taxNames).map((source) => ({ source, context: 'tax', place: `taxes/${source}` })),
+    ...taxNames
+      .filter((name) => name !== '')
+      .map((source) => ({ source, context: 'tax', place: `taxes/${source}` })),
     ...Object.entries(payments).flatMap(([method, { instructions }]) =>
       toTexts('payment', `payments/${method}`, { instructions }),
     ),

@@ -3,8 +3,6 @@ import { askPeers } from '#node/core/ask-peers.ts'
 import type { Core } from '#node/core/core.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { hourMs } from '#util/durations.ts'
-import { emptySchema } from '#util/id-schemas.ts'
-import { indexBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { brokenLinkSchema, brokenPathLengthMax, type BrokenLink } from './redirect.ts'
 
@@ -24,7 +22,7 @@ const recentVisitorsMax = 8
 
 /** Asks a cluster member for the 404 paths that it has counted. */
 export const brokenLinksRpc = rpc('broken-links', {
-  request: emptySchema,
+  request: z.object({}),
   response: z.object({ items: z.array(brokenLinkSchema).max(2 * pathsMax) }),
 })
 
@@ -83,7 +81,7 @@ export function createBrokenLinkService(core: Core) {
      * members that respond.
      */
     async list(): Promise<BrokenLink[]> {
-      const sums = indexBy(listOwn(), 'path')
+      const sums = new Map(listOwn().map((item) => [item.path, item]))
       const responses = await askPeers(core, brokenLinksRpc, {})
       for (const { path, visitors, requests } of responses.flatMap((response) => response?.items ?? [])) {
         const sum = sums.getOrInsert(path, { path, visitors: 0, requests: 0 })

@@ -2,8 +2,7 @@ import { z } from 'zod'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { watch, describeBatch, type Describe } from '#util/audit.ts'
-import { boundedText, nonNegativeInt } from '#util/id-schemas.ts'
-import { compact, unique } from '#util/lists.ts'
+import { text } from '#util/id-schemas.ts'
 import type { Message } from '#util/message.ts'
 import {
   checkChain,
@@ -22,7 +21,7 @@ import type { RedirectRows, RedirectTable } from './redirects-table.ts'
  * Identifies the stored redirect that a command changes. If `revision` is given, the redirect must still have
  * that revision.
  */
-const storedSchema = z.object({ id: boundedText(100), revision: nonNegativeInt.optional() })
+const storedSchema = z.object({ id: text().max(100), revision: z.int().min(0).optional() })
 
 /** The stored redirect that a command changes. */
 export type Stored = z.infer<typeof storedSchema>
@@ -38,7 +37,7 @@ function findStored(redirects: RedirectTable, { id, revision }: Stored) {
 }
 
 function watchRedirects({ redirects }: RedirectRows, ...paths: (string | null)[]): Describe {
-  const watched = unique(compact(paths)).map((path) =>
+  const watched = [...new Set(paths.filter((path) => path !== null))].map((path) =>
     watch('redirect', path, () => {
       const target = redirects.findTarget(path)
       return target && { target }
@@ -97,7 +96,7 @@ export const importRedirects = command('redirects.import', {
     items: z.array(redirectFieldsSchema).min(1).max(redirectsPerCommandMax),
     keepsExisting: z.boolean(),
     /** The name of the staff member who started the import, for the audit log. */
-    by: boundedText(100),
+    by: text().max(100),
   }),
   result: z.object({ outcomes: z.array(outcomeSchema), revision: z.int() }),
   isRepeatableForDay: true,

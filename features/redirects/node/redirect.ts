@@ -5,15 +5,7 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import {
-  boundedText,
-  messageSchema,
-  nonEmptyText,
-  nonNegativeInt,
-  positiveInt,
-  text,
-  nullableText,
-} from '#util/id-schemas.ts'
+import { messageSchema, text } from '#util/id-schemas.ts'
 import { withValues, type Message } from '#util/message.ts'
 
 /**
@@ -36,7 +28,7 @@ const chainLengthMax = 10
 /** What staff enter. `path` is canonical, and `target` is a path of the shop or an absolute URL. */
 export const redirectFieldsSchema = z.object({
   path: text().min(2).max(urlLengthMax),
-  target: nonEmptyText(urlLengthMax),
+  target: text().min(1).max(urlLengthMax),
 })
 /** An old URL and where it leads. */
 export type RedirectFields = z.infer<typeof redirectFieldsSchema>
@@ -45,8 +37,8 @@ export type RedirectFields = z.infer<typeof redirectFieldsSchema>
 export const redirectRowSchema = z.object({
   id: text(),
   path: text(),
-  target: nullableText,
-  revision: nonNegativeInt,
+  target: text().nullable(),
+  revision: z.int().min(0),
 })
 /** A stored redirect, or its tombstone. */
 export type RedirectRow = z.infer<typeof redirectRowSchema>
@@ -142,9 +134,9 @@ export function planImport(
 /** The length limit of a path that is counted as not found. */
 export const brokenPathLengthMax = 200
 export const brokenLinkSchema = z.object({
-  path: boundedText(brokenPathLengthMax),
-  visitors: positiveInt,
-  requests: positiveInt,
+  path: text().max(brokenPathLengthMax),
+  visitors: z.int().min(1),
+  requests: z.int().min(1),
 })
 /** A path that was not found, and how often. */
 export type BrokenLink = z.infer<typeof brokenLinkSchema>

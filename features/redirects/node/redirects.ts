@@ -2,10 +2,9 @@ import { z } from 'zod'
 import { tableChanges } from '#node/core/cluster/changes.ts'
 import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
+import { descending } from '#util/comparators.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { emptySchema } from '#util/id-schemas.ts'
 import type { CommandId, LogIndex } from '#util/ids.ts'
-import { descending } from '#util/lists.ts'
 import { trackReads } from '#util/read-set.ts'
 import { Watermark, yieldToEventLoop } from '#util/timing.ts'
 import { deleteRedirect, importRedirects, putRedirect, type Stored } from './commands.ts'
@@ -34,7 +33,7 @@ export const redirectChanges = tableChanges({
   row: redirectRowSchema,
   pageSize: 2 * redirectsPerCommandMax,
 })
-const countQuery = query('redirect-count', { level: 1, request: emptySchema, response: z.int() })
+const countQuery = query('redirect-count', { level: 1, request: z.object({}), response: z.int() })
 
 type ListQuery = {
   readonly q?: string | undefined

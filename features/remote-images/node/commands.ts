@@ -10,7 +10,7 @@ import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import { findRemoteUrls } from '#node/shop/catalog/image-urls.ts'
 import { catalogChangeItemsMax, imageCopyAuthor, type ImageCopy } from '#node/shop/catalog/product.ts'
 import { assert } from '#util/errors.ts'
-import { boundedMessage, boundedText, emptySchema, positiveInt, text } from '#util/id-schemas.ts'
+import { boundedMessage, text } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
 import { parseImageUrl } from '#util/image.ts'
 import { withValues } from '#util/message.ts'
@@ -32,7 +32,7 @@ const keySchema = text().length(16)
 const resultSchema = z.union([
   z.object({ key: keySchema, copy: text().refine((url) => parseImageUrl(url) !== null) }),
   /** `retryAtMs` is cluster time, or null if the failure is final. */
-  z.object({ key: keySchema, failure: reasonSchema, retryAtMs: positiveInt.nullable() }),
+  z.object({ key: keySchema, failure: reasonSchema, retryAtMs: z.int().min(1).nullable() }),
 ])
 /** The result of one attempt to copy an image. */
 export type CopyResult = z.infer<typeof resultSchema>
@@ -112,7 +112,7 @@ export function hasRequests({ copyRequests, remoteImages }: RemoteImageRows): bo
  */
 export const scanRequests = command('remote-images.scan', {
   level: 1,
-  body: emptySchema,
+  body: z.object({}),
   apply(rows: RemoteImageRows) {
     const { copyRequests, products, remoteImages } = rows
     const { pending, stored, scanAfter, isRetrying } = remoteImages.progress()
@@ -161,7 +161,7 @@ export const recordResults = command('remote-images.record', {
  */
 export const abandonHost = command('remote-images.abandon', {
   level: 1,
-  body: z.object({ host: boundedText(1_000), failure: reasonSchema }),
+  body: z.object({ host: text().max(1_000), failure: reasonSchema }),
   result: z.boolean(),
   apply({ remoteImages }: RemoteImageRows, { host, failure }) {
     const images = remoteImages.listDue(host, Number.MAX_SAFE_INTEGER, imagesPerCommandMax)
@@ -196,7 +196,7 @@ function pruneUses({ products, remoteImages }: RemoteImageRows, handle: Handle):
  */
 export const rewriteProducts = command('remote-images.rewrite', {
   level: 1,
-  body: emptySchema,
+  body: z.object({}),
   apply(rows: RemoteImageRows, _body, entry) {
     const read = readProducts(rows, rows.remoteImages.listOutdatedProducts(imagesPerCommandMax))
     const imageCopies = new Map<Handle, ImageCopy[]>()

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { messageSchema, text, nullableText } from '#util/id-schemas.ts'
+import { messageSchema, text } from '#util/id-schemas.ts'
 
 /** Maximum length of the reason for a failure or a pause. */
 export const reasonLengthMax = 400
@@ -28,7 +28,7 @@ export const copyStatusSchema = z.object({
   copied: z.int().describe('Distinct URLs that were copied since copying last started'),
   failed: z.int().describe('Distinct URLs that are no longer tried. Their products still link to them'),
   failures: z.array(failureSchema).max(failuresPerPageMax),
-  next: nullableText.describe('The `cursor` for more failures'),
+  next: text().nullable().describe('The `cursor` for more failures'),
 })
 /** The progress of copying, with one page of failures. */
 export type CopyStatus = z.infer<typeof copyStatusSchema>

@@ -1,5 +1,5 @@
 import type { Report } from '#node/core/state/reports/report.ts'
-import { descending } from '#util/lists.ts'
+import { descending } from '#util/comparators.ts'
 import type { Row, SalesRequest } from './report.ts'
 import { scanOrders } from './scan.ts'
 

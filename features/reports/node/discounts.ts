@@ -1,10 +1,10 @@
 /** Adds up the orders of each discount code and each promotion. */
 
+import { sumBy } from 'es-toolkit/math'
 import { toBookAmount } from '#node/shop/currency/conversion.ts'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { findFirst, type ReadOrder } from '#node/shop/orders/ledger/exchanges.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { sumBy } from '#util/lists.ts'
 
 const figures = ['orders', 'discount', 'ordersWithoutAmount', 'netSales'] as const
 

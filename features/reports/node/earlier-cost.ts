@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { nonNegativeInt, positiveInt, text, variantIdSchema, nullableInt } from '#util/id-schemas.ts'
+import { text, variantIdSchema } from '#util/id-schemas.ts'
 
 /** The most earlier costs on a page of their list, and in one correction. */
 export const earlierCostsPerPageMax = 1_000
@@ -19,7 +19,7 @@ export const earlierCostSchema = z.object({
   /** In minor units. */
   cost: z.int(),
   /** The variant's next earlier cost. Null if the variant's current cost followed. */
-  nextCost: nullableInt,
+  nextCost: z.int().nullable(),
 })
 /** A cost that applies to a variant's earlier orders. */
 export type EarlierCost = z.infer<typeof earlierCostSchema>
@@ -27,8 +27,8 @@ export type EarlierCost = z.infer<typeof earlierCostSchema>
 export const earlierCostQuerySchema = z.object({
   /** If set, only the costs of these variants are listed. */
   variants: z.array(variantIdSchema).max(variantsMax).optional(),
-  beforeId: nonNegativeInt.optional(),
-  limit: positiveInt.max(earlierCostsPerPageMax),
+  beforeId: z.int().min(0).optional(),
+  limit: z.int().min(1).max(earlierCostsPerPageMax),
 })
 /** A query for a page of earlier costs. */
 export type EarlierCostQuery = z.infer<typeof earlierCostQuerySchema>

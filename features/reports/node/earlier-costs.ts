@@ -8,8 +8,8 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import type { CatalogRows } from '#node/shop/catalog/rows.ts'
 import { listReplacedCosts, type Variant } from '#node/shop/catalog/variant.ts'
 import { watch } from '#util/audit.ts'
+import { descending } from '#util/comparators.ts'
 import type { Handle } from '#util/ids.ts'
-import { descending, pluck, unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { priceAmountSchema } from '#util/money.ts'
 import { earlierCostsPerPageMax, type EarlierCost, type EarlierCostQuery } from './earlier-cost.ts'
@@ -84,7 +84,7 @@ export const correctEarlierCosts = command('earlier-costs.correct', {
     return succeeded(null)
   },
   audit({ earlierCosts, variants, currency }, { items }) {
-    const watched = unique(pluck(items, 'id')).flatMap((id) => {
+    const watched = [...new Set(items.map(({ id }) => id))].flatMap((id) => {
       const { variant, until } = earlierCosts.get(id) ?? {}
       const read = () => ({ [`until ${until}`]: `${earlierCosts.get(id)!.cost} ${currency.code()}` })
       return variant === undefined ? [] : watch('earlier-cost', variants.get(variant)?.sku ?? variant, read)

@@ -3,6 +3,7 @@
  * book rate. Each line and each tax rate is rounded by itself, and the difference is in no row of a report.
  */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { toBookAmount, type BookAmount } from '#node/shop/currency/conversion.ts'
 import { toBookTaxes } from '#node/shop/invoices/books.ts'
 import { getQuote, listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
@@ -13,7 +14,6 @@ import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { PlainOrder } from '#node/shop/orders/stored-order.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { sumGross, type Totals } from '#node/shop/quotes/totals.ts'
-import { sum, sumOf } from '#util/lists.ts'
 
 /**
  * What a margin is computed from: the units that are `gone` from stock, their sales, and their share of what
@@ -48,7 +48,10 @@ function listNetValues({ lines, pricesIncludeTax }: Pick<Totals, 'lines' | 'pric
  */
 function divideRefunded(order: OrderRecord, values: number[]): number[] {
   const plain = listStoredCredits(order).flatMap(({ unassigned = [] }) => unassigned)
-  const refunded = Math.min(sum(values), sumOf(plain, 'net'))
+  const refunded = Math.min(
+    sum(values),
+    sumBy(plain, ({ net }) => net),
+  )
   return refunded > 0 ? allocate(refunded, values) : []
 }
 
@@ -58,7 +61,7 @@ function toOrderSales(
   charged: Totals['taxes'],
 ): OrderSales {
   const taxes = toBookTaxes(charged, conversion)
-  return { catalogVersion, lines, netSales: sumOf(taxes, 'net'), grossSales: sumGross(taxes) }
+  return { catalogVersion, lines, netSales: sumBy(taxes, (tax) => tax.net), grossSales: sumGross(taxes) }
 }
 
 /** Returns the sales of a sale that still has all its units. */

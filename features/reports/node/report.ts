@@ -1,16 +1,7 @@
 /** The request and the result of a sales report. */
 
 import { z } from 'zod'
-import {
-  boundedText,
-  nonNegativeInt,
-  positiveInt,
-  text,
-  optionalInt,
-  optionalBoolean,
-  optionalText,
-  nullableText,
-} from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** What the rows of a report are. */
 export const groupingSchema = z.enum(['product', 'variant', 'vendor', 'category', 'discount'])
@@ -34,16 +25,16 @@ export const requestSchema = z.object({
    * Ascending instants (RFC 3339, UTC, milliseconds). The period lasts from the first to the last, and each
    * two neighbors enclose one entry of the result's `series`.
    */
-  bounds: z.array(boundedText(40)).min(2).max(200),
+  bounds: z.array(text().max(40)).min(2).max(200),
   /** The number of days in the period. */
   days: z.int(),
   /** If set, the result has the totals from this instant until the period begins. */
-  previousFrom: boundedText(40).optional(),
+  previousFrom: text().max(40).optional(),
   by: groupingSchema,
   sort: sortSchema,
   isAscending: z.boolean(),
-  offset: nonNegativeInt,
-  limit: positiveInt,
+  offset: z.int().min(0),
+  limit: z.int().min(1),
 })
 /** A request for a page of a sales report. */
 export type SalesRequest = z.infer<typeof requestSchema>
@@ -72,18 +63,23 @@ export function createReportShape(money: z.ZodType<number>) {
     grossSales: money.describe('`netSales` with tax'),
   })
   const row = figures.partial().extend({
-    id: nullableText.describe(
-      'A handle, a variant’s id, a name or a code. Null for the vendor or category of deleted variants',
-    ),
+    id: text()
+      .nullable()
+      .describe(
+        'A handle, a variant’s id, a name or a code. Null for the vendor or category of deleted variants',
+      ),
     title: text(),
-    sku: nullableText.optional(),
-    handle: optionalText.describe('The product, unless the variant was deleted'),
+    sku: text().nullable().optional(),
+    handle: text().optional().describe('The product, unless the variant was deleted'),
     daysOfStock: z.number().nullable().optional().describe('Null without sales or tracked stock'),
     discount: money.optional().describe('What the discount took off when its orders were placed'),
-    ordersWithoutAmount: optionalInt.describe(
-      'The orders that `discount` leaves out, because they don’t store what their free shipping took off',
-    ),
-    isDeleted: optionalBoolean.describe('Whether the discount no longer exists'),
+    ordersWithoutAmount: z
+      .int()
+      .optional()
+      .describe(
+        'The orders that `discount` leaves out, because they don’t store what their free shipping took off',
+      ),
+    isDeleted: z.boolean().optional().describe('Whether the discount no longer exists'),
   })
   return {
     totals,

@@ -2,7 +2,7 @@
 
 import type { Report } from '#node/core/state/reports/report.ts'
 import { titleKey } from '#node/shop/catalog/normalize.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
 import { createCostFinder } from './cost-finder.ts'
 import type { DiscountRow } from './discounts.ts'
 import type { MarginBasis } from './order-sales.ts'

@@ -4,7 +4,6 @@ import { readCached } from '#node/core/state/reports/cache.ts'
 import type { Reader, Steps } from '#node/core/state/reports/report.ts'
 import { isNoGiftCard, parseTitleAndVariants, titleAndVariants } from '#node/shop/catalog/canonical.ts'
 import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
-import { pluck } from '#util/lists.ts'
 import type { VariantSales } from './sales.ts'
 
 /** A block of products is read in one step, and is cached until one of them changes. */
@@ -43,7 +42,7 @@ export function* scanCatalog(reader: Reader, visit: (variant: Listed) => void): 
     const { last, stamp } = reader.one<{ last: string | null; stamp: string }>(stampSql, after)!
     if (last === null) return
     const variants = readCached(reader, `products ${after}`, stamp, () => readBlock(reader, after))
-    const ids = JSON.stringify(pluck(variants, 'id'))
+    const ids = JSON.stringify(variants.map((variant) => variant.id))
     const tracked = reader.all<{ key: number; quantity: number }>(stockSql, ids)
     const levels = new Map(tracked.map(({ key, quantity }) => [key, quantity]))
     for (const [index, { id, sku, product, title, cost }] of variants.entries())

@@ -42,10 +42,8 @@ import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { insert, reportChange } from '#node/shop/orders/placing/insert.ts'
 import { toCustomer } from '#node/shop/orders/placing/pricing.ts'
 import { withAwaited } from '#node/shop/orders/shipments/returns.ts'
-import { boundedText, omitUndefined, orderIdSchema } from '#util/id-schemas.ts'
+import { omitUndefined, orderIdSchema, text } from '#util/id-schemas.ts'
 import { createGuestId, type LogIndex, type OrderId } from '#util/ids.ts'
-import { isIdenticalJson } from '#util/json.ts'
-import { findBy } from '#util/lists.ts'
 import { draftSchema, type Draft, type Subject } from './draft.ts'
 import { planDraft, type DraftPlan } from './plan.ts'
 import { toStoredItems } from './pricing.ts'
@@ -55,7 +53,7 @@ import { findMethodProblem, findRequestProblem } from './problems.ts'
  * The body of `order.edit`. `hash` identifies the request, so that a retry returns the result of the first
  * attempt.
  */
-const editBody = z.object({ draft: draftSchema, hash: boundedText(64), by: transitionBody.shape.by })
+const editBody = z.object({ draft: draftSchema, hash: text().max(64), by: transitionBody.shape.by })
 const createBody = editBody.extend({ id: orderIdSchema })
 
 /**
@@ -192,9 +190,11 @@ function payByReturn(
   }
   settleAhead(tables, [withReturn(0), order], repriced, position)
   const offsets = planOffsets(withVersions(read, [order, withReturn(0)]), order)
-  const amount = findBy(offsets, 'exchange', order.id)?.amount ?? 0
+  const amount = offsets.find((offset) => offset.exchange === order.id)?.amount ?? 0
   const after = withReturn(amount)
-  const billed = findBy(repriced, 'id', first.id) ? reissueInvoice(tables, after, position) : after
+  const billed = repriced.find((item) => item.id === first.id)
+    ? reissueInvoice(tables, after, position)
+    : after
   storeChange(tables, first, billed, position)
   tables.orders.settleReturns?.(first, after, position.atMs, order.lines)
   if (amount <= 0) return order
@@ -271,7 +271,11 @@ function applyEdit(
   const lineMetadata = toLineMetadata(subject, plan)
   const { credit } = plan
   const isRestated = hasOtherItems(before, plan.items)
-  if (!isRestated && credit === undefined && isIdenticalJson(lineMetadata, before.lineMetadata))
+  if (
+    !isRestated &&
+    credit === undefined &&
+    JSON.stringify(lineMetadata) === JSON.stringify(before.lineMetadata)
+  )
     return succeeded(omitPersonalData(before))
   if (before.packedAt !== undefined && !draft.ignorePacking)
     return reject({ problem: packedProblem, path: 'ignorePacking' }, before)
@@ -316,7 +320,7 @@ export const editOrder = command('order.edit', {
     const draft = { ...body.draft, exchange: undefined }
     const subject = draft.edit === undefined ? null : loadSubject(tables, draft)
     const base = subject?.base
-    const known = base && findBy(listEventsOf(base, 'edited'), 'reference', body.hash)
+    const known = base && listEventsOf(base, 'edited').find((item) => item.reference === body.hash)
     if (known) return succeeded(getOrderAtRevision(base, known.index + 1))
     return applyDraft(tables, subject, (found, plan) => applyEdit(tables, body, found, plan, position))
   },

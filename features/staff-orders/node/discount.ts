@@ -26,7 +26,6 @@ import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { computeCredit } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import type { VariantId } from '#util/ids.ts'
-import { pluck, findBy } from '#util/lists.ts'
 import type { Subject } from './draft.ts'
 import { countReplaced, findPromotion, type Part } from './parts.ts'
 import { isSameProduct } from './variants.ts'
@@ -65,13 +64,13 @@ export function findInheritedCode(tables: OrderRows, subject: Subject): AppliedD
 function readCoverage(tables: OrderRows, order: OrderRecord, code: AppliedDiscount): Map<VariantId, boolean> {
   const coverage = new Map<VariantId, boolean>()
   if (findAgreedCode(tables, order)?.id !== code.id) return coverage
-  const covered = new Set(pluck(listHeld(order), 'line'))
+  const covered = new Set(listHeld(order).map(({ line }) => line))
   const { lines, quote } = getCurrent(order)
   for (const [index, { variant, line }] of lines.entries())
     if (!quote.lines[index]!.promotion) coverage.set(variant, covered.has(line))
   if (order.exchangeFor === undefined) return coverage
   const replaced = tables.orders.read(order.exchangeFor.order)
-  const { entry } = findBy(listExchanges(replaced), 'order', order.id)!
+  const { entry } = listExchanges(replaced).find((exchange) => exchange.order === order.id)!
   return new Map([...readCoverage(tables, getOrderAtRevision(replaced, entry), code), ...coverage])
 }
 

@@ -15,18 +15,7 @@ import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { orderExemptionSchema } from '#node/shop/quotes/exemption.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shippingMethodLengthMax, shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
-import {
-  messageSchema,
-  nonEmptyText,
-  nonNegativeInt,
-  orderIdSchema,
-  positiveInt,
-  requestLocaleSchema,
-  variantIdSchema,
-  optionalInt,
-  optionalBoolean,
-  optionalText,
-} from '#util/id-schemas.ts'
+import { messageSchema, orderIdSchema, requestLocaleSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema, priceAmountSchema } from '#util/money.ts'
 import { commandDayField } from '#util/release-date.ts'
@@ -34,7 +23,7 @@ import { commandDayField } from '#util/release-date.ts'
 /** The most units in a line. */
 export const lineQuantityMax = 1_000_000
 
-const baseSchema = z.object({ order: orderIdSchema, revision: nonNegativeInt.optional() })
+const baseSchema = z.object({ order: orderIdSchema, revision: z.int().min(0).optional() })
 
 /**
  * The schema of a draft. With `edit` or `exchange`, the contact and the note come from the existing order.
@@ -44,7 +33,7 @@ export const draftSchema = z.object({
     .array(
       z.object({
         variant: variantIdSchema,
-        quantity: positiveInt.max(lineQuantityMax),
+        quantity: z.int().min(1).max(lineQuantityMax),
         /**
          * Defaults to the price of the continued `line`. Another variant of the same product adds the
          * difference between the two variants (see `variants.ts`). Another product has its catalog price.
@@ -57,7 +46,7 @@ export const draftSchema = z.object({
          * over, possibly with another variant. Defaults to a line with the same variant, or else with the
          * same product.
          */
-        line: nonNegativeInt.optional(),
+        line: z.int().min(0).optional(),
       }),
     )
     .max(orderLinesMax),
@@ -67,7 +56,7 @@ export const draftSchema = z.object({
    * Defaults to the method of the edited or exchanged order, or else to the first method offered. With
    * `shippingPrice`, it may be any name.
    */
-  shippingMethod: nonEmptyText(shippingMethodLengthMax).optional(),
+  shippingMethod: text().min(1).max(shippingMethodLengthMax).optional(),
   /**
    * Defaults to the shipping method's rate. An edit that keeps the method keeps its price, and an exchange
    * ships free.
@@ -89,11 +78,11 @@ export const draftSchema = z.object({
   /** Set for an edit: the order whose items the draft's `lines` replace. */
   edit: baseSchema.optional(),
   /** Edits an order although it is being packed. */
-  ignorePacking: optionalBoolean,
+  ignorePacking: z.boolean().optional(),
   /** Set for an exchange: the original order, and which of its `lines` the customer returns. */
   exchange: baseSchema.extend(transitionBody.pick({ lines: true, restock: true }).shape).optional(),
   /** A precondition: the total that staff saw in the preview, either in `current` or in `quote`. */
-  total: nonNegativeInt.optional(),
+  total: z.int().min(0).optional(),
 })
 /** The items, prices and customer of an order as staff enter them. */
 export type Draft = z.infer<typeof draftSchema>
@@ -129,7 +118,9 @@ export const previewSchema = z.object({
    */
   balance: z.int(),
   /** Why the draft would be refused. `path` names its field. */
-  rejection: z.object({ problem: messageSchema, path: optionalText, max: optionalInt }).nullable(),
+  rejection: z
+    .object({ problem: messageSchema, path: text().optional(), max: z.int().optional() })
+    .nullable(),
 })
 /** The prices of a draft, and why it would be refused. */
 export type Preview = z.infer<typeof previewSchema>

@@ -4,6 +4,7 @@
  * size from M to L continues the shirt's line.
  */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { getQuote, getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
@@ -16,7 +17,6 @@ import { sumByLine } from '#node/shop/orders/shipments/shipments.ts'
 import { valueKept } from '#node/shop/quotes/credits.ts'
 import { allocate, scale } from '#node/shop/quotes/rounding.ts'
 import type { VariantId } from '#util/ids.ts'
-import { findBy, sum, sumBy, sumOf, pluck } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
 import { isSameProduct, priceOtherVariant } from './variants.ts'
 
@@ -56,7 +56,7 @@ export type Part = Omit<Draft['lines'][number], 'line'> & {
 /** Units of an order's line that a draft's line takes over. */
 type Claim = { readonly origin: number; readonly units: number }
 
-const sumUnits = (claims: readonly Claim[]): number => sumOf(claims, 'units')
+const sumUnits = (claims: readonly Claim[]): number => sumBy(claims, (claim) => claim.units)
 
 const unclaimed = { origin: -1, taken: 0, staying: 0, given: 0, reduction: 0 }
 
@@ -143,7 +143,9 @@ function withShares(order: OrderRecord, parts: readonly Part[]): Part[] {
   const remainder = getRemainder(order)
   const staying = order.lines.map((_line, line) => {
     const own = parts.filter(({ origin }) => origin === line)
-    return sumOf(own, 'staying') || remainder.quantities[line]! - sumOf(own, 'taken')
+    return (
+      sumBy(own, (part) => part.staying) || remainder.quantities[line]! - sumBy(own, (part) => part.taken)
+    )
   })
   const going = staying.map((units, line) => remainder.quantities[line]! - units)
   // Value the units that leave a line with the same rounding as a credit for them. Otherwise changing an
@@ -210,7 +212,7 @@ function join(parts: readonly Part[]): Part[] {
  */
 function listRemoved(order: OrderRecord): OrderLine[] {
   const last = findLatest(order, 'edited')
-  const kept = new Set(pluck(getCurrent(order).lines, 'variant'))
+  const kept = new Set(getCurrent(order).lines.map((line) => line.variant))
   return last === undefined
     ? []
     : getCurrent(getOrderAtRevision(order, last.index)).lines.filter(({ variant }) => !kept.has(variant))
@@ -223,7 +225,7 @@ function listRemoved(order: OrderRecord): OrderLine[] {
 function listReturned(tables: OrderRows, { id, exchangeFor }: OrderRecord): OrderLine[] {
   if (exchangeFor === undefined) return []
   const first = tables.orders.read(exchangeFor.order)
-  const { entry, credit } = findBy(listExchanges(first), 'order', id)!
+  const { entry, credit } = listExchanges(first).find((exchange) => exchange.order === id)!
   const { lines } = getOrderAtRevision(first, entry + 1)
   return [...credit.lines.map(({ line }) => lines[line]!), ...listReturned(tables, first)]
 }

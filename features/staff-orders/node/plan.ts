@@ -1,5 +1,6 @@
 /** Prices and checks a draft. The same function serves its preview and the state machine. */
 
+import { sum } from 'es-toolkit/math'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { sumValue } from '#node/shop/carts/pricing.ts'
 import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '#node/shop/discounts/discount.ts'
@@ -27,10 +28,8 @@ import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
 import type { OrderId, VariantId } from '#util/ids.ts'
-import { sum } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { orderTotalMax } from '#util/money.ts'
-import { addTo } from '#util/numbers.ts'
 import { findInheritedCode, isCovered } from './discount.ts'
 import type { Draft, Preview, Subject } from './draft.ts'
 import { withMovedGifts } from './gifts.ts'
@@ -323,7 +322,8 @@ function countUnits({ lines }: Draft, edited: OrderRecord | null): Map<VariantId
   const kept = edited === null ? [] : getRemainder(edited).quantities
   const released = edited?.lines.map(({ variant }, line) => ({ variant, quantity: -kept[line]! })) ?? []
   const units = new Map<VariantId, number>()
-  for (const { variant, quantity } of [...lines, ...released]) addTo(units, variant, quantity)
+  for (const { variant, quantity } of [...lines, ...released])
+    units.set(variant, (units.get(variant) ?? 0) + quantity)
   return units
 }
 

@@ -3,6 +3,7 @@
  * charge for the added units and a credit for the removed units.
  */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { fullTitle } from '#node/shop/catalog/product.ts'
 import { convertPrice } from '#node/shop/currency/conversion.ts'
 import type { AppliedDiscount } from '#node/shop/discounts/discount.ts'
@@ -32,7 +33,6 @@ import {
   type Totals,
 } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { findBy, sum, sumOf } from '#util/lists.ts'
 import { divideDiscount, findInheritedCode, limitCode } from './discount.ts'
 import type { Subject } from './draft.ts'
 import { dropsTerms, findPromotion, listParts, type Part } from './parts.ts'
@@ -80,7 +80,7 @@ function keepsShipping({ pricing }: OrderRows, subject: Subject, code: AppliedDi
   if (isWaiverChanged && shippingPrice === undefined) return false
   const name = order.quote?.shippingMethod?.name
   const needsParcel = lines.some(({ variant }) => {
-    const old = findBy(order.lines, 'variant', variant)
+    const old = order.lines.find((line) => line.variant === variant)
     return old === undefined ? pricing.requiresShipping(variant) : old.requiresShipping !== false
   })
   const price = sum(getRemainder(order).shipping)
@@ -363,7 +363,7 @@ function priceParts(tables: OrderRows, subject: Subject, own: AppliedDiscount | 
   })
   const method = rated.shippingMethod && {
     ...rated.shippingMethod,
-    price: sumOf(shipping, 'amount'),
+    price: sumBy(shipping, ({ amount }) => amount),
   }
   const {
     inheritedCode: _before,

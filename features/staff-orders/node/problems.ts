@@ -1,5 +1,6 @@
 /** Checks whether an order can be edited or exchanged, and whether its customer can be asked to pay. */
 
+import { sum } from 'es-toolkit/math'
 import { sumByVariant } from '#crdt/lines.ts'
 import { findErasureProblem, findErasure } from '#node/shop/orders/erased-customer.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
@@ -19,7 +20,6 @@ import { countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
-import { sum } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 
 const cardProblem = 'an order of gift cards can’t be edited or exchanged'

@@ -9,7 +9,6 @@ import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
 import { findCommandDay } from '#node/shop/orders/placing/today.ts'
 import { requireFound } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { createOrder, editOrder, loadSubject, requestPayment, setPaymentMethod } from './commands.ts'
 import { draftSchema, previewSchema, type Draft, type Preview } from './draft.ts'
 import { planDraft } from './plan.ts'
@@ -46,7 +45,7 @@ export function createStaffOrderService(context: Core<OrderRows>) {
     return {
       conversion: subject.conversion,
       lines,
-      origins: pluck(parts, 'origin'),
+      origins: parts.map((part) => part.origin),
       quote: items.quote,
       current,
       shippingOptions: [...shippingOptions],

@@ -10,8 +10,8 @@ import { convertPrice, type SellingCurrency } from '#node/shop/currency/conversi
 import type { OrderLine } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { scale } from '#node/shop/quotes/rounding.ts'
+import { ascending } from '#util/comparators.ts'
 import type { VariantId } from '#util/ids.ts'
-import { ascending, findBy } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 
 type Catalog = { readonly variants: Pick<OrderRows['variants'], 'get'> }
@@ -44,10 +44,10 @@ export function priceOtherVariant(
   const agreed = line.unitPrice
   const { variants } = tables.products.get(tables.variants.get(variant)!.handle)!
   const convert = ({ amount }: Money): number => convertPrice(amount, conversion)
-  const wanted = findBy(variants, 'id', variant)!
+  const wanted = variants.find((item) => item.id === variant)!
   // If the line's variant was deleted, the remaining variant with the nearest price takes its place.
   const old =
-    findBy(variants, 'id', line.variant) ??
+    variants.find((variant) => variant.id === line.variant) ??
     variants.toSorted(ascending(({ price }) => Math.abs(convert(price) - agreed)))[0]!
   // Compare the two variants' current prices if the line was bought on the terms that still apply: at the
   // current price, or for less during the current sale. Otherwise compare their regular prices, so that a

@@ -3,7 +3,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
 import { describeBatch, named } from '#util/audit.ts'
 import { hourMs } from '#util/durations.ts'
-import { boundedText, emptySchema, requestLocaleSchema } from '#util/id-schemas.ts'
+import { requestLocaleSchema, text } from '#util/id-schemas.ts'
 import {
   consentSchema,
   importedDetailsSchema,
@@ -28,7 +28,7 @@ const repeatAfterMs = hourMs
  */
 const addressSchema = subscriberSchema
   .pick({ id: true, email: true, unsubscribeSecret: true })
-  .extend({ emailKey: boundedText(1_000) })
+  .extend({ emailKey: text().max(1_000) })
 const unconfirmed = { confirmedAt: null, unsubscribedAt: null, confirmSecret: null, request: null }
 
 /**
@@ -49,7 +49,7 @@ export const requestSubscription = command('subscriber.request', {
   body: consentSchema.omit({ requestedAt: true }).extend({
     address: addressSchema,
     confirmSecret: secretSchema,
-    client: boundedText(100),
+    client: text().max(100),
     locale: requestLocaleSchema,
   }),
   apply({ subscribers }: SubscriberRows, { address: { emailKey, ...address }, ...body }, { atMs }) {
@@ -148,7 +148,7 @@ export const importSubscribers = command('subscribers.import', {
       .array(
         addressSchema.extend({
           isSubscribed: z.boolean(),
-          confirmedAt: boundedText(40).nullable(),
+          confirmedAt: text().max(40).nullable(),
           details: importedDetailsSchema.optional(),
         }),
       )
@@ -206,7 +206,7 @@ export const importSubscribers = command('subscribers.import', {
  */
 export const expireRequests = command('subscriber-requests.expire', {
   level: 1,
-  body: emptySchema,
+  body: z.object({}),
   apply({ subscribers, erasures }: SubscriberRows, _body, { atMs, index }) {
     const before = formatInstant(Math.max(0, atMs - requestLifetimeMs))
     const expired = subscribers.listRequestedBefore(before, requestsMax)

@@ -1,14 +1,6 @@
 import { z } from 'zod'
 import { dayMs } from '#util/durations.ts'
-import {
-  boundedText,
-  positiveInt,
-  requestLocaleSchema,
-  orderIdSchema,
-  text,
-  optionalInt,
-  nullableText,
-} from '#util/id-schemas.ts'
+import { requestLocaleSchema, orderIdSchema, text } from '#util/id-schemas.ts'
 
 /**
  * How long the link that confirms a subscription is valid. If a rate limit delays the confirmation e-mail,
@@ -35,7 +27,7 @@ export const subscriberStatuses = ['subscribed', 'unsubscribed', 'pending'] as c
  */
 export const subscriberIdSchema = orderIdSchema
 /** The random secret in a confirmation or unsubscribe link. */
-export const secretSchema = boundedText(40)
+export const secretSchema = text().max(40)
 
 /** A person's consent to the mailing list: where they gave it, its text, and when. */
 export const consentSchema = z.object({
@@ -44,18 +36,18 @@ export const consentSchema = z.object({
    * The consent text that the person was shown. For an imported address, it is staff's description of how the
    * person consented.
    */
-  wording: boundedText(wordingLengthMax),
+  wording: text().max(wordingLengthMax),
   /** When the person asked to subscribe, or when the address was imported. */
   requestedAt: text(),
 })
 
 export const subscriberSchema = consentSchema.extend({
   id: subscriberIdSchema,
-  email: boundedText(254),
+  email: text().max(254),
   status: z.enum(subscriberStatuses),
   /** When the person confirmed. Null before then, and for an imported address whose file had no such time. */
-  confirmedAt: nullableText,
-  unsubscribedAt: nullableText,
+  confirmedAt: text().nullable(),
+  unsubscribedAt: text().nullable(),
   /** The language of the confirmed request, unless that is the shop's own. */
   locale: requestLocaleSchema,
   /** The secret in the unsubscribe link. It never changes, so the links in old e-mails keep working. */
@@ -70,7 +62,7 @@ export const subscriberSchema = consentSchema.extend({
    * to rate-limit confirmation e-mails. `locale` is the language of the form, and so of that e-mail.
    */
   request: consentSchema
-    .extend({ client: boundedText(100), atMs: z.number(), locale: requestLocaleSchema })
+    .extend({ client: text().max(100), atMs: z.number(), locale: requestLocaleSchema })
     .nullable(),
 })
 /** An e-mail address that is subscribed to the mailing list, has unsubscribed, or has asked to subscribe. */
@@ -79,8 +71,8 @@ export type Subscriber = z.infer<typeof subscriberSchema>
 /** The query for a page of subscribers, newest first. */
 export const subscriberQuerySchema = z.object({
   status: z.enum(subscriberStatuses),
-  cursor: optionalInt,
-  limit: positiveInt.max(subscribersPerPageMax),
+  cursor: z.int().optional(),
+  limit: z.int().min(1).max(subscribersPerPageMax),
 })
 /** A page of subscribers. `next` is the cursor of the following one. */
 export type SubscriberPage = { items: Subscriber[]; next: number | null }

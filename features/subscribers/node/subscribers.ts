@@ -3,13 +3,13 @@ import type { Core } from '#node/core/core.ts'
 import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { query } from '#node/core/module.ts'
+import { ascending } from '#util/comparators.ts'
 import { isSameSecret } from '#util/digest.ts'
 import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { hasErrorCode, requireFound, rethrowUnexpected } from '#util/errors.ts'
-import { text, nullableInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending } from '#util/lists.ts'
 import { backoffMs, pause, repeatingTask } from '#util/timing.ts'
 import {
   confirmSubscription,
@@ -56,7 +56,7 @@ export const findQuery = query('subscriber-by-email', {
 const pageQuery = query('subscribers', {
   level: 1,
   request: z.object({ query: subscriberQuerySchema }),
-  response: z.object({ items: z.array(subscriberSchema), next: nullableInt }),
+  response: z.object({ items: z.array(subscriberSchema), next: z.int().nullable() }),
 })
 
 /**

@@ -6,14 +6,7 @@ import { isPaidOrShipped } from '#node/shop/orders/ledger/lifecycle.ts'
 import { findShippedAt, listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { named } from '#util/audit.ts'
 import { dayMs, hourMs } from '#util/durations.ts'
-import {
-  boundedText,
-  nonNegativeInt,
-  orderIdSchema,
-  text,
-  userIdSchema,
-  optionalBoolean,
-} from '#util/id-schemas.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
 import { countUnrequested, findPeriodEndMs, listUnsettled } from './returns.ts'
 import { linkedMax, statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
@@ -34,7 +27,7 @@ const hourlyShortReceiptsMax = 20
  * The withdrawal period in days. The command's body carries it, because the state machine does not read the
  * merchant's legal settings.
  */
-export const periodDaysSchema = nonNegativeInt.max(365)
+export const periodDaysSchema = z.int().min(0).max(365)
 
 type Link = Pick<Withdrawal, 'order' | 'isLate'>
 
@@ -99,7 +92,7 @@ export const receiveWithdrawal = command('withdrawal.receive', {
   body: z.object({
     id: withdrawalIdSchema,
     statement: statementSchema,
-    emailKey: boundedText(1_000),
+    emailKey: text().max(1_000),
     order: orderIdSchema.nullable(),
     account: userIdSchema.nullable(),
     periodDays: periodDaysSchema,
@@ -144,7 +137,7 @@ export const updateWithdrawal = command('withdrawal.update', {
   level: 1,
   body: z.object({
     id: withdrawalIdSchema,
-    isResolved: optionalBoolean,
+    isResolved: z.boolean().optional(),
     order: orderIdSchema.nullable().optional(),
     periodDays: periodDaysSchema,
   }),

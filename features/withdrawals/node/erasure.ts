@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { command, query, succeeded, type PersonalData } from '#node/core/module.ts'
 import { named } from '#util/audit.ts'
-import { boundedText, orderIdSchema, text } from '#util/id-schemas.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { withdrawalsPerPageMax } from './withdrawal.ts'
 import type { WithdrawalRows } from './withdrawals-table.ts'
@@ -11,7 +11,7 @@ import type { WithdrawalRows } from './withdrawals-table.ts'
 /** Returns a page of the ids of the withdrawals that were submitted with a given e-mail address. */
 export const withdrawalsOfPerson = query('withdrawals-of-person', {
   level: 1,
-  request: z.object({ emailKey: text(), afterId: boundedText(40) }),
+  request: z.object({ emailKey: text(), afterId: text().max(40) }),
   response: z.array(orderIdSchema),
 })
 

@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { formatInstant, failed, succeeded } from '#node/core/log/outcome.ts'
@@ -5,9 +6,8 @@ import { noSuchOrder } from '#node/shop/orders/changes/outcome.ts'
 import { getLatest, listEvents } from '#node/shop/orders/ledger/events.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { named } from '#util/audit.ts'
-import { boundedText, orderIdSchema } from '#util/id-schemas.ts'
-import { isIdenticalJson } from '#util/json.ts'
-import { ascending, sumBy } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { limitReceipt, periodDaysSchema } from './commands.ts'
 import { countKept, countOffered, listUnsettled, type ReturnItem } from './returns.ts'
@@ -30,7 +30,7 @@ export const requestReturn = command('withdrawal.request-return', {
     id: withdrawalIdSchema,
     order: orderIdSchema,
     statement: statementSchema,
-    emailKey: boundedText(1_000),
+    emailKey: text().max(1_000),
     items: z.array(requestedItemSchema),
     days: periodDaysSchema,
   }),
@@ -125,6 +125,7 @@ export function settleReturns(
       return { ...item, credits }
     })
     const resolvedAt = listUnsettled(items).length === 0 ? formatInstant(atMs) : null
-    if (!isIdenticalJson(items, one.return!.items)) table.update({ ...one, return: { items }, resolvedAt })
+    if (JSON.stringify(items) !== JSON.stringify(one.return!.items))
+      table.update({ ...one, return: { items }, resolvedAt })
   }
 }

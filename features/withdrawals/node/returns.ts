@@ -1,5 +1,6 @@
 /** The rules of returns: which units a customer can return, and until when. */
 
+import { sumBy } from 'es-toolkit/math'
 import type { z } from 'zod'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { isSale } from '#node/shop/orders/ledger/ledger.ts'
@@ -8,7 +9,6 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listShipments, sumByLine, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
 import { dayMs } from '#util/durations.ts'
-import { sumBy, sumOf } from '#util/lists.ts'
 import type { returnItemSchema, Withdrawal } from './withdrawal.ts'
 
 /** An item of a stored return. */
@@ -34,7 +34,7 @@ export function findPeriodEndMs(
 /** Returns the items with the units that no credit has settled yet, without those that have none. */
 export function listUnsettled(items: readonly ReturnItem[] = []): ReturnItem[] {
   return items
-    .map((item) => ({ ...item, quantity: item.quantity - sumOf(item.credits, 'quantity') }))
+    .map((item) => ({ ...item, quantity: item.quantity - sumBy(item.credits, (credit) => credit.quantity) }))
     .filter(({ quantity }) => quantity > 0)
 }
 
@@ -70,7 +70,7 @@ export function countOffered(
   // return has only its settled units.
   for (const one of withdrawals)
     for (const { line, quantity, credits } of one.return?.items ?? []) {
-      let units = one.resolvedAt ? sumOf(credits, 'quantity') : quantity
+      let units = one.resolvedAt ? sumBy(credits, (credit) => credit.quantity) : quantity
       // oxlint-disable-next-line no-restricted-globals -- This reads no clock.
       for (const { left } of listRunning(Date.parse(one.receivedAt))) {
         const taken = Math.min(units, left[line]!)

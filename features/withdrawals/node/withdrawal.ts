@@ -1,15 +1,5 @@
 import { z } from 'zod'
-import {
-  nonEmptyText,
-  nonNegativeInt,
-  optionalTrue,
-  positiveInt,
-  requestLocaleSchema,
-  orderIdSchema,
-  text,
-  variantIdSchema,
-  nullableText,
-} from '#util/id-schemas.ts'
+import { requestLocaleSchema, orderIdSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 
 /** The longest fields of a statement, in characters. */
 export const statementLengthsMax = { name: 200, email: 254, order: 200, items: 2_000, reply: 2_000 } as const
@@ -25,13 +15,13 @@ export const withdrawalIdSchema = text().regex(/^o[0-9a-f]{32}$/)
  * none of them are verified.
  */
 export const statementSchema = z.object({
-  name: nonEmptyText(statementLengthsMax.name),
+  name: text().min(1).max(statementLengthsMax.name),
   /** Where the receipt goes. */
-  email: nonEmptyText(statementLengthsMax.email),
+  email: text().min(1).max(statementLengthsMax.email),
   /** The order number, or any other text that identifies the contract. */
-  order: nonEmptyText(statementLengthsMax.order),
+  order: text().min(1).max(statementLengthsMax.order),
   /** The items that the consumer withdraws from. Absent if the withdrawal covers the whole order. */
-  items: nonEmptyText(statementLengthsMax.items).optional(),
+  items: text().min(1).max(statementLengthsMax.items).optional(),
   /**
    * The language of the form. The receipt is in this language, unless the statement matches an order. The
    * receipt then has the order's language.
@@ -41,7 +31,7 @@ export const statementSchema = z.object({
    * The message with which staff have declined a return. It is stored here, so that it is erased with the
    * statement. It needs feature level 4.
    */
-  reply: nonEmptyText(statementLengthsMax.reply).optional(),
+  reply: text().min(1).max(statementLengthsMax.reply).optional(),
 })
 /** What the consumer declared. It is personal data. */
 export type Statement = z.infer<typeof statementSchema>
@@ -58,8 +48,8 @@ export const returnReasons = [
 
 /** Units of an order's line that a customer wants to return. */
 export const requestedItemSchema = z.object({
-  line: nonNegativeInt,
-  quantity: positiveInt,
+  line: z.int().min(0),
+  quantity: z.int().min(1),
   reason: z.enum(returnReasons),
   /** The variant that the customer wants instead. Absent for a refund. */
   exchangeFor: variantIdSchema.optional(),
@@ -69,7 +59,7 @@ export type RequestedItem = z.infer<typeof requestedItemSchema>
 
 /** An item of a stored return. */
 export const returnItemSchema = requestedItemSchema.extend({
-  sku: nullableText,
+  sku: text().nullable(),
   title: text(),
   /** The units that are settled, each with the index of the entry in the order's history that did so. */
   credits: z.array(z.object({ entry: z.int(), quantity: z.int() })),
@@ -98,9 +88,9 @@ export const withdrawalSchema = z.object({
    */
   receipt: z.enum(['full', 'short', 'none']),
   /** When staff marked it as resolved, or null while it is open. */
-  resolvedAt: nullableText,
+  resolvedAt: text().nullable(),
   /** Set if the withdrawal is a return: it names units of its order. It needs feature level 4. */
-  return: z.object({ items: z.array(returnItemSchema), isDeclined: optionalTrue }).optional(),
+  return: z.object({ items: z.array(returnItemSchema), isDeclined: z.literal(true).optional() }).optional(),
 })
 /** A consumer's withdrawal from a contract (Directive 2011/83/EU, article 11a). */
 export type Withdrawal = z.infer<typeof withdrawalSchema>
@@ -119,7 +109,7 @@ export const openCountMax = 1_000
 export const withdrawalQuerySchema = z.object({
   status: z.enum(['open', 'resolved']).optional(),
   order: orderIdSchema.optional(),
-  limit: positiveInt.max(withdrawalsPerPageMax),
+  limit: z.int().min(1).max(withdrawalsPerPageMax),
   /** The id of the last withdrawal of the previous page. */
   cursor: withdrawalIdSchema.optional(),
 })

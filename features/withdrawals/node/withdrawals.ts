@@ -4,7 +4,7 @@ import { query } from '#node/core/module.ts'
 import type { OrderService } from '#node/shop/orders/orders.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { requireFound } from '#util/errors.ts'
-import { createPageSchema, emptySchema } from '#util/id-schemas.ts'
+import { createPageSchema } from '#util/id-schemas.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
 import { withdrawalsOfPerson } from './erasure.ts'
 import { declineReturn, requestReturn } from './return-commands.ts'
@@ -30,7 +30,7 @@ const pageQuery = query('withdrawals', {
   request: z.object({ query: withdrawalQuerySchema }),
   response: createPageSchema(withdrawalSchema),
 })
-const openCountQuery = query('open-withdrawals', { level: 1, request: emptySchema, response: z.int() })
+const openCountQuery = query('open-withdrawals', { level: 1, request: z.object({}), response: z.int() })
 
 /**
  * Submissions with the same `id` are recorded only once. If the statement matches no order, deleting the

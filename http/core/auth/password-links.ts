@@ -1,7 +1,6 @@
 import { z } from 'zod'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { ShopEvent } from '#node/api.ts'
-import { nonNegativeInt, userIdSchema } from '#util/id-schemas.ts'
+import { userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, UserId } from '#util/ids.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
@@ -15,7 +14,7 @@ const passwordLinkLifetimeMs = 3_600_000
 export type PasswordClaims = { readonly user: UserId; readonly since: LogIndex }
 type PasswordLink = { readonly url: string; readonly expiresAt: string }
 
-const claimsSchema = z.object({ u: userIdSchema, g: nonNegativeInt, e: z.number() })
+const claimsSchema = z.object({ u: userIdSchema, g: z.int().min(0), e: z.number() })
 
 /** Issues and verifies password reset links. A link is a bearer credential. */
 export class PasswordLinks {
@@ -40,7 +39,7 @@ export class PasswordLinks {
     const token = signToken(this.#signer, 'password', { u: subject, g: sessionsSince, e: expiresAtMs })
     return {
       url: `${this.#shopUrl}${toPath('/new-password')}?token=${token}`,
-      expiresAt: toIsoTime(expiresAtMs),
+      expiresAt: new Date(expiresAtMs).toISOString(),
     }
   }
 

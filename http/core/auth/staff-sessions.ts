@@ -1,13 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import type { Context } from 'hono'
 import { z } from 'zod'
-import { stringList } from '#http/core/routes/field-schemas.ts'
 import type { ClientIpResolver } from '#http/core/server/client-ip.ts'
 import type { NodeApi, ApiKey, ApiKeys, People, Person } from '#node/api.ts'
+import { descending } from '#util/comparators.ts'
 import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
 import { SoukError } from '#util/errors.ts'
 import type { UserId } from '#util/ids.ts'
-import { descending, findBy } from '#util/lists.ts'
 import { toTokenStaff, type Role, type Staff } from './roles.ts'
 import type { StaffTokens } from './staff-tokens.ts'
 import type { TokenSigner } from './tokens.ts'
@@ -41,7 +40,7 @@ const subjectSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('key'), id: z.string() }),
   // `proof` is a keyed signature of the admin token's hash, so a stolen cookie can't be used to guess the
   // admin token offline.
-  z.object({ kind: z.literal('admin-token'), name: z.string(), proof: stringList.readonly() }),
+  z.object({ kind: z.literal('admin-token'), name: z.string(), proof: z.array(z.string()).readonly() }),
 ])
 const claimsSchema = z.object({
   id: z.string(),
@@ -171,7 +170,7 @@ export class StaffSessions {
     if (session === null) return null
     const isPoll = context.req.method === 'GET' && context.req.header('hx-request') !== undefined
     if (isPoll) return session
-    const key = findBy(apiKeys.list(), 'id', session.staff.id)
+    const key = apiKeys.list().find((item) => item.id === session.staff.id)
     if (key !== undefined) apiKeys.recordUse(key)
     node.sessionUses.record({
       id: session.id,
@@ -263,7 +262,7 @@ export class StaffSessions {
         ? { staff: toTokenStaff(subject.name), person: null }
         : null
     if (subject.kind === 'key') {
-      const key = findBy(apiKeys.list(), 'id', subject.id)
+      const key = apiKeys.list().find((item) => item.id === subject.id)
       if (key === undefined || apiKeys.isExpired(key) || people.requiresPasskeys()) return null
       return { staff: toKeyStaff(key), person: null }
     }

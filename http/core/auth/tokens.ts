@@ -6,9 +6,8 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { sessionLifetimeMs } from '#http/core/limits.ts'
-import { nullableString } from '#http/core/routes/field-schemas.ts'
 import type { Emitter } from '#util/emitter.ts'
-import { compiled, nodeNameSchema, nonNegativeInt, userIdSchema } from '#util/id-schemas.ts'
+import { compiled, nodeNameSchema, userIdSchema } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type NodeName, type UserId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 
@@ -85,10 +84,10 @@ export function isSessionToken(raw: string): boolean {
 const sessionSchema = z.object({
   t: z.string().min(1),
   u: userIdSchema,
-  g: nonNegativeInt,
+  g: z.int().min(0),
   i: z.number(),
   e: z.number(),
-  c: nullableString,
+  c: z.string().nullable(),
   h: nodeNameSchema.nullable(),
 })
 

@@ -1,7 +1,6 @@
 /** What staff can say about any file where Souk would otherwise have to guess. */
 
 import { z } from 'zod'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { formatMessage, type Message } from '#util/message.ts'
 
 /** The code pages that spreadsheet programs write, by their names in the WHATWG Encoding Standard. */
@@ -24,7 +23,7 @@ export const codePages = [
 
 /** The choices, as parameters of the API and as fields of the admin's forms. */
 export const tableChoiceSchema = z.object({
-  sheet: boundedString(100).optional().describe('The name of the sheet to read, if a workbook has several'),
+  sheet: z.string().max(100).optional().describe('The name of the sheet to read, if a workbook has several'),
   encoding: z
     .enum(codePages)
     .optional()

@@ -3,10 +3,10 @@
  * The preview page and the API use the same syntax for the mapping, such as `order=Bestelnummer,tracking=3`.
  */
 
-import { boundedString } from '#http/core/routes/field-schemas.ts'
+import { z } from '@hono/zod-openapi'
+import { mapValues } from 'es-toolkit/object'
 import { invalidField } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
-import { type ByName, mapValues } from '#util/objects.ts'
 import { truncate } from '#util/unicode.ts'
 import { quote } from './cells.ts'
 import { normalizeTitle, type Column, type Header } from './table.ts'
@@ -17,7 +17,7 @@ import { normalizeTitle, type Column, type Header } from './table.ts'
  */
 type ColumnField = { readonly label: string; readonly titles: readonly string[] }
 /** The fields of one kind of file, by their names in the API. */
-export type ColumnFields = ByName<ColumnField>
+export type ColumnFields = Readonly<Record<string, ColumnField>>
 
 /** A file's column titles, and the 1-based column number of each field that has a column. */
 export type ColumnMap = { readonly titles: string[]; readonly fields: { [name: string]: number } }
@@ -30,7 +30,9 @@ const offeredMax = 300
  * documentation.
  */
 export function createColumnsSchema(names: string) {
-  return boundedString(2_000)
+  return z
+    .string()
+    .max(2_000)
     .optional()
     .describe(
       'Columns that Souk does not find by their titles, as `FIELD=COLUMN,…`. A column is a title, a ' +
@@ -89,5 +91,5 @@ export function labelFields<Name extends string>(
   titles: Record<NoInfer<Name>, readonly string[]>,
   labels: Record<Name, string>,
 ): ColumnFields {
-  return mapValues<string, ColumnField>(labels, (label, name) => ({ label, titles: titles[name as Name] }))
+  return mapValues(labels, (label, name) => ({ label, titles: titles[name as Name] }))
 }

@@ -1,6 +1,5 @@
 /** Reads dates and times as people and programs spell them. */
 
-import { times, findBy } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { Temporal } from '#util/temporal.ts'
 import { quote } from './cells.ts'
@@ -36,8 +35,8 @@ function findMonth(name: string): number | undefined {
     monthLanguages.toReversed().flatMap((language) =>
       (['long', 'short'] as const).flatMap((month) => {
         const format = new Intl.DateTimeFormat(language, { day: 'numeric', month, timeZone: 'UTC' })
-        return times(12, (at) => {
-          const part = findBy(format.formatToParts(Date.UTC(2000, at)), 'type', 'month')
+        return Array.from({ length: 12 }, (_, at) => {
+          const part = format.formatToParts(Date.UTC(2000, at)).find((part) => part.type === 'month')
           return [simplify(part!.value).replace('.', ''), at + 1] as const
         })
       }),

@@ -1,6 +1,5 @@
 /** Finds a table's header below the titles and notes that people write above it. */
 
-import { compact } from '#util/lists.ts'
 import { normalizeTitle, unreadable, type Header, type Row } from './table.ts'
 
 /** The most lines above a header that are not empty. */
@@ -44,14 +43,14 @@ export function findHeader(lines: readonly (readonly string[])[], titles: readon
 export function createRepeatCheck(header: Header): (row: Row) => boolean {
   const { titles } = header
   const key = titles.findIndex((title, column) => title !== '' && header.isKept(column))
-  const known = new Set(compact(titles))
+  const known = new Set(titles.filter((title) => title !== ''))
   return (row) => {
     if (!known.has(row.cells[key] ?? '')) return false
     const cells = row.cells.map((cell) => cell.trim())
     const column = titles.findIndex((title, at) => title !== (cells[at] ?? ''))
     if (column === -1) return true
     const isHeader = cells.includes(titles[key]!) && !cells.some((cell) => dataCell.test(cell.slice(0, 200)))
-    if (!isHeader || compact(cells).length < 2) return false
+    if (!isHeader || cells.filter((cell) => cell !== '').length < 2) return false
     const at = { line: row.line, column: column + 1 }
     throw unreadable('another table begins here; put each table into a file or a sheet of its own', at)
   }

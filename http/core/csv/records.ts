@@ -4,9 +4,7 @@ import { finished } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
 import type { SoukError } from '#util/errors.ts'
-import { pluck } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
-import type { ByName } from '#util/objects.ts'
 import type { TableChoice } from './choices.ts'
 import { decodeFile, readHead, type ByteSource, type DecodedFile } from './encoding.ts'
 import { findHeader, linesAboveMax } from './find-header.ts'
@@ -54,7 +52,7 @@ const bytesPerTick = 4_096
 const delimiters = [',', ';', '\t', '|']
 const tooManyCells: Message = 'the row has too many cells; delete some'
 const quoteAdvice = 'put the whole cell in quotes, and write each quote inside it twice'
-const parseErrors: ByName<Message> = {
+const parseErrors: Readonly<Record<string, Message>> = {
   CSV_QUOTE_NOT_CLOSED: 'a quote is never closed; close it, or export the file again if it was cut off',
   CSV_INVALID_CLOSING_QUOTE: withValues('text follows a closing quote; {advice}', {
     advice: nested(quoteAdvice),
@@ -100,7 +98,10 @@ function locateHeader(head: Buffer, titles: readonly string[]) {
       return { index, delimiter, cells: cells.split(delimiter) }
     })
     .toArray()
-  const linesAbove = findHeader(pluck(records, 'cells'), titles)
+  const linesAbove = findHeader(
+    records.map((record) => record.cells),
+    titles,
+  )
   const { index = text.length, delimiter = ',' } = records[linesAbove] ?? {}
   return { linesAbove, delimiter, offset: bomLength + index, headerLine: countLines([text.slice(0, index)]) }
 }

@@ -5,7 +5,6 @@ import { strFromU8, zipSync } from 'fflate'
 import { formatValue, readXlsx, type CellValue, type Sheet } from 'hucre'
 import { fromBufferPromise } from 'yauzl'
 import { SoukError, isSoukError } from '#util/errors.ts'
-import { pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { sheetCellsMax, unpackedSizeBytesMax } from './limits.ts'
 import { missingResult, unreadable, type CellValues } from './table.ts'
@@ -144,7 +143,7 @@ export async function readSheet(bytes: Buffer, chosen: string | undefined): Prom
     const settings = strFromU8(parts['xl/workbook.xml'] ?? new Uint8Array())
     for (const sheet of sheets) markMissingResults(sheet, /fullCalcOnLoad="(?:1|true)"/.test(settings))
     const filled = sheets.filter(({ rows }) => rows.some((row) => row.some(isFilled)))
-    if (filled.length > 1) return { sheets: pluck(filled, 'name'), batches: null }
+    if (filled.length > 1) return { sheets: filled.map(({ name }) => name), batches: null }
     if (chosen && filled.length === 0) return { sheets: visible, batches: null }
     return { sheets: chosen ? visible : [], batches: filled.flatMap(toBatches) }
   } catch (error) {

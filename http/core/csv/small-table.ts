@@ -1,6 +1,6 @@
 /** Helps the importers that read a whole table into memory and answer within the request. */
 
-import { stringList } from '#http/core/routes/field-schemas.ts'
+import { z } from '@hono/zod-openapi'
 import { formatMessage, withValues } from '#util/message.ts'
 import type { TableChoice } from './choices.ts'
 import { chooseColumns, type ColumnFields } from './columns.ts'
@@ -46,8 +46,10 @@ export function dropZeroDecimals(code: string): string {
 
 /** The fields in which an endpoint reports how it has read a file. */
 export const readingFields = {
-  ignoredColumns: stringList.describe(`The first ${ignoredMax} columns that were not read`),
-  notices: stringList.describe('What to check about the file as a whole, such as a guessed encoding'),
+  ignoredColumns: z.array(z.string()).describe(`The first ${ignoredMax} columns that were not read`),
+  notices: z
+    .array(z.string())
+    .describe('What to check about the file as a whole, such as a guessed encoding'),
 }
 
 /** Returns the values of `readingFields`. */

@@ -1,6 +1,5 @@
 /** The worker thread that reads workbooks and guesses code pages. It loads each library when it needs it. */
 
-import type { ByName } from '#util/objects.ts'
 import { asBuffer } from '#util/streams.ts'
 import { lowerThreadPriority, serve } from '#util/thread.ts'
 import { codePages } from './choices.ts'
@@ -11,7 +10,7 @@ export type TableRequest =
   | { readonly sample: Uint8Array }
 
 /** The names in jschardet's results that the Encoding Standard has under another name. */
-const standardNames: ByName<string> = {
+const standardNames: Readonly<Record<string, string>> = {
   macroman: 'macintosh',
   cp874: 'windows-874',
   cp932: 'shift_jis',

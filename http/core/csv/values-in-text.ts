@@ -3,8 +3,6 @@
  * program then saves its own spelling: the size 1/2 becomes 01/02/27, and 10.0 becomes 10.
  */
 
-import { times } from '#util/lists.ts'
-
 /** The languages of the spreadsheet programs whose names of months and weekdays are recognized. */
 const languages = ['en', 'de', 'fr', 'es', 'it', 'nl', 'pt', 'pl', 'sv', 'da']
 
@@ -33,7 +31,7 @@ export function isErrorValue(cell: string): boolean {
 
 function listDateWords(part: 'month' | 'weekday'): string[] {
   // The first days of the months of 2001 fall on all seven weekdays.
-  const dates = times(12, (month) => Date.UTC(2001, month, 1))
+  const dates = Array.from({ length: 12 }, (_, month) => Date.UTC(2001, month, 1))
   return languages.flatMap((language) =>
     (['long', 'short'] as const).flatMap((length) => {
       const format = new Intl.DateTimeFormat(language, { [part]: length, timeZone: 'UTC' })

@@ -3,7 +3,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { readAtMost } from '#util/streams.ts'
 import { truncate } from '#util/unicode.ts'
@@ -49,7 +48,10 @@ export async function readWorkbook(
   if (batches === null) throw askForSheet(sheets)
   const start: Row[] = []
   for await (const row of parseRows(batches)) if (start.push(row) > linesAboveMax) break
-  const linesAbove = findHeader(pluck(start, 'cells'), titles)
+  const linesAbove = findHeader(
+    start.map(({ cells }) => cells),
+    titles,
+  )
   const first = start[linesAbove]
   if (first === undefined) throw unreadable('it is empty')
   const { line, cells, values } = first

@@ -1,7 +1,7 @@
 import { accepts } from 'hono/accepts'
 import type { AppRequest } from '#http/core/context.ts'
 import { adminLanguages, withAdminLanguage, type AdminLanguage } from '#http/core/ui/i18n/admin.ts'
-import { descending } from '#util/lists.ts'
+import { descending } from '#util/comparators.ts'
 
 /** The cookie that holds the language that a staff member chose. */
 export const languageCookie = 'souk_admin_language'

@@ -9,10 +9,8 @@ import type { ErrorCode } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { compiled } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
-import { fromKeys, type ByName } from '#util/objects.ts'
 import { runAudited } from './audited.ts'
 import { toErrorResponse } from './error-responses.ts'
-import { optionalString } from './field-schemas.ts'
 import { homeHeader, withHomeHeader } from './home-header.ts'
 import {
   readHeader,
@@ -72,7 +70,7 @@ export type EndpointSpec = {
   /** The status of `response`. The default is 200, or 204 without a body. */
   readonly status?: 201 | 202
   /** The other successful responses, by status. */
-  readonly otherResponses?: ByName<z.ZodType | string>
+  readonly otherResponses?: Readonly<Record<string, z.ZodType | string>>
   readonly responseHeaders?: z.ZodObject
   /**
    * The error codes to document, besides those common to all endpoints. The default is `not-found` if the
@@ -88,7 +86,7 @@ export function getStatus({ status, response }: EndpointSpec): number {
 
 /** Describes a response that is text of one of the media `types`. */
 export function textResponse(...types: string[]): Media {
-  return fromKeys(types, () => z.string())
+  return Object.fromEntries(types.map((key) => [key, z.string()]))
 }
 
 /** An API endpoint: its OpenAPI description and its handler. */
@@ -161,10 +159,11 @@ type EndpointDefinition<Identity, Query extends z.ZodType, Body extends z.ZodTyp
 
 /** Documents the parameters of an endpoint with the option `isTranslated`. `serve.ts` reads and checks them. */
 const languageQuery = z.object({
-  language: optionalString.describe('A published language, such as `fr`. By default the shop’s own'),
-  currency: optionalString.describe(
-    'One of `GET /api/currencies`. By default the shop’s own, in every language',
-  ),
+  language: z.string().optional().describe('A published language, such as `fr`. By default the shop’s own'),
+  currency: z
+    .string()
+    .optional()
+    .describe('One of `GET /api/currencies`. By default the shop’s own, in every language'),
 })
 
 function listDefaultProblems(method: Endpoint['method'], path: string): ErrorCode[] {

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
+import { mapValues } from 'es-toolkit/object'
 import { monotonicNowMs } from '#http/core/limits.ts'
 import { ConcurrencyLimiter } from '#http/core/server/concurrency-limiter.ts'
 import { SoukError } from '#util/errors.ts'
-import { mapValues } from '#util/objects.ts'
 
 /**
  * The keep-alive interval of event streams. It prevents idle timeouts in proxies and detects dead clients.

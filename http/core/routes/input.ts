@@ -23,7 +23,6 @@ import {
 } from '#util/field-errors.ts'
 import { isCleanText, parseCommandId, type CommandId } from '#util/ids.ts'
 import { atField, getIssueMessage, nested, withValues, type Message } from '#util/message.ts'
-import type { ByName } from '#util/objects.ts'
 import { truncate } from '#util/unicode.ts'
 import { getRouteOptions } from './options.ts'
 import { parseInput } from './parse-input.ts'
@@ -136,7 +135,7 @@ export function readQuery<S extends z.ZodType>(
  * @throws `invalid-request`
  */
 export function checkQuery<S extends z.ZodType>(
-  query: ByName<string | readonly string[]>,
+  query: Readonly<Record<string, string | readonly string[]>>,
   schema: S,
 ): z.output<S> {
   const message = 'not well-formed text'

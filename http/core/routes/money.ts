@@ -6,7 +6,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Currency } from '#util/currencies.ts'
 import { assert } from '#util/errors.ts'
-import { nonNegativeInt, optionalInt } from '#util/id-schemas.ts'
 import { normalizePercent, currencySchema, priceAmountMax } from '#util/money.ts'
 
 /**
@@ -28,11 +27,12 @@ const moneySchema = z.object({
  * just the amount in minor units. Products store prices in this form, and the node checks the currency.
  */
 export const priceBody = z.strictObject({
-  amount: nonNegativeInt.max(priceAmountMax),
+  amount: z.int().min(0).max(priceAmountMax),
   currency: currencySchema,
-  digits: optionalInt.describe(
-    'If present, it must equal the `digits` of the shop’s amounts in this currency',
-  ),
+  digits: z
+    .int()
+    .optional()
+    .describe('If present, it must equal the `digits` of the shop’s amounts in this currency'),
 })
 
 /** Returns an amount in minor units as the API shows it. */

@@ -1,12 +1,12 @@
 /** Generates the OpenAPI 3.1 document from the schemas that validate the requests. */
 
 import { z, type RouteConfig } from '@hono/zod-openapi'
+import { mapValues } from 'es-toolkit/object'
 import { sessionCookie } from '#http/core/auth/auth.ts'
 import { rolesByPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { errorCodes, type ErrorCode } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { mapValues, fromKeys } from '#util/objects.ts'
 import {
   tags,
   getStatus,
@@ -16,7 +16,6 @@ import {
   type Media,
   type TaggedEndpoint,
 } from './endpoint.ts'
-import { optionalString } from './field-schemas.ts'
 import { problemKinds } from './problems.ts'
 
 const commonProblemFields = {
@@ -36,7 +35,7 @@ const responseHeaders = z.object({
 })
 
 const shopperResponseHeaders = responseHeaders.extend({
-  'Souk-Home': optionalString.openapi({
+  'Souk-Home': z.string().optional().openapi({
     description: 'The name and URL of the user’s home server',
     example: 'n2 http://10.0.0.2:8080',
   }),
@@ -78,7 +77,9 @@ function toOperationId({ method, path }: EndpointMetadata): string {
 
 function pathParameters(path: string): { params?: z.ZodObject } {
   const names = [...path.matchAll(/\{(\w+)\}/g)].map(([, name = '']) => name)
-  return names.length === 0 ? {} : { params: z.object(fromKeys(names, () => z.string())) }
+  return names.length === 0
+    ? {}
+    : { params: z.object(Object.fromEntries(names.map((key) => [key, z.string()]))) }
 }
 
 function toContent(media: Media): { [type: string]: { schema: z.ZodType } } {
@@ -91,7 +92,7 @@ function requestBody({
   isBodyOptional = false,
 }: EndpointMetadata): Pick<NonNullable<RouteConfig['request']>, 'body'> {
   if (body === undefined) return {}
-  const media = fromKeys(bodyTypes, () => body)
+  const media = Object.fromEntries(bodyTypes.map((key) => [key, body]))
   return { body: { required: !isBodyOptional, content: toContent(media) } }
 }
 

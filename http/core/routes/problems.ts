@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto'
 import type { Logger } from '#util/clock.ts'
 import { isSoukError, type SoukError, type ErrorCode, type ErrorData } from '#util/errors.ts'
 import { formatMessage, type Message } from '#util/message.ts'
-import type { ByName } from '#util/objects.ts'
 
 type ProblemKind = {
   readonly status: number
@@ -274,7 +273,7 @@ export type Problem = {
   /** The untranslated message from which `body.detail` was formatted. The admin translates it. */
   readonly message: Message
   readonly body: { readonly detail: string; readonly [name: string]: unknown }
-  readonly headers: ByName<string>
+  readonly headers: Readonly<Record<string, string>>
 }
 
 /** Returns the headers that belong to an error, such as Retry-After, Allow and WWW-Authenticate. */

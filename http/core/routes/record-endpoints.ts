@@ -10,7 +10,6 @@ import type { RecordKind, Stored } from '#node/api.ts'
 import { takePage } from '#util/batches.ts'
 import { SoukError, notFound, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { compact } from '#util/lists.ts'
 import { administrator, JsonResult } from './endpoint.ts'
 import { check, readHeader, requireSameAsPath } from './input.ts'
 import { pageQuery, requestObject } from './request-schemas.ts'
@@ -49,7 +48,7 @@ function listEndpoint<Value>(path: string, kind: RecordKind<Value>, read: Permis
       const ids = all.slice(first, first + limit).map((one) => getId(kind, one))
       const items = takePage(ids.values().map((id) => node.records.find(kind, id)?.value))
       const next = first + items.length < all.length ? ids[items.length - 1] : null
-      return { items: compact(items), next }
+      return { items: items.filter((item) => item !== undefined), next }
     },
   })
 }

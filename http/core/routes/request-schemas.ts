@@ -3,8 +3,6 @@
 import { z } from '@hono/zod-openapi'
 import { listLimitDefault, listLimitMax } from '#http/core/limits.ts'
 import { isEmail, toStoredEmail } from '#util/email.ts'
-import { positiveInt } from '#util/id-schemas.ts'
-import { optionalString, nonEmptyString } from './field-schemas.ts'
 
 /** The length limit of a pagination cursor, which holds a sort key and a handle. */
 const cursorLengthMax = 2_000
@@ -14,11 +12,14 @@ export const keyLengthMax = 200
 /** An idempotency key. */
 export const keyField = z.string().regex(new RegExp(`^[\\x21-\\x7e]{1,${keyLengthMax}}$`))
 /** The optional Idempotency-Key header. */
-export const keyHeader = z.object({ 'Idempotency-Key': nonEmptyString(keyLengthMax).optional() })
+export const keyHeader = z.object({ 'Idempotency-Key': z.string().min(1).max(keyLengthMax).optional() })
 /** The request headers of a catalog change. */
 export const changeHeaders = z
   .object({
-    'Souk-Admin': nonEmptyString(60)
+    'Souk-Admin': z
+      .string()
+      .min(1)
+      .max(60)
       .optional()
       .describe(
         'With the admin token: your name for the history (percent-encoded UTF-8), `admin` by default',
@@ -38,7 +39,7 @@ export function createLimitSchema(max: number, fallback: number) {
     .string()
     .regex(/^\d{1,4}$/, `a whole number from 1 to ${max}`)
     .transform(Number)
-    .pipe(positiveInt.max(max))
+    .pipe(z.int().min(1).max(max))
     .default(fallback)
     .openapi({ type: 'integer', minimum: 1, maximum: max, default: fallback })
 }
@@ -46,7 +47,7 @@ export function createLimitSchema(max: number, fallback: number) {
 /** The query parameters for cursor pagination. */
 export const pageQuery = z.object({
   limit: createLimitSchema(listLimitMax, listLimitDefault),
-  cursor: nonEmptyString(cursorLengthMax).optional(),
+  cursor: z.string().min(1).max(cursorLengthMax).optional(),
 })
 
 /** The query of a change that can be previewed. */
@@ -66,7 +67,7 @@ export const readOnlyField = z
  * The schema of an optional body field that repeats the id in the URL path. Handlers check it with
  * `requireSameAsPath`.
  */
-export const pathField = optionalString.describe('If present, it must match the path')
+export const pathField = z.string().optional().describe('If present, it must match the path')
 
 /** A validated email in a request body, as it is stored. */
 export const emailField = z

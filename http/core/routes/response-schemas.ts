@@ -1,5 +1,4 @@
 import { z } from '@hono/zod-openapi'
-import { nullableString, stringMap } from './field-schemas.ts'
 import type { HeaderList } from './responses.ts'
 
 /** An RFC 3339 timestamp in a response. */
@@ -14,7 +13,7 @@ export function createItemsSchema<Item extends z.ZodType>(item: Item) {
 
 /** Returns the response schema of a cursor-paginated list, with optional extra fields. */
 export function createListSchema(item: z.ZodType, more: z.ZodRawShape = {}): z.ZodObject {
-  return z.object({ items: z.array(item), next: nullableString, ...more })
+  return z.object({ items: z.array(item), next: z.string().nullable(), ...more })
 }
 
 /**
@@ -54,4 +53,4 @@ export function pickFields({ shape }: z.ZodObject, record: Fields): Fields {
  * The schema of an object's `metadata` field in a response. The field is omitted if the object has no
  * metadata.
  */
-export const metadataResponse = stringMap.optional()
+export const metadataResponse = z.record(z.string(), z.string()).optional()

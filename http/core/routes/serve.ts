@@ -5,10 +5,9 @@ import { inQueryCurrency } from '#http/core/currencies.ts'
 import { inRequestLanguage, type LanguageEnv, useQueryLanguage } from '#http/core/languages.ts'
 import type { Cost } from '#http/core/server/rate-limits/costs.ts'
 import { metered, admit, type Handler } from '#http/core/server/rate-limits/metering.ts'
+import { ascending } from '#util/comparators.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { KeyedMutex } from '#util/keyed-mutex.ts'
-import { ascending } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import { overloaded } from '#util/timing.ts'
 import { readHeader, type Incoming } from './input.ts'
 import { withoutLinkToken } from './link-tokens.ts'
@@ -27,7 +26,7 @@ export type Route = RouteSpec & {
    * Returns whether a page exists for these path parameters. The redirects feature calls it for routes that
    * it can't check by itself.
    */
-  readonly hasPage?: (shop: AppContext, params: ByName<string>) => boolean
+  readonly hasPage?: (shop: AppContext, params: Readonly<Record<string, string>>) => boolean
 }
 
 /**

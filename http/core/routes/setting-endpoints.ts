@@ -8,7 +8,6 @@ import type { Permission, Staff } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import type { SettingValue, Setting } from '#node/api.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { nonNegativeInt } from '#util/id-schemas.ts'
 import { type EndpointSpec, type AdminRequest, JsonResult, administrator } from './endpoint.ts'
 import { readHeader } from './input.ts'
 import type { RouteOptions } from './options.ts'
@@ -87,9 +86,10 @@ type SettingOptions<Value, Shape extends z.ZodRawShape> = Operations & {
   readonly write?: (shop: AppContext, value: Value, revision: number, staff: Staff) => Promise<number>
 } & Partial<Conversion<Value, Fields<Shape>>>
 
-const revisionField = nonNegativeInt.describe(
-  'The revision that you last read; initially 0. A request needs this field or If-Match',
-)
+const revisionField = z
+  .int()
+  .min(0)
+  .describe('The revision that you last read; initially 0. A request needs this field or If-Match')
 
 /**
  * Reads and writes a value that has a revision. `write` takes the expected revision, or null to overwrite

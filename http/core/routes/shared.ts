@@ -17,14 +17,12 @@ import { pageHtml, type Html, type View } from '#http/core/ui/layouts/layout.ts'
 import { sharedViews } from '#http/core/ui/layouts/slots.ts'
 import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
 import { hasErrorCode, assert, notFound } from '#util/errors.ts'
-import type { ByName } from '#util/objects.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
-import { stringMap } from './field-schemas.ts'
 import type { PublicRouteOptions } from './options.ts'
 import { getPageHref, remoteImageHeaders, withErrorPage, publicFile, type Page } from './page.ts'
 import type { HeaderList } from './responses.ts'
 
-type Parameters = ByName<string>
+type Parameters = Readonly<Record<string, string>>
 
 /** The argument of a shared route's handler: the parameters of the path, and those of the query. */
 export type SharedVisit<Query = Parameters> = {
@@ -32,7 +30,7 @@ export type SharedVisit<Query = Parameters> = {
   readonly params: Parameters
   readonly query: Query
   /** For a page, all values of each parameter. `query` has only the first. */
-  readonly queries?: ByName<readonly string[]>
+  readonly queries?: Readonly<Record<string, readonly string[]>>
 }
 
 function toVisit(shop: AppContext, { req }: Context): SharedVisit {
@@ -186,7 +184,7 @@ type EndpointDefinition<Query extends z.ZodObject> = EndpointSpec &
     readonly handler: (visit: SharedVisit<z.output<Query>>) => object & { then?: never }
   }
 
-const labelsField = stringMap
+const labelsField = z.record(z.string(), z.string())
 /** The fields that `translateJson` adds to a response. */
 const labelFields = {
   labels: labelsField

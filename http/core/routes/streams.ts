@@ -3,11 +3,10 @@ import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
 import { textResponse } from './endpoint.ts'
 import type { Channel, EventStream, ServerSentEvent, StreamClient } from './event-streams.ts'
-import { optionalString } from './field-schemas.ts'
 
 /** The part of an endpoint definition that all event streams share. */
 export const streamEndpoint = {
-  headers: z.object({ 'Last-Event-ID': optionalString }),
+  headers: z.object({ 'Last-Event-ID': z.string().optional() }),
   response: textResponse('text/event-stream'),
 } as const
 

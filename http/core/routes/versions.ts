@@ -4,13 +4,12 @@ import type { Context } from 'hono'
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import { hasErrorCode, SoukError } from '#util/errors.ts'
-import { optionalString } from './field-schemas.ts'
 import { matchesEtag, readHeader } from './input.ts'
 import { writeProblems } from './problems.ts'
 
 /** The `headers` of an endpoint that evaluates If-Match. */
 export const ifMatchHeader = z.object({
-  'If-Match': optionalString.describe('The `ETag` that you last read'),
+  'If-Match': z.string().optional().describe('The `ETag` that you last read'),
 })
 
 /** The `headers` and `problems` of an endpoint that replaces a resource only if If-Match matches. */

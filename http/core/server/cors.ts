@@ -1,5 +1,4 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { compact } from '#util/lists.ts'
 
 /** How long browsers may cache a preflight response. */
 const maxAgeSeconds = 86_400
@@ -33,7 +32,7 @@ export class Cors {
    */
   constructor(origins: readonly string[], paths: readonly string[]) {
     this.#origins = new Set(origins)
-    this.#resources = new Set(compact(paths.map(parseResource)))
+    this.#resources = new Set(paths.map(parseResource).filter((resource) => resource !== undefined))
   }
 
   /**

@@ -8,7 +8,6 @@ import { createSecureContext, type SecureContext, type SecureContextOptions } fr
 import type { AppContext } from '#http/core/context.ts'
 import { createThrottledLog } from '#http/core/limits.ts'
 import type { PublicAccess } from '#http/core/routes/audience.ts'
-import { unique, pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { ThrottledLog } from '#util/throttled-log.ts'
 import type { Trouble } from '#util/troubles.ts'
@@ -174,7 +173,7 @@ export class PublicPorts {
   #listTroubles(): Trouble[] {
     if (this.#failed.size === 0) return []
     const { node } = this.#shop.node.self
-    const ports = unique(pluck([...this.#failed], 'port'))
+    const ports = [...new Set([...this.#failed].map((address) => address.port))]
     const sentence = withValues('{node} can’t listen on port {ports}.', { node, ports })
     return [
       { kind: 'port-closed', nodes: [node], sentence, remedy: 'Stop the program that has taken the port.' },

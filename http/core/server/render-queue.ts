@@ -4,7 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
-import { clamp } from '#util/numbers.ts'
+import { clamp } from 'es-toolkit/math'
 
 /**
  * The most queued requests. It is well below `requestsInFlightMax`, so that a crawler that fills the queue

@@ -1,7 +1,6 @@
 /** The parts of the admin's lists. */
 
 import { html } from 'hono/html'
-import type { ByName } from '#util/objects.ts'
 import { tabs } from './admin-components.ts'
 import { buttonLink, notice, paragraph, table, textLink, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'
@@ -51,7 +50,7 @@ export function selectAllCheckbox(): Html {
 }
 
 /** Returns the ids of the rows selected in a submitted form. */
-export function selectedIds(form: ByName<string>): string[] {
+export function selectedIds(form: Readonly<Record<string, string>>): string[] {
   return listChecked(form, 'pick.')
 }
 

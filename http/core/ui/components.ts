@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import type { ByName } from '#util/objects.ts'
 import { listParameters, toQueryString, type QueryValues } from './format.ts'
 import { type Choice, selectOptions } from './forms/fields.ts'
 import { t } from './i18n/admin.ts'
@@ -11,7 +10,7 @@ type Content = Html | string | number
 type Markup = Content | null | undefined | readonly Markup[]
 /** The cells of a table row. */
 export type Cells = readonly Content[]
-type Values = ByName<string | undefined>
+type Values = Readonly<Record<string, string | undefined>>
 
 /** Renders a paragraph. `style` holds CSS classes, such as `muted`. */
 export function paragraph(text: Markup, style?: string): Html {
@@ -199,7 +198,7 @@ export function factList(name: string, facts: readonly (Fact | false)[]): Html {
 }
 
 /** Renders names and values as a description list. */
-export function descriptionList(values: ByName<Content>): Html {
+export function descriptionList(values: Readonly<Record<string, Content>>): Html {
   return factList('facts', Object.entries(values))
 }
 

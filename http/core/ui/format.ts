@@ -1,6 +1,5 @@
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
-import type { ByName } from '#util/objects.ts'
 import { normalizeUnicode, plainSpellings } from '#util/unicode.ts'
 import type { I18n } from './i18n/messages.ts'
 
@@ -10,7 +9,7 @@ export function escapeHtml(text: string): string {
 }
 
 /** The parameters of a query. A list repeats its parameter. */
-export type QueryValues = ByName<string | readonly string[] | undefined>
+export type QueryValues = Readonly<Record<string, string | readonly string[] | undefined>>
 
 /** Returns the name and value of each parameter that is not empty. */
 export function listParameters(values: QueryValues): [name: string, value: string][] {
@@ -34,7 +33,7 @@ const nordicSpellings: Spellings = { ø: 'oe', å: 'aa' }
  * The languages that transliterate letters in URLs, such as `ä` to `ae` in German. Other languages, such as
  * Swedish and Turkish, just drop the accents.
  */
-const spellingsByLanguage: ByName<Spellings> = {
+const spellingsByLanguage: Readonly<Record<string, Spellings>> = {
   de: { ä: 'ae', ö: 'oe', ü: 'ue' },
   da: nordicSpellings,
   nb: nordicSpellings,

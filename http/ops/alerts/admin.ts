@@ -28,17 +28,16 @@ import { remedies } from '#http/shop/mail/admin/problems.ts'
 import { alertSetting, extraAddressesMax } from '#node/ops/alerts/settings.ts'
 import type { AlertStatus, AlertTest } from '#node/ops/alerts/status.ts'
 import { minuteMs } from '#util/durations.ts'
-import { compact } from '#util/lists.ts'
 
 const path = '/admin/alerts'
 const noRecipient = msg('Nobody gets alerts yet. Create your owner account, or add an address below.')
 
 function statusHtml(shop: AppContext, status: AlertStatus): Html {
   const { recipients, mailNodes, heartbeatNodes, testedAt } = status
-  const warnings = compact([
+  const warnings = [
     mailNodes.length === 0 && tLink('No alert can be sent until you <a>set up email</a>.', '/admin/mail'),
     recipients.length === 0 && t(noRecipient),
-  ])
+  ].filter((warning) => warning !== false)
   return html`${warnings.map(warningNotice)}
   ${descriptionList({
     [t('Recipients')]: html`<span class="breakable">${recipients.join(', ') || '–'}</span>`,

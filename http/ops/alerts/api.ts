@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
@@ -9,15 +8,15 @@ import { mailProblems } from '#node/shop/mail/status.ts'
 
 const statusResponse = responseObject('AlertStatus', {
   afterMs: z.int().describe('How long a trouble must last to become an alert'),
-  recipients: stringList.describe('The email addresses that get alerts'),
-  mailNodes: stringList.describe('The live nodes that can send email'),
-  heartbeatNodes: stringList.describe('The live nodes that have `--heartbeat-url`'),
+  recipients: z.array(z.string()).describe('The email addresses that get alerts'),
+  mailNodes: z.array(z.string()).describe('The live nodes that can send email'),
+  heartbeatNodes: z.array(z.string()).describe('The live nodes that have `--heartbeat-url`'),
   testedAt: timeField.nullable().describe('When a test alert of this cluster last went out'),
   open: z.array(
     z.object({
       key: z.string().describe('The kind of trouble and its node, such as `down n2`'),
       sentence: z.string(),
-      remedy: nullableString,
+      remedy: z.string().nullable(),
       since: timeField,
     }),
   ),
@@ -37,7 +36,7 @@ const testResponse = responseObject('AlertTest', {
     }),
   ),
   heartbeat: z
-    .object({ error: nullableString })
+    .object({ error: z.string().nullable() })
     .nullable()
     .describe('Null if the node has no `--heartbeat-url`'),
   isRecorded: z

@@ -1,6 +1,5 @@
 import type { AppContext } from '#http/core/context.ts'
 import type { ShopProfile } from '#node/ops/alerts/port.ts'
-import { pluck } from '#util/lists.ts'
 
 /**
  * Returns the shop's name, admin URL and owners' addresses, for alert e-mails. An owner who has not yet
@@ -8,5 +7,5 @@ import { pluck } from '#util/lists.ts'
  */
 export function readShopProfile({ branding, people, adminUrl }: AppContext): ShopProfile {
   const owners = people.list().filter(({ role, joinedAt }) => role === 'owner' && joinedAt !== null)
-  return { name: branding.brand.name, url: adminUrl, owners: pluck(owners, 'email') }
+  return { name: branding.brand.name, url: adminUrl, owners: owners.map((owner) => owner.email) }
 }

@@ -13,7 +13,6 @@ import type { NodeApi } from '#node/api.ts'
 import type { MemberStatus } from '#node/ops/monitoring/status.ts'
 import { ignoreNotFound, notFound } from '#util/errors.ts'
 import { parseNodeName, type NodeName } from '#util/ids.ts'
-import type { ByName } from '#util/objects.ts'
 import { confirmField } from './api/schemas.ts'
 
 type Action = {
@@ -75,7 +74,7 @@ const actions = {
     effect: msg('The node stays a member, and is eligible to vote again.'),
     run: (cluster, node) => cluster.patchMember(node, { eligible: true }),
   },
-} as const satisfies ByName<Action>
+} as const satisfies Readonly<Record<string, Action>>
 
 const actionSchema = z.enum(Object.keys(actions) as [keyof typeof actions])
 const formSchema = z.object({ confirm: confirmField })

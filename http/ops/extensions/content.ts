@@ -9,7 +9,6 @@ import { z } from 'zod'
 import { addAdminText } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Content, Text } from '#node/extension.ts'
-import { compact } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 
 const formats = new LruMap<string, IntlMessageFormat>(1_000)
@@ -48,7 +47,7 @@ export function parse<Output>(what: string, schema: z.ZodType<Output>, value: un
   const { data, error } = schema.safeParse(requireSync(what, value))
   if (error === undefined) return data
   const [{ path, message }] = error.issues as [z.core.$ZodIssue]
-  throw new Error(compact([what, path.join('.'), message]).join(': '))
+  throw new Error([what, path.join('.'), message].filter((part) => part !== '').join(': '))
 }
 
 /**

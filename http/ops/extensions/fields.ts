@@ -1,9 +1,9 @@
 /** Derives the schemas and the inputs of the fields that an extension declares. */
 
+import { mapValues } from 'es-toolkit/object'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
-import { stringList } from '#http/core/routes/field-schemas.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { hidden } from '#http/core/ui/components.ts'
 import { checkbox, field as fieldHtml } from '#http/core/ui/forms/fields.ts'
@@ -16,10 +16,9 @@ import { productsInput } from '#http/shop/catalog/admin/products-input.ts'
 import { imageTypes, uploadFile } from '#http/shop/images/uploads.ts'
 import type { Field, Fields, ShopperFields } from '#node/extension.ts'
 import { toComparableEmail } from '#util/email.ts'
-import { boundedText, nonEmptyText, positiveInt, text, optionalBoolean } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { parseImageUrl } from '#util/image.ts'
 import { metadataValueLengthMax } from '#util/metadata.ts'
-import { mapValues } from '#util/objects.ts'
 import { textSchema, translate } from './content.ts'
 
 /** The default length limits of fields, in characters. */
@@ -30,20 +29,20 @@ const handlePattern = /^[a-z0-9]+(-[a-z0-9]+)*$/
 export const decimalPattern = /^-?\d+(\.\d+)?$/
 
 const labels = { label: textSchema, hint: textSchema.optional() }
-const optional = { ...labels, isOptional: optionalBoolean }
+const optional = { ...labels, isOptional: z.boolean().optional() }
 const fieldSchema = z.discriminatedUnion('type', [
   z.strictObject({
     ...optional,
     type: z.literal('text'),
-    lengthMax: positiveInt.max(lengthsMax.richText).optional(),
-    isMultiline: optionalBoolean,
+    lengthMax: z.int().min(1).max(lengthsMax.richText).optional(),
+    isMultiline: z.boolean().optional(),
   }),
   z.strictObject({
     ...optional,
     type: z.literal('number'),
     min: z.number().optional(),
     max: z.number().optional(),
-    isWhole: optionalBoolean,
+    isWhole: z.boolean().optional(),
   }),
   z.strictObject({
     ...optional,
@@ -74,11 +73,11 @@ const [textField, numberField, choiceField] = fieldSchema.options
 export const shopperFieldsSchema = z.record(
   nameSchema,
   z.discriminatedUnion('type', [
-    textField.extend({ lengthMax: positiveInt.max(metadataValueLengthMax).optional() }),
+    textField.extend({ lengthMax: z.int().min(1).max(metadataValueLengthMax).optional() }),
     numberField,
     choiceField,
     z.strictObject({ ...optional, type: z.enum(['day', 'email']) }),
-    z.strictObject({ ...labels, type: z.literal('boolean'), isRequired: optionalBoolean }),
+    z.strictObject({ ...labels, type: z.literal('boolean'), isRequired: z.boolean().optional() }),
   ]),
 ) as z.ZodType<ShopperFields>
 
@@ -92,9 +91,14 @@ const comparableEmailSchema = emailField.transform(toComparableEmail)
 function toSchemas(field: Field): [typed: z.ZodType, limited?: z.ZodType] {
   switch (field.type) {
     case 'text':
-      return [z.string(), nonEmptyText(field.lengthMax ?? lengthsMax.text)]
+      return [
+        z.string(),
+        text()
+          .min(1)
+          .max(field.lengthMax ?? lengthsMax.text),
+      ]
     case 'handle':
-      return [z.string(), boundedText(lengthsMax.handle).regex(handlePattern)]
+      return [z.string(), text().max(lengthsMax.handle).regex(handlePattern)]
     case 'number': {
       const { min = -Number.MAX_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER, isWhole = false } = field
       return [z.number(), (isWhole ? z.int() : z.number()).min(min).max(max)]
@@ -113,9 +117,9 @@ function toSchemas(field: Field): [typed: z.ZodType, limited?: z.ZodType] {
     // lacks these fields. If the write schema had a default, writing such a record back would silently empty
     // them.
     case 'richText':
-      return [z.string().default(''), boundedText(lengthsMax.richText)]
+      return [z.string().default(''), text().max(lengthsMax.richText)]
     case 'products':
-      return [stringList.default([]), z.array(nonEmptyText(255)).max(productsMax)]
+      return [z.array(z.string()).default([]), z.array(text().min(1).max(255)).max(productsMax)]
   }
 }
 

@@ -1,10 +1,10 @@
 /** Runs an extension's `setup`, checks what it declares, and returns that as a feature. */
 
+import { mapValues } from 'es-toolkit/object'
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import type { Feature } from '#http/core/feature.ts'
 import { inLanguage } from '#http/core/languages.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import type { Page } from '#http/core/routes/page.ts'
 import type { Fill } from '#http/core/slots.ts'
 import type { AssetSource } from '#http/core/ui/assets/sources.ts'
@@ -13,9 +13,6 @@ import type { ShopEvent } from '#node/api.ts'
 import type { EventHandler, Extension, GatewayDefinition, MenuItem, Souk } from '#node/extension.ts'
 import { extensionNamePattern, extensionsMax, type LoadedExtension } from '#node/ops/extensions/port.ts'
 import { matchesTypeFilter } from '#node/shop/events/event.ts'
-import { optionalBoolean } from '#util/id-schemas.ts'
-import { pluck, unique } from '#util/lists.ts'
-import { mapValues } from '#util/objects.ts'
 import { roleSchema } from './api.ts'
 import { cssSchema, parse, template, textSchema, toAdminText } from './content.ts'
 import { fieldsSchema } from './fields.ts'
@@ -40,10 +37,10 @@ const extensionSchema = z.strictObject({
   gateways: z.array(z.object({ id: z.string(), create: functionSchema })).optional(),
 })
 const methodSchema = z.enum(['GET', 'POST']).transform((method) => method.toLowerCase() as 'get' | 'post')
-const pathSchema = boundedString(200).regex(
-  /^\/\.?[\w-][\w.-]*(\/(:\w+|\.?[\w-][\w.-]*))*$/,
-  'a path such as /blog or /blog/:handle',
-)
+const pathSchema = z
+  .string()
+  .max(200)
+  .regex(/^\/\.?[\w-][\w.-]*(\/(:\w+|\.?[\w-][\w.-]*))*$/, 'a path such as /blog or /blog/:handle')
 const textsSchema = z.record(z.string(), textSchema)
 const menuSchema = z.strictObject({
   section: z.enum(['orders', 'products', 'customers', 'finances', 'store', 'settings']),
@@ -59,7 +56,7 @@ const formSchema = pagesSchema.extend({ fields: fieldsSchema, load: functionSche
 const accessSchema = z.strictObject({
   permission: permissionSchema,
   menu: menuSchema.optional(),
-  isSensitive: optionalBoolean,
+  isSensitive: z.boolean().optional(),
 })
 
 /** Returns the schema of the options of `souk.adminRecords` for one list. */
@@ -69,7 +66,7 @@ function createRecordsSchema({ fields, typed }: ExtensionRecords) {
   const filter = z.strictObject({
     label: textSchema,
     where: z.partialRecord(z.enum(compared), z.unknown()),
-    isTask: optionalBoolean,
+    isTask: z.boolean().optional(),
   })
   return pagesSchema.extend({
     noun: textSchema,
@@ -206,7 +203,7 @@ function checkExport(exported: unknown, earlier: readonly InstalledExtension[]):
   const { name, gateways = [] } = parse('its default export', extensionSchema, exported)
   if (earlier.some((other) => other.name === name)) throw new Error(`another extension has the name ${name}`)
   if (earlier.length === extensionsMax) throw new Error(`a node can have at most ${extensionsMax} extensions`)
-  const ids = pluck([...earlier.flatMap((other) => other.gateways), ...gateways], 'id')
+  const ids = [...earlier.flatMap((other) => other.gateways), ...gateways].map(({ id }) => id)
   const repeated = ids.find((id, index) => ids.indexOf(id) !== index)
   if (repeated !== undefined) throw new Error(`the gateway ${repeated} is declared twice`)
   return exported as Extension
@@ -240,8 +237,8 @@ export async function installExtension(
     scope,
     feature,
     gateways: (extension.gateways ?? []).map((definition) => scopeGateway(scope, definition)),
-    eventTypes: unique(pluck(handlers, 'type')),
-    kinds: pluck(lists, 'typed'),
+    eventTypes: [...new Set(handlers.map((handler) => handler.type))],
+    kinds: lists.map((list) => list.typed),
     async handleEvent(shop, event, signal) {
       const json = JSON.stringify(shop.events.serialize(event, shop.node.catalog.currency(), null))
       // Give the handlers a separate abort signal that follows `signal`, and abort it inside the extension's

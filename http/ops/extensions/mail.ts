@@ -3,7 +3,6 @@
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import { getLocaleToStore, inLanguage } from '#http/core/languages.ts'
-import { optionalString, nullableString, boundedString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { queuedMailSchema } from '#node/shop/mail/queued.ts'
@@ -17,15 +16,18 @@ import { noPrimary } from '#util/timing.ts'
 const { subject, text, links } = queuedMailSchema.shape
 const linkSchema = z.strictObject({
   label: links.element.shape.label,
-  href: boundedString(2_200).regex(/^(\/|https?:\/\/)\S*$/),
+  href: z
+    .string()
+    .max(2_200)
+    .regex(/^(\/|https?:\/\/)\S*$/),
 })
 const mailSchema = z.strictObject({
   key: z.string().min(1),
-  to: nullableString,
+  to: z.string().nullable(),
   subject,
   text,
   links: z.array(linkSchema).max(50).default([]),
-  order: optionalString,
+  order: z.string().optional(),
 })
 
 /**

@@ -15,9 +15,7 @@ import { convertPrice } from '#node/shop/currency/conversion.ts'
 import { offeredOptionsMax } from '#node/shop/quotes/offer.ts'
 import { getTaxAddress } from '#node/shop/quotes/places.ts'
 import { shippingOptionSchema } from '#node/shop/quotes/shipping.ts'
-import { optionalBoolean } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { currencySchema } from '#util/money.ts'
 import { parse, textSchema } from './content.ts'
 import { functionSchema, withDeadline } from './routes.ts'
@@ -46,9 +44,9 @@ const resultSchema = z
     shipping: z
       .array(optionSchema)
       .max(offeredOptionsMax)
-      .refine((all) => new Set(pluck(all, 'name')).size === all.length, 'two options have one name')
+      .refine((all) => new Set(all.map(({ name }) => name)).size === all.length, 'two options have one name')
       .optional(),
-    replacesRates: optionalBoolean,
+    replacesRates: z.boolean().optional(),
     taxExemption: buyerExemptionSchema.optional(),
     vatIdNotice: textSchema.optional(),
     refusal: textSchema.optional(),

@@ -1,13 +1,12 @@
 /** Stores the lists of records that an extension declares with `souk.defineRecords`. */
 
+import { mapValues } from 'es-toolkit/object'
 import { z } from 'zod'
 import { currentActor } from '#http/core/auth/actor.ts'
-import { optionalString, boundedString } from '#http/core/routes/field-schemas.ts'
 import type { RecordKind } from '#node/api.ts'
 import type { Fields } from '#node/extension.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { omitUndefined, positiveInt } from '#util/id-schemas.ts'
-import { mapValues } from '#util/objects.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { parse } from './content.ts'
 import { fieldsSchema, toSchema } from './fields.ts'
 
@@ -19,9 +18,11 @@ const definitionSchema = z
     name: z.string().regex(/^[a-z][a-z0-9-]{0,18}$/, 'up to 19 lowercase letters, digits and hyphens'),
     fields: fieldsSchema,
     idField: z.string(),
-    personField: optionalString,
-    countMax: positiveInt.max(10_000),
-    urlPrefix: boundedString(100)
+    personField: z.string().optional(),
+    countMax: z.int().min(1).max(10_000),
+    urlPrefix: z
+      .string()
+      .max(100)
       .regex(/^(\/[\w.-]+)+$/, 'a path such as /blog')
       .optional(),
   })

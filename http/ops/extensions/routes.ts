@@ -8,7 +8,6 @@ import { z } from 'zod'
 import { isSessionToken } from '#http/core/auth/tokens.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { adminPage } from '#http/core/routes/admin-page.ts'
-import { optionalString, nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { decodeText, readBody } from '#http/core/routes/input.ts'
 import {
   createPageBuilder,
@@ -66,13 +65,13 @@ const replySchemas = {
       z.instanceof(ReadableStream<Uint8Array>),
       z.instanceof(Uint8Array),
     ]),
-    filename: nonEmptyString(255),
+    filename: z.string().min(1).max(255),
   }),
   title: z.object({
     status,
     title: z.string(),
     body: z.unknown(),
-    description: optionalString,
+    description: z.string().optional(),
     image: z.string().nullish(),
     head: z.unknown().optional(),
   }),

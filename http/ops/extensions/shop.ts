@@ -30,7 +30,6 @@ import { toComparableEmail } from '#util/email.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { type Handle, isGuest, type UserId, type VariantId } from '#util/ids.ts'
 import { findImageNames } from '#util/image.ts'
-import { pluck } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import { noPrimary } from '#util/timing.ts'
@@ -69,7 +68,7 @@ function freeze<Value extends object>(value: Value): Value {
 function inOwnCurrency(shop: AppContext, product: StoredProduct): StoredProduct {
   const { catalog } = shop.node
   if (product.variants.every(({ price }) => price.currency === catalog.currency().code)) return product
-  const ids = new Set(pluck(product.variants, 'id'))
+  const ids = new Set(product.variants.map((variant) => variant.id))
   const variants = catalog.product(product.handle)?.variants.filter(({ id }) => ids.has(id)) ?? []
   return toShownProduct({ ...shop, currencyCode: undefined }, { ...product, variants })
 }

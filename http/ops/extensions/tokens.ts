@@ -6,7 +6,6 @@
 import { z } from 'zod'
 import { signToken, verifyToken } from '#http/core/auth/tokens.ts'
 import type { AppContext } from '#http/core/context.ts'
-import { nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import type { Shop } from '#node/extension.ts'
 import { parse } from './content.ts'
 
@@ -17,7 +16,7 @@ import { parse } from './content.ts'
 const valueSizeBytesMax = 500
 
 const claimsSchema = z.object({
-  purpose: nonEmptyString(40),
+  purpose: z.string().min(1).max(40),
   value: z
     .string()
     .refine(

@@ -7,7 +7,6 @@
 import { z } from 'zod'
 import { signToken, verifyToken } from '#http/core/auth/tokens.ts'
 import type { AppRequest } from '#http/core/context.ts'
-import { stringList } from '#http/core/routes/field-schemas.ts'
 import type { UserInfo } from '#node/shop/accounts/account.ts'
 import type { UserId } from '#util/ids.ts'
 
@@ -17,7 +16,7 @@ const cookieMaxAgeSeconds = 365 * 86_400
 const accountsMax = 4
 
 /** `k` has the ids of the accounts. The tokens of links have other claims, so neither passes as the other. */
-const claimsSchema = z.object({ k: stringList })
+const claimsSchema = z.object({ k: z.array(z.string()) })
 
 function listKnown({ shop, context }: AppRequest): string[] {
   const token = shop.cookies.read(context, cookieName) ?? ''

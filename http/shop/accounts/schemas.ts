@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import type { EventFormat } from '#http/core/events.ts'
-import { optionalString, nonEmptyString, trimmedString } from '#http/core/routes/field-schemas.ts'
 import { emailField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { toStoredEmail } from '#util/email.ts'
 
@@ -8,13 +7,13 @@ import { toStoredEmail } from '#util/email.ts'
 export const accountBody = requestObject('NewAccount', {
   email: emailField,
   password: z.string().min(8, 'at least 8 characters').max(200, 'at most 200 characters'),
-  name: trimmedString(200).optional(),
+  name: z.string().trim().min(1).max(200).optional(),
 })
 
 /** The body of a login. */
 export const loginBody = requestObject('LogOn', {
-  email: nonEmptyString(254).overwrite(toStoredEmail),
-  password: nonEmptyString(200),
+  email: z.string().min(1).max(254).overwrite(toStoredEmail),
+  password: z.string().min(1).max(200),
 })
 
 const newPassword = accountBody.shape.password
@@ -25,7 +24,7 @@ export const passwordBody = requestObject('NewPassword', { current: knownPasswor
 export const resetRequestBody = requestObject('ForgottenPassword', { email: emailField })
 /** The body that completes a password reset. */
 export const resetBody = requestObject('ResetPassword', {
-  token: nonEmptyString(2_000),
+  token: z.string().min(1).max(2_000),
   password: newPassword,
 })
 /** The body that confirms the deletion of an account. */
@@ -39,12 +38,13 @@ export const accountEvents: EventFormat = {
   subject: 'account',
   fields: {
     account: z
-      .object({ id: z.string(), email: optionalString, name: optionalString })
+      .object({ id: z.string(), email: z.string().optional(), name: z.string().optional() })
       .optional()
       .describe('Has no `email` if the account has been deleted'),
-    previousEmail: optionalString.describe(
-      'For `account.email-changed`: the address before the change. Absent if it was erased',
-    ),
+    previousEmail: z
+      .string()
+      .optional()
+      .describe('For `account.email-changed`: the address before the change. Absent if it was erased'),
     reset: z
       .object({ url: z.string(), expiresAt: z.iso.datetime() })
       .optional()

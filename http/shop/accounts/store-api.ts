@@ -3,7 +3,6 @@ import type { Shopper } from '#http/core/auth/auth.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { toVisibleAddress } from '#http/core/routes/audience.ts'
 import { anybody, shopper, JsonResult, type ShopperRequest } from '#http/core/routes/endpoint.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { homeHeader } from '#http/core/routes/home-header.ts'
 import { idempotencyKey } from '#http/core/routes/input.ts'
 import { commitProblems } from '#http/core/routes/problems.ts'
@@ -13,7 +12,6 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { createGuest } from '#http/shop/carts/actions.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
 import { rethrowAfterSideEffect } from '#util/errors.ts'
-import { optionalTrue } from '#util/id-schemas.ts'
 import {
   register,
   logIn,
@@ -52,9 +50,12 @@ const sessionResponse = responseObject('Session', {
   user: z.object({
     id: z.string(),
     kind: z.enum(['guest', 'account']),
-    email: optionalString,
-    name: optionalString,
-    isEmailVerified: optionalTrue.describe('The account then also has the guests’ orders with its email'),
+    email: z.string().optional(),
+    name: z.string().optional(),
+    isEmailVerified: z
+      .literal(true)
+      .optional()
+      .describe('The account then also has the guests’ orders with its email'),
   }),
   home: nodeResponse,
   epoch: z.int(),
@@ -62,7 +63,7 @@ const sessionResponse = responseObject('Session', {
 })
 
 const currentSessionResponse = sessionResponse
-  .extend({ token: optionalString.describe('Absent if the request used the cookie') })
+  .extend({ token: z.string().optional().describe('Absent if the request used the cookie') })
   .openapi('KnownSession')
 
 const logoutQuery = z.strictObject({

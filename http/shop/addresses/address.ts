@@ -20,8 +20,6 @@ import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { isCountry } from '#util/countries.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { compact } from '#util/lists.ts'
-import { fromKeys } from '#util/objects.ts'
 import type { Address } from '#util/postal-address.ts'
 import { countryName, countryOptions, defaultCountry } from './countries.ts'
 import { formatLabel } from './label.ts'
@@ -73,7 +71,9 @@ const billingPrefix = 'billing.'
 
 /** Returns the form values whose names start with `billing.`, without that prefix. */
 function pickBilling(typed: FormValues): FormValues {
-  return fromKeys(listChecked(typed, billingPrefix), (name) => typed[billingPrefix + name]!)
+  return Object.fromEntries(
+    listChecked(typed, billingPrefix).map((name) => [name, typed[billingPrefix + name]!]),
+  )
 }
 
 function isLocalLanguage({ locale }: I18n, { language }: AddressRules): boolean {
@@ -91,7 +91,7 @@ function orderFields(i18n: I18n, rules: AddressRules): readonly PlaceField[] {
  */
 function readStreet({ address = '', address2 = '' }: FormValues): [first: string, second: string] {
   const [first = '', ...rest] = `${address}\n${address2}`.split(/\r\n?|\n/).map((line) => line.trim())
-  return [first, compact(rest).join(', ')]
+  return [first, rest.filter((part) => part !== '').join(', ')]
 }
 
 /**

@@ -1,6 +1,5 @@
 /** Looks up the states, provinces and other regions of a country by code or name. */
 
-import { findBy } from '#util/lists.ts'
 import { normalizeUnicode } from '#util/unicode.ts'
 import { getAddressRules, type Region } from './rules.ts'
 
@@ -62,7 +61,7 @@ export function listRegions(country: string): readonly Region[] {
  */
 export function findRegion(country: string, text: string): Region | null {
   const regions = listRegions(country)
-  const exact = findBy(regions, 'code', text)
+  const exact = regions.find((region) => region.code === text)
   if (exact !== undefined) return exact
   const index = indexes.getOrInsertComputed(regions, indexRegions)
   const local = text.trim().toUpperCase().startsWith(`${country}-`) ? text.trim().slice(3) : text

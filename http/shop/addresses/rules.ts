@@ -6,7 +6,6 @@
 
 import { readFileSync } from 'node:fs'
 import { isCountry } from '#util/countries.ts'
-import type { ByName } from '#util/objects.ts'
 
 /** The fields whose presence and order depend on the country. */
 export type PlaceField = 'address' | 'city' | 'region' | 'postalCode'
@@ -105,7 +104,7 @@ type CountryData = {
  * Maps each placeholder letter of an address format (`%A`, `%C`, …) to its field. The remaining placeholders
  * (organization, neighborhood, sorting code) have no field: shoppers type those parts into `address`.
  */
-export const placeholders: ByName<PlaceField> = {
+export const placeholders: Readonly<Record<string, PlaceField>> = {
   A: 'address',
   C: 'city',
   S: 'region',
@@ -113,7 +112,7 @@ export const placeholders: ByName<PlaceField> = {
 }
 
 /** Patterns for postal codes that are in use, but that the patterns in Google's address data reject. */
-const newerPostalCodes: ByName<string> = {
+const newerPostalCodes: Readonly<Record<string, string>> = {
   EG: String.raw`\d{7}`,
   KZ: String.raw`[A-Z]\d{2}[A-Z]\d[A-Z]\d`,
   MM: String.raw`\d{7}`,
@@ -123,7 +122,7 @@ const newerPostalCodes: ByName<string> = {
   VE: String.raw`\d{4}-[A-Z]`,
 }
 /** Common names and newer ISO codes of regions, which the data lacks. */
-const otherRegionNames: ByName<readonly string[]> = {
+const otherRegionNames: Readonly<Record<string, readonly string[]>> = {
   'CA-NL': ['Newfoundland'],
   'CA-PE': ['PEI'],
   'IN-CT': ['CG'],
@@ -142,7 +141,7 @@ const otherRegionNames: ByName<readonly string[]> = {
 /**
  * Regions that were created after Google's address data was compiled. Maps country to region code to name.
  */
-const newerRegions: ByName<ByName<string>> = {
+const newerRegions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   IT: { CI: 'Sulcis Iglesiente', OG: 'Ogliastra', OT: 'Gallura Nord-Est Sardegna', VS: 'Medio Campidano' },
 }
 /** City-states. Their address format spells out the only city, so they need no city field. */

@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { pathField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
-import { optionalBoolean } from '#util/id-schemas.ts'
 import { addressSchema } from '#util/postal-address.ts'
 
 /** The request fields of a postal address. */
@@ -16,9 +15,10 @@ export const addressShape = {
   country: addressSchema.shape.country.describe(
     'ISO 3166-1, two letters. The other fields must follow this country’s rules',
   ),
-  isConfirmed: optionalBoolean.describe(
-    'A person has confirmed the address, so an unknown region or postal code is kept. Not stored',
-  ),
+  isConfirmed: z
+    .boolean()
+    .optional()
+    .describe('A person has confirmed the address, so an unknown region or postal code is kept. Not stored'),
 }
 /** The body that saves a postal address. */
 export const addressBody = requestObject('Address', { ...addressShape, id: pathField })

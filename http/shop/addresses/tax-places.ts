@@ -9,7 +9,6 @@ import { listRateClasses, respellClasses, type TaxRate } from '#node/shop/quotes
 import { findSettingsErrors, normalizeSettings } from '#node/shop/quotes/validation.ts'
 import { isCountry } from '#util/countries.ts'
 import { requireValid, type FieldError } from '#util/field-errors.ts'
-import { times } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { fiveDigitCountries, normalizePostalCode } from './postal-codes.ts'
 import { findRegion, listRegions } from './regions.ts'
@@ -75,7 +74,7 @@ function restoreZeros({ country, region }: Place, code: string): string | null {
   const source = findRegion(country, region ?? '')?.postalPrefixPattern ?? null
   if (source === null) return null
   const pattern = new RegExp(`^(?:${source})`)
-  const endings = times(100, (number) => String(number).padStart(2, '0'))
+  const endings = Array.from({ length: 100 }, (_, number) => String(number).padStart(2, '0'))
   const fits = (start: string): boolean => endings.some((ending) => pattern.test(start + ending))
   return fits(code) ? null : ([`0${code}`, `00${code}`].find(fits) ?? null)
 }

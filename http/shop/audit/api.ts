@@ -2,12 +2,6 @@ import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import {
-  optionalString,
-  nullableString,
-  nonEmptyString,
-  boundedString,
-} from '#http/core/routes/field-schemas.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject, timeField } from '#http/core/routes/response-schemas.ts'
 import { resolvePeriod } from '#http/core/ui/i18n/days.ts'
@@ -16,13 +10,15 @@ import type { AuditPage } from '#node/shop/audit/entry.ts'
 
 /** The query of the audit log. */
 export const auditQuery = pageQuery.extend({
-  q: boundedString(queryTextLengthMax)
+  q: z
+    .string()
+    .max(queryTextLengthMax)
     .optional()
     .describe(
       'Words that must each be part of the actor’s name, the action, the subject or a change. ' +
         'A short or empty page may still have a `next`',
     ),
-  type: nonEmptyString(40).optional().describe('The noun of the action, such as `order`'),
+  type: z.string().min(1).max(40).optional().describe('The noun of the action, such as `order`'),
   ...orderFilterQuery.pick({ from: true, to: true }).shape,
 })
 
@@ -36,13 +32,13 @@ const entryResponse = responseObject('AuditEntry', {
           'or `job` for an import or the end of a sale',
       ),
     name: z.string(),
-    id: optionalString,
+    id: z.string().optional(),
   }),
   action: z.string().describe('`NOUN.VERB`, such as `order.refunded` or `export.downloaded`'),
   subject: z.string().describe('An order’s number, a handle, a code, or the name of a setting or an export'),
-  subjectId: optionalString,
+  subjectId: z.string().optional(),
   changes: z
-    .array(z.object({ field: z.string(), before: nullableString, after: nullableString }))
+    .array(z.object({ field: z.string(), before: z.string().nullable(), after: z.string().nullable() }))
     .describe('Amounts are in minor units. Both values are null for a secret, and for personal data'),
 })
 

@@ -7,9 +7,8 @@ import { html } from 'hono/html'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { statusLabels } from '#http/shop/orders/admin/components.ts'
-import type { ByName } from '#util/objects.ts'
 
-type Labels = ByName<string>
+type Labels = Readonly<Record<string, string>>
 
 /** The labels for the first part of an action's name, such as `order` in `order.refunded`. */
 export const nouns: Labels = {

@@ -1,3 +1,4 @@
+import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { withMetadata } from '#crdt/lines.ts'
 import { getCurrency } from '#http/core/currencies.ts'
@@ -11,7 +12,6 @@ import { quantityMax, type CartChange } from '#node/shop/carts/cart.ts'
 import { convertItemPrice } from '#node/shop/currency/conversion.ts'
 import { orderRecordSchema } from '#node/shop/orders/order.ts'
 import { SoukError, rethrowUnless } from '#util/errors.ts'
-import { nonNegativeInt, positiveInt } from '#util/id-schemas.ts'
 import { parseSku } from '#util/ids.ts'
 import { toSelector, quantityChange } from './actions.ts'
 import { checkChange, requireFields } from './fields.ts'
@@ -22,11 +22,11 @@ import { serializeCart } from './serializers.ts'
 const addItemBody = requestObject('AddItem', {
   variant: variantField.optional(),
   sku: skuField.optional().describe('Instead of `variant`, if only one variant for sale has this SKU'),
-  quantity: positiveInt.max(quantityMax),
+  quantity: z.int().min(1).max(quantityMax),
   metadata: newMetadataField.describe('Such as an engraving. Other metadata makes another item'),
 })
 
-const setItemBody = requestObject('SetItem', { quantity: nonNegativeInt.max(quantityMax) })
+const setItemBody = requestObject('SetItem', { quantity: z.int().min(0).max(quantityMax) })
 
 /**
  * Returns the selector for the cart item in the URL path. The path parameter may be the item's id, its

@@ -13,7 +13,6 @@ import type { CartChange, CartView } from '#node/shop/carts/cart.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Sku, VariantId } from '#util/ids.ts'
-import { findBy } from '#util/lists.ts'
 import type { Metadata, MetadataPatch } from '#util/metadata.ts'
 
 /** The most variants that are looked up for one SKU. The node that stores the cart uses the same limit. */
@@ -130,7 +129,7 @@ export function listCheckoutFields(shop: AppContext, cart: CartView): DeclaredFi
  * for `key`, returns the key and the value unchanged.
  */
 export function describeField(shop: FieldContext, place: Place, key: string, value: string) {
-  const field = findBy(listFields(shop, place), 'key', key)
+  const field = listFields(shop, place).find((field) => field.key === key)
   return { label: field?.label(shop.i18n) ?? key, value: field?.format(shop.i18n, value) ?? value }
 }
 
@@ -216,7 +215,7 @@ export function checkChange(shop: AppContext, change: CartChange): FieldProblem[
   // `checkLine` reports nothing for it. That is safe, because such a change can't create a line.
   const name = 'sku' in change ? change.sku : change.item
   const named = shop.node.catalog.variantsBySku(name as Sku, variantsPerSkuMax)
-  const variant = findBy(named, 'status', 'active')?.id ?? (name as VariantId)
+  const variant = named.find((variant) => variant.status === 'active')?.id ?? (name as VariantId)
   return checkLine(shop, variant, 'sku' in change ? change.metadata : undefined)
 }
 

@@ -1,9 +1,9 @@
 /** The slot through which a cart is paid with gift cards, and what the cart, the checkout and their API share. */
 
 import { z } from '@hono/zod-openapi'
+import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { defineSlot } from '#http/core/slots.ts'
 import { strongText } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -11,10 +11,9 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import type { CardShare } from '#node/shop/orders/order.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
-import { sumOf } from '#util/lists.ts'
 
 /** A gift card's code in a request, as it was typed. */
-export const cardCodeField = boundedString(100)
+export const cardCodeField = z.string().max(100)
 /** Matches a text that contains a code as Souk prints it, even a mistyped or shortened one, but no UUID. */
 export const printedCardCode = /(?<![\w-])([\dA-HJKMNP-TV-Z]{4}-){3}\w/i
 /** Why a gift card pays nothing for a cart. */
@@ -95,7 +94,7 @@ export const toRemovalStep = ({ id }: Pick<PlannedCard, 'id'>): string => `remov
 
 /** Returns what is left to pay of `total`. */
 export function getRest(total: number, cards: readonly CardPayment[] = []): number {
-  return total - sumOf(cards, 'amount')
+  return total - sumBy(cards, (card) => card.amount)
 }
 
 /** Returns what a card is called, and what it keeps or why it pays nothing. */

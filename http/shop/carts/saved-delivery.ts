@@ -7,21 +7,19 @@
 import { z } from 'zod'
 import type { Contact } from '#crdt/order-details.ts'
 import type { AppRequest } from '#http/core/context.ts'
-import { stringMap } from '#http/core/routes/field-schemas.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import { decidesPrice } from '#http/shop/addresses/api-input.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import { countryCodes } from '#util/countries.ts'
-import { boundedText } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
-import { fromKeys } from '#util/objects.ts'
 
 const cookieName = 'souk_delivery'
 const savedSeconds = 86_400
 /** Browsers ignore a cookie of more than 4,096 bytes, including its name. */
 const cookieBytesMax = 4_000
 const placeFields = ['region', 'postalCode', 'city'] as const
-const placePart = boundedText(255).optional()
+const placePart = text().max(255).optional()
 
 const deliverySchema = z.object({
   /** Absent if the shopper has named only the shop's own country. */
@@ -29,9 +27,9 @@ const deliverySchema = z.object({
     .object({ country: z.enum(countryCodes), region: placePart, postalCode: placePart, city: placePart })
     .optional(),
   /** Absent unless the shopper has chosen a method. */
-  shippingMethod: boundedText(shippingMethodLengthMax).optional(),
+  shippingMethod: text().max(shippingMethodLengthMax).optional(),
   /** The input of a checkout form that the shopper has left to log in. */
-  draft: stringMap.optional(),
+  draft: z.record(z.string(), z.string()).optional(),
 })
 /** What the shopper's cookie says about the delivery. */
 type SavedDelivery = z.output<typeof deliverySchema>
@@ -53,7 +51,7 @@ function toPlace({ shop }: AppRequest, contact: Contact) {
   const deciding = placeFields.filter((name) => contact[name] && decidesPrice(shop, contact, name))
   const isAtHome = country === shop.node.quotes.checkoutSettings.country && deciding.length === 0
   if (country === undefined || isAtHome) return undefined
-  return { country, ...fromKeys(deciding, (name) => contact[name]) }
+  return { country, ...Object.fromEntries(deciding.map((name) => [name, contact[name]])) }
 }
 
 /**

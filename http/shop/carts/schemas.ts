@@ -1,5 +1,4 @@
 import { z } from '@hono/zod-openapi'
-import { nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { moneyResponse } from '#http/core/routes/money.ts'
 import { metadataResponse, nodeResponse, responseObject } from '#http/core/routes/response-schemas.ts'
 import { pricePerUnitField, unitFields, variantFields } from '#http/shop/catalog/response-schemas.ts'
@@ -16,7 +15,7 @@ export const cartResponse = responseObject('Cart', {
       metadata: metadataResponse,
       handle: z.string(),
       title: z.string(),
-      image: nullableString,
+      image: z.string().nullable(),
       quantity: z.int(),
       unitPrice: moneyResponse,
       pricePerUnit: pricePerUnitField,
@@ -63,7 +62,13 @@ export const priceChangesResponse = z.array(
  */
 export const cartProblemFields = {
   changes: priceChangesResponse.optional().describe('price-changed, not-for-sale'),
-  variants: stringList.optional().describe('conflict: the ids of the variants that have an ambiguous SKU'),
-  lines: stringList.optional().describe('conflict: the ids of the variant’s items, which have metadata'),
+  variants: z
+    .array(z.string())
+    .optional()
+    .describe('conflict: the ids of the variants that have an ambiguous SKU'),
+  lines: z
+    .array(z.string())
+    .optional()
+    .describe('conflict: the ids of the variant’s items, which have metadata'),
   cart: cartResponse.optional().describe('cart-changed: the current cart'),
 }

@@ -5,7 +5,6 @@ import type { AppContext } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { canSell, isLow, lowQuantityMax, type Shortage } from '#node/shop/stock/stock.ts'
-import { pluck } from '#util/lists.ts'
 
 /**
  * Returns the variants of which a cart has more units than are left, except for those that are sold out.
@@ -21,7 +20,7 @@ export async function listShortages(
       forSale && quantity > 1 && (quantity > lowQuantityMax + 1 || stock.isLow(variant)),
   )
   if (lines.length === 0) return []
-  const variants = pluck(lines, 'variant')
+  const variants = lines.map((line) => line.variant)
   const levels = (await bestEffort(stock.getLevels(variants, { isLinearizable: false }))) ?? []
   return levels.flatMap(({ level }, index) => {
     const { variant, sku, quantity: requested } = lines[index]!

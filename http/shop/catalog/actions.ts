@@ -18,7 +18,6 @@ import type { ImportedProduct } from '#node/shop/stock/stock.ts'
 import { SoukError, notFound, requireFound } from '#util/errors.ts'
 import { handleSchema, omitUndefined } from '#util/id-schemas.ts'
 import type { CommandId, Handle, VariantId } from '#util/ids.ts'
-import { findBy } from '#util/lists.ts'
 import { productsQuery } from './schemas.ts'
 import { createPhotoFinder } from './storefront/gallery.ts'
 
@@ -199,7 +198,7 @@ export function listShownProducts(node: SharedNode, page: ProductPage): ListedPr
       product: { ...product, variants },
       otherVariants: product.variants.filter(({ id }) => !matching.has(id)),
       variant,
-      image: createPhotoFinder(product)(findBy(variants, 'id', variant)!)?.src ?? null,
+      image: createPhotoFinder(product)(variants.find((item) => item.id === variant)!)?.src ?? null,
     }
   })
 }

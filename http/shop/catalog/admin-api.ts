@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { computeCommandId, idempotencyKey, requireSameAsPath } from '#http/core/routes/input.ts'
 import { lookupProblems } from '#http/core/routes/problems.ts'
 import { changeHeaders, pageQuery } from '#http/core/routes/request-schemas.ts'
@@ -82,7 +81,7 @@ function productNotFound(cause?: unknown): SoukError {
 
 const changeEndpoint = {
   headers: changeHeaders.extend({
-    'If-Match': optionalString,
+    'If-Match': z.string().optional(),
     'If-None-Match': z.literal('*').optional(),
   }),
   bodySizeBytesMax: largeJsonSizeBytesMax,

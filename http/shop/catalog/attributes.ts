@@ -6,7 +6,6 @@ import { omitNamed, type Attribute } from '#node/shop/catalog/attributes.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { vendorRecords } from '#node/shop/catalog/vendors.ts'
 import { toValueKey } from '#node/shop/search/option-keys.ts'
-import { findBy } from '#util/lists.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 
 type Vendor = { readonly name: string }
@@ -26,7 +25,7 @@ export function withVendorAttributes({ records }: SharedNode, product: Product):
   const byKey = vendorsByKey.getOrInsertComputed(all, () => Map.groupBy(all, ({ name }) => toValueKey(name)))
   const vendors = byKey.get(toValueKey(product.vendor))
   if (vendors === undefined) return product
-  const vendor = findBy(vendors, 'name', product.vendor) ?? vendors[0]!
+  const vendor = vendors.find((vendor) => vendor.name === product.vendor) ?? vendors[0]!
   const inherited = records.find(vendorRecords, vendor.name)?.value.attributes ?? []
   return { ...product, attributes: [...product.attributes, ...omitNamed(inherited, product.attributes)] }
 }

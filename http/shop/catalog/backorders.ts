@@ -1,5 +1,5 @@
 import type { SharedContext } from '#http/core/context.ts'
-import { toStartOfDay, toIsoTime } from '#http/core/ui/i18n/days.ts'
+import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import { backorderSetting } from '#node/shop/stock/backorders.ts'
@@ -14,7 +14,9 @@ export function findBackorderDate(shop: SharedContext, { id, requiresShipping }:
 /** Returns the instant by which an item that is backordered today is expected to ship. */
 export function getBackorderDate({ node }: SharedContext): string {
   const { shipsWithinDays } = node.settings.read(backorderSetting).value
-  return toIsoTime(node.stock.todayMs() + shipsWithinDays * dayMs + dayMs / 2).replace('.000', '')
+  return new Date(node.stock.todayMs() + shipsWithinDays * dayMs + dayMs / 2)
+    .toISOString()
+    .replace('.000', '')
 }
 
 /**

@@ -9,7 +9,6 @@ import type { Currency } from '#util/currencies.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isMoney, type Money } from '#util/money.ts'
-import type { ByName } from '#util/objects.ts'
 import { type VariantBody, productBody, productPatchBody } from './schemas.ts'
 
 /**
@@ -50,7 +49,7 @@ export function toProductFields(body: z.output<typeof productBody>, currency: Cu
   return { ...rest, options: options ?? deriveOptions(variants), variants: toVariants(variants, currency) }
 }
 
-const defaults: ByName<unknown> = { ...productDefaults, metadata: null }
+const defaults: Readonly<Record<string, unknown>> = { ...productDefaults, metadata: null }
 
 /**
  * Converts a JSON merge patch (RFC 7396): absent fields stay, `null` resets to the default, and arrays are

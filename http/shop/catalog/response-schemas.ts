@@ -1,5 +1,4 @@
 import { z } from '@hono/zod-openapi'
-import { optionalString, nullableString, stringList, stringMap } from '#http/core/routes/field-schemas.ts'
 import { moneyResponse, optionalMoneyResponse } from '#http/core/routes/money.ts'
 import {
   createListSchema,
@@ -9,7 +8,6 @@ import {
 } from '#http/core/routes/response-schemas.ts'
 import { productStatusSchema, type Product } from '#node/shop/catalog/product.ts'
 import { unitNames } from '#node/shop/catalog/unit-price.ts'
-import { optionalTrue, optionalBoolean, nullableInt } from '#util/id-schemas.ts'
 import { focalPointSchema } from '#util/image.ts'
 import type { ApiVariant, ShapeOf } from './schemas.ts'
 import { measurementField } from './unit-price.ts'
@@ -22,7 +20,10 @@ export const pricePerUnitField = responseObject('PricePerUnit', {
 })
   .optional()
   .describe('The price of a reference amount, such as 1 kg. Absent without a `unitPriceMeasurement`')
-const skuResponse = nullableString.describe('The merchant’s own code. Several variants may have the same one')
+const skuResponse = z
+  .string()
+  .nullable()
+  .describe('The merchant’s own code. Several variants may have the same one')
 /** The response fields that name the variant of a cart item, an order line or a price change. */
 export const variantFields = { variant: z.string().describe('The `id` of the variant'), sku: skuResponse }
 
@@ -35,19 +36,19 @@ export const variantResponse = z.object({
   sku: skuResponse,
   title: z.string(),
   available: z.boolean().describe('False if it is sold out. It follows the stock within a second'),
-  options: stringMap,
+  options: z.record(z.string(), z.string()),
   price: moneyResponse,
   compareAtPrice: optionalMoneyResponse.describe(
     'The former price. In the EU, the public endpoints limit it to `priorPrice`',
   ),
   saleEndsAt: timeField.nullable().describe('When the price returns to the regular one'),
-  image: nullableString.describe('The URL of its own image'),
-  barcode: nullableString,
-  weightGrams: nullableInt,
+  image: z.string().nullable().describe('The URL of its own image'),
+  barcode: z.string().nullable(),
+  weightGrams: z.int().nullable(),
   taxable: z.boolean(),
   requiresShipping: z.boolean(),
-  backordered: optionalTrue.describe('It sells although none are in stock, and ships later'),
-  taxClass: nullableString.describe('Null for the standard rate'),
+  backordered: z.literal(true).optional().describe('It sells although none are in stock, and ships later'),
+  taxClass: z.string().nullable().describe('Null for the standard rate'),
   unitPriceMeasurement: measurementField,
   pricePerUnit: pricePerUnitField,
   scheduledSale: z
@@ -62,12 +63,12 @@ export const variantResponse = z.object({
       'The lowest price in the 30 days before the reduction. ' +
         'Absent if it is not reduced, or was not offered then',
     ),
-  customsCode: optionalString.describe('Staff only. The HS code, with any national digits'),
-  originCountry: optionalString.describe('The country of origin, such as PT'),
+  customsCode: z.string().optional().describe('Staff only. The HS code, with any national digits'),
+  originCountry: z.string().optional().describe('The country of origin, such as PT'),
   releaseDate: z.iso.date().optional().describe('Before this day, it is sold as a pre-order'),
 } satisfies ShapeOf<ApiVariant>)
 
-const namedValues = z.array(z.object({ name: z.string(), values: stringList }))
+const namedValues = z.array(z.object({ name: z.string(), values: z.array(z.string()) }))
 
 /** The response schema of a product. Responses have exactly these fields, in this order. */
 export const productResponse = responseObject('Product', {
@@ -76,7 +77,7 @@ export const productResponse = responseObject('Product', {
   description: z.string(),
   vendor: z.string(),
   category: z.string(),
-  tags: stringList,
+  tags: z.array(z.string()),
   images: z.array(
     z.object({ src: z.string(), alt: z.string(), focalPoint: z.object(focalPointSchema.shape).optional() }),
   ),
@@ -87,7 +88,7 @@ export const productResponse = responseObject('Product', {
   metadata: metadataResponse.describe('Staff only'),
   seoTitle: z.string(),
   seoDescription: z.string(),
-  isGiftCard: optionalBoolean.describe('Set if its variants are the amounts of gift cards'),
+  isGiftCard: z.boolean().optional().describe('Set if its variants are the amounts of gift cards'),
   catalogVersion: z.int(),
   updatedAt: timeField,
 } satisfies ShapeOf<Product>)
@@ -95,8 +96,8 @@ export const productResponse = responseObject('Product', {
 /** The response schema of one changed field of a product. */
 export const fieldChangeSchema = responseObject('FieldChange', {
   field: z.string().describe('Such as `title` or `variants.SKU.price`'),
-  before: nullableString,
-  after: nullableString,
+  before: z.string().nullable(),
+  after: z.string().nullable(),
 })
 
 /** The response schema of one change in the catalog's history. */
@@ -104,7 +105,7 @@ export const catalogHistoryResponse = responseObject('CatalogHistoryEntry', {
   version: z.int().describe('The catalog version that the change created'),
   at: timeField,
   by: z.string().describe('The name of the staff member or API key'),
-  node: nullableString.describe('The node that received the request'),
+  node: z.string().nullable().describe('The node that received the request'),
   handle: z.string(),
   change: z.enum(['created', 'updated', 'deleted']),
   fields: z.array(fieldChangeSchema).describe('Values are truncated to 200 characters'),
@@ -158,13 +159,14 @@ export const productListResponse = createListSchema(productResponse, {
   facets: facetsResponse.optional(),
   nearest: nearestSchema.nullish(),
   matchingVariants: z
-    .record(z.string(), stringList)
+    .record(z.string(), z.array(z.string()))
     .optional()
     .describe(
       'By handle, the ids of the variants that match `q` and the filters, the cheapest first. ' +
         'All variants of a product without an entry match',
     ),
-  matchedVariants: stringMap
+  matchedVariants: z
+    .record(z.string(), z.string())
     .optional()
     .describe('By handle, the first of `matchingVariants` that is available, or else the first'),
 })

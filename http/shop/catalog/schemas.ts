@@ -1,11 +1,9 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { queryTextLengthMax } from '#http/core/limits.ts'
-import { trimmedString, boundedString } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { priceBody } from '#http/core/routes/money.ts'
 import { pageQuery, flagSchema, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { attributeSchema, attributesMax, valuesMax } from '#node/shop/catalog/attributes.ts'
 import { productFieldsSchema, productStatusSchema, type Product } from '#node/shop/catalog/product.ts'
 import {
@@ -16,7 +14,7 @@ import {
   variantPatchSchema,
 } from '#node/shop/catalog/variant.ts'
 import { optionValuesMax, type OptionValue } from '#node/shop/search/product-query.ts'
-import { idSchema, nonNegativeInt } from '#util/id-schemas.ts'
+import { idSchema } from '#util/id-schemas.ts'
 import { parseHandle, parseSku, type Handle, type Sku, parseVariantId, type VariantId } from '#util/ids.ts'
 import { focalPointSchema } from '#util/image.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
@@ -50,15 +48,15 @@ function priceQuery(description: string) {
     .string()
     .regex(/^\d{1,10}$/, `minor units, a whole number up to ${priceAmountMax}`)
     .transform(Number)
-    .pipe(nonNegativeInt.max(priceAmountMax))
+    .pipe(z.int().min(0).max(priceAmountMax))
     .optional()
     .openapi({ type: 'integer', minimum: 0, maximum: priceAmountMax, description })
 }
 
 /** The text of a search. */
-export const filterText = boundedString(queryTextLengthMax).optional()
+export const filterText = z.string().max(queryTextLengthMax).optional()
 /** The category, tag or vendor to filter by. */
-export const filterName = boundedString(nameLengthMax).optional()
+export const filterName = z.string().max(nameLengthMax).optional()
 /** Returns the `option` parameter that selects a value. Filters ignore the colons of a name. */
 export function formatOptionFilter({ name, value }: OptionValue): string {
   return `${name.replaceAll(':', ' ').trim()}:${value}`
@@ -141,7 +139,7 @@ export const taxClassField = taxClassSchema.trim().min(1).nullable().describe('N
 export const saleTimeField = z.iso
   .datetime({ offset: true, error: 'must be an RFC 3339 time, such as 2027-01-31T00:00:00+01:00' })
   .startsWith('2', 'must be in the years 2000 to 2999')
-  .transform((time) => toIsoTime(time))
+  .transform((time) => new Date(time).toISOString())
 /** The end of a sale, or null if it has none. */
 export const saleEndField = saleTimeField.nullable()
 const metadataField = metadataPatchSchema
@@ -153,7 +151,7 @@ export const variantPatchBody = z.strictObject({
     .optional()
     .describe('Without it, the variant is recognized by its options or its SKU, or else gets a new id'),
   sku: skuField.nullish(),
-  title: boundedString(500).optional().describe('Default: the option values'),
+  title: z.string().max(500).optional().describe('Default: the option values'),
   options: z.record(name, name).optional(),
   price: priceBody.optional(),
   compareAtPrice: priceBody.nullish().describe('The former price'),
@@ -166,7 +164,7 @@ export const variantPatchBody = z.strictObject({
     .describe('A sale that begins later. Null cancels it. Without this field, it stays'),
   cost: priceBody.nullish().describe('Without tax. Null removes it. Without this field, it stays'),
   priorPrice: readOnlyField,
-  image: trimmedString(2_000).nullish().describe('The URL of its own image'),
+  image: z.string().trim().min(1).max(2_000).nullish().describe('The URL of its own image'),
   barcode: name.nullish(),
   weightGrams: variantShape.weightGrams.optional(),
   taxable: variantShape.taxable.optional(),
@@ -187,8 +185,8 @@ const tagsField = z.array(name.regex(/^[^,]*$/, 'a tag has no comma')).max(250)
 const imagesField = z
   .array(
     z.strictObject({
-      src: trimmedString(2_000),
-      alt: boundedString(500).default(''),
+      src: z.string().trim().min(1).max(2_000),
+      alt: z.string().max(500).default(''),
       focalPoint: focalPointSchema.optional(),
     }),
   )

@@ -10,7 +10,6 @@ import { orderBody, orderResponse } from '#http/shop/orders/schemas.ts'
 import { serializeForShopper, withHowToPay } from '#http/shop/orders/serializers.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { UserId } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
 import { placeOrder, refusalProblems } from './actions.ts'
 
 /**
@@ -28,7 +27,7 @@ async function hashCards(
     if (hash === undefined) throw invalidField('giftCards', 'no gift card has this code')
     return { hash, amount }
   })
-  if (indexBy(hashed, 'hash').size < hashed.length)
+  if (new Map(hashed.map((item) => [item.hash, item])).size < hashed.length)
     throw invalidField('giftCards', 'a gift card is named twice')
   return hashed.length === 0 ? undefined : hashed
 }

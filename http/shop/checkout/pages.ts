@@ -9,7 +9,6 @@ import { z } from 'zod'
 import { pickAddress, type Contact } from '#crdt/order-details.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { withCurrency } from '#http/core/currencies.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { check, parseJson } from '#http/core/routes/input.ts'
 import { bestEffort, loadProfile, readForm, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
@@ -35,10 +34,8 @@ import { orderLinesMax, quantityMax, type CartView } from '#node/shop/carts/cart
 import { readShownTotal } from '#node/shop/carts/pricing.ts'
 import { unpaidLimitSchema } from '#node/shop/orders/order.ts'
 import { SoukError, rethrowUnexpected } from '#util/errors.ts'
-import { nonNegativeInt, orderIdSchema, variantIdSchema } from '#util/id-schemas.ts'
+import { orderIdSchema, variantIdSchema } from '#util/id-schemas.ts'
 import { isGuest } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
-import { filterKeys } from '#util/objects.ts'
 import { placeOrder, readShortages } from './actions.ts'
 import { isForCart, isMethodRefusal } from './payment-methods.ts'
 import { prefillForm, toDraft } from './prefill.ts'
@@ -69,9 +66,9 @@ const controlFields = z.object({
     .string()
     .regex(/^(update|apply|remove(-\w+)?|login|enter)$/)
     .optional(),
-  adjust: optionalString,
+  adjust: z.string().optional(),
 })
-const quantitiesSchema = z.array(z.tuple([variantIdSchema, nonNegativeInt])).max(orderLinesMax)
+const quantitiesSchema = z.array(z.tuple([variantIdSchema, z.int().min(0)])).max(orderLinesMax)
 
 /**
  * The messages for errors that definitely mean that this submission placed no new order. After such an error,
@@ -254,7 +251,7 @@ async function readCardPayments(checkout: Checkout): Promise<CardPayment[] | und
   const { cart, typed } = checkout
   const shown = readShown(typed)?.cards
   if (shown === undefined) return undefined
-  const cards = indexBy((await planEnteredCards(checkout, cart, 0)).cards, 'id')
+  const cards = new Map((await planEnteredCards(checkout, cart, 0)).cards.map((card) => [card.id, card]))
   if (!shown.every(([id]) => cards.has(id))) return null
   return shown.map(([id, amount]) => ({ hash: cards.get(id)!.hash, amount }))
 }
@@ -289,9 +286,10 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
   if (hasErrors(errors)) return { ...(await pricedView(checkout, { errors })), status: 422 }
   const objection = await findObjection(checkout, hash)
   if (objection !== null) return objection
-  const choices = filterKeys(
-    typed,
-    (name) => ['note', 'shippingMethod', 'discountCode'].includes(name) && typed[name]!.trim() !== '',
+  const choices = Object.fromEntries(
+    Object.entries(typed).filter(
+      ([name]) => ['note', 'shippingMethod', 'discountCode'].includes(name) && typed[name]!.trim() !== '',
+    ),
   )
   const { method, payPath } = parsePaymentChoice(typed['paymentMethod'])
   try {

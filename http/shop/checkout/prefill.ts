@@ -8,7 +8,6 @@ import { billingToFormValues } from '#http/shop/addresses/billing.ts'
 import { readSavedDelivery } from '#http/shop/carts/saved-delivery.ts'
 import { readSavedCode } from '#http/shop/discounts/link.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { filterKeys } from '#util/objects.ts'
 import { listOfferedCountries, newAddress, type Checkout } from './state.ts'
 
 /** The fields that belong to one rendering of the form, or that have their own place in a cookie. */
@@ -29,7 +28,9 @@ const undraftedFields = new Set([
 
 /** Returns the input of a form that `prefillForm` restores after a login. */
 export function toDraft(typed: FormValues): FormValues {
-  return filterKeys(typed, (name) => typed[name] !== '' && !undraftedFields.has(name))
+  return Object.fromEntries(
+    Object.entries(typed).filter(([name]) => typed[name] !== '' && !undraftedFields.has(name)),
+  )
 }
 
 /** Returns the values with which a checkout form begins. */

@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { getCurrency } from '#http/core/currencies.ts'
 import { anybody, shopper } from '#http/core/routes/endpoint.ts'
-import { optionalString, nullableString, stringList, stringMap } from '#http/core/routes/field-schemas.ts'
 import { encode, moneyResponse, serializeMoney } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -28,7 +27,6 @@ import { unusedCodeReasonSchema } from '#node/shop/quotes/quote.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
 import { countryCodes } from '#util/countries.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { fromKeys } from '#util/objects.ts'
 import { toPurchase } from './payment-methods.ts'
 import { quoteBody, quoteCart, findShippingRefusal } from './quote.ts'
 
@@ -36,7 +34,7 @@ const quoteResponse = responseObject('Quote', {
   ...totalsFields,
   gifts: giftsField,
   shortages: z
-    .array(z.object({ ...shortageSchema.shape, variant: z.string(), sku: nullableString }))
+    .array(z.object({ ...shortageSchema.shape, variant: z.string(), sku: z.string().nullable() }))
     .describe('The variants of which the cart has more than is left. `available` is null if it is above 5'),
   missingForFreeShipping: missingForFreeShippingField,
   hash: z.string().describe('Identifies the cart and this total, for `POST /api/orders`'),
@@ -76,15 +74,16 @@ const quoteResponse = responseObject('Quote', {
   isVatIdSuspect: z
     .boolean()
     .describe('Whether `contact.vatId` fails its check digit. Warn the shopper; the order is accepted'),
-  vatIdNotice: optionalString.describe('What an extension tells the shopper about `contact.vatId`'),
-  labels: stringMap
+  vatIdNotice: z.string().optional().describe('What an extension tells the shopper about `contact.vatId`'),
+  labels: z
+    .record(z.string(), z.string())
     .optional()
     .describe('With `language`: the translations of the shipping options’ names and pickup instructions'),
 })
 
 const countriesResponse = responseObject('ShippingCountries', {
-  countries: stringList.describe('ISO 3166-1 codes. All of them if the shop ships everywhere'),
-  shopCountry: nullableString.describe('The destination of the cart’s estimate'),
+  countries: z.array(z.string()).describe('ISO 3166-1 codes. All of them if the shop ships everywhere'),
+  shopCountry: z.string().nullable().describe('The destination of the cart’s estimate'),
 })
 
 /** The endpoints that price a cart for checkout, and that list the countries that the shop ships to. */
@@ -137,7 +136,9 @@ export const quoteRoutes = [
         isPayable: shop.node.payments.isPayable(purchase),
         isVatIdSuspect: await isVatIdSuspect(contact.vatId),
         vatIdNotice: quoted.vatIdNotice,
-        labels: shop.inOwnLanguage && fromKeys(texts, (text) => shop.i18n.translate(text, 'shipping')),
+        labels:
+          shop.inOwnLanguage &&
+          Object.fromEntries(texts.map((text) => [text, shop.i18n.translate(text, 'shipping')])),
       } satisfies z.input<typeof quoteResponse>
     },
   }),

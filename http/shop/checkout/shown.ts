@@ -4,7 +4,6 @@
  */
 
 import { z } from 'zod'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
 import type { PlannedCard } from '#http/shop/carts/gift-cards.ts'
 import { giftsSchema } from '#node/shop/discounts/discount.ts'
@@ -17,9 +16,9 @@ const shownSchema = z.object({
    */
   gifts: giftsSchema,
   /** The code in the shopper's cookie. It differs in a later request if another tab has changed the code. */
-  savedCode: optionalString,
+  savedCode: z.string().optional(),
   /** The currency of the form's amounts. A form from the previous release has none. */
-  currency: optionalString,
+  currency: z.string().optional(),
   /** The id of each gift card that pays something, and its amount. */
   cards: z
     .array(z.tuple([z.string(), z.int()]))

@@ -31,7 +31,6 @@ import { getHome } from '#node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
 import type { SoukError } from '#util/errors.ts'
 import type { OrderId, VariantId } from '#util/ids.ts'
-import { compact } from '#util/lists.ts'
 import { mergeMetadata, type Metadata } from '#util/metadata.ts'
 import type { Address } from '#util/postal-address.ts'
 import { isForCart, toPurchase } from './payment-methods.ts'
@@ -235,7 +234,7 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
     const codes = { enteredCode, savedCode: enteredCode ?? kept, codeError, entered }
     return { ...checkout, quoted, destination, purchase, shortages, lostGifts, ...codes }
   }
-  for (const code of new Set(compact([newCode, applied]))) {
+  for (const code of new Set([newCode, applied].filter((text): text is string => Boolean(text)))) {
     try {
       const quoted = await quoteCart(checkout, cart, { ...choices, discountCode: code })
       if (quoted.discountRefusal === null) return await toPriced(quoted, code)

@@ -26,7 +26,6 @@ import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import type { CartItemView } from '#node/shop/carts/cart.ts'
 import { automaticDiscountsMax } from '#node/shop/discounts/discount.ts'
 import { listGiftVariants } from '#node/shop/quotes/best-quote.ts'
-import { compact } from '#util/lists.ts'
 import { findShippingRefusal } from './quote.ts'
 import { toShownCards, type Shown } from './shown.ts'
 import type { Checkout, PricedCheckout } from './state.ts'
@@ -260,5 +259,7 @@ export function updateStatus(checkout: PricedCheckout): Html {
     checkout.entered.cards.length > 0 &&
       i18n.labeled(i18n.t('pay.due'), i18n.money(checkout.purchase.total!, cart.currency)),
   ]
-  return html`<p id="checkout-status" class="visually-hidden" role="status">${compact(texts).join(' ')}</p>`
+  return html`<p id="checkout-status" class="visually-hidden" role="status">
+    ${texts.filter(Boolean).join(' ')}
+  </p>`
 }

@@ -36,7 +36,6 @@ import { legalPageKinds, legalSetting } from '#node/shop/content/legal.ts'
 import { hasRatesByCity } from '#node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
 import { isGuest } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
 import { checkoutContactFields } from './slots.ts'
 import { newAddress, toAddressOptions, type Checkout, type PricedCheckout } from './state.ts'
 import {
@@ -160,7 +159,7 @@ function contactFields(checkout: PricedCheckout, filled: FormState): Html {
  */
 function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]): Html | '' {
   const { i18n } = shop
-  const reported = indexBy(shortages, 'variant')
+  const reported = new Map(shortages.map((shortage) => [shortage.variant, shortage]))
   const short = sumByVariant(cart.items).flatMap((item) => {
     const { available } = reported.get(item.variant) ?? { available: isAvailable(shop, item) ? Infinity : 0 }
     return item.forSale && (available ?? 0) < item.quantity ? { ...item, available } : []

@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { check, pathParameter, requireSameAsPath } from '#http/core/routes/input.ts'
 import { createItemsSchema } from '#http/core/routes/response-schemas.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
@@ -15,15 +14,17 @@ import {
   collectionRecords,
 } from '#node/shop/collections/collection.ts'
 import { SoukError } from '#util/errors.ts'
-import { positiveInt } from '#util/id-schemas.ts'
 import { getRevision, requireRevision } from '#util/revisions.ts'
 
 const listPath = '/api/admin/collections'
 const bodySizeBytesMax = 512 * 1024
-const positionField = positiveInt.max(collectionsMax)
+const positionField = z.int().min(1).max(collectionsMax)
 
 const collectionBody = bodySchemas.collection.extend({
-  handle: optionalString.describe('Another handle than that in the path leaves a redirect at the old URL'),
+  handle: z
+    .string()
+    .optional()
+    .describe('Another handle than that in the path leaves a redirect at the old URL'),
   sort: z.enum(collectionSorts).optional().describe('Default: `title` with a filter, otherwise `manual`'),
   position: positionField.optional().describe('The place in the menu, from 1. Default: as before, or last'),
 })

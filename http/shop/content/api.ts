@@ -12,8 +12,6 @@ import { checkBrand } from '#http/core/ui/theme/checks.ts'
 import { contentPagesSchema, pageRecords, contentPageSchema } from '#node/shop/content/content-page.ts'
 import { legalPageKinds, legalSchema, legalSetting } from '#node/shop/content/legal.ts'
 import { brandBody, brandSchema, brandSizeBytesMax } from '#node/shop/theme/schema/brand.ts'
-import { optionalBoolean } from '#util/id-schemas.ts'
-import { fromKeys } from '#util/objects.ts'
 import { writeBrand } from './permissions.ts'
 import { contentPageHref, serializePage } from './storefront.ts'
 
@@ -82,7 +80,10 @@ const legalFields = {
     .max(legalPageKinds.length)
     .optional()
     .describe('The texts that still need a page. Ignored in a request'),
-  offersWithdrawal: optionalBoolean.describe('The effect of `withdrawalFunction`. Ignored in a request'),
+  offersWithdrawal: z
+    .boolean()
+    .optional()
+    .describe('The effect of `withdrawalFunction`. Ignored in a request'),
 }
 
 /** The endpoints that read and replace the legal settings. */
@@ -97,7 +98,9 @@ export const legalRoutes = settingEndpoints('/api/admin/legal', legalSetting, {
   write: ({ node }, legal, revision) => node.content.saveLegal(legal, revision),
   toJson: (legal, { node: { content } }) => ({
     ...legal,
-    pages: fromKeys(legalPageKinds, (kind) => content.findPage(legal.pages[kind])?.name),
+    pages: Object.fromEntries(
+      legalPageKinds.map((kind) => [kind, content.findPage(legal.pages[kind])?.name]),
+    ),
     missing: content.listMissingLegalPages(),
     offersWithdrawal: content.offersWithdrawal(),
   }),

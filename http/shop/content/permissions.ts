@@ -12,9 +12,7 @@ import { type Brand, listLogoErrors } from '#node/shop/theme/schema/brand.ts'
 import { onlyOwners, listChangedPaymentTexts } from '#node/shop/theme/schema/payment-texts.ts'
 import { SoukError, forbidden } from '#util/errors.ts'
 import { invalidField, invalidRequest, requireValid } from '#util/field-errors.ts'
-import { unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
-import { filterKeys } from '#util/objects.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /**
@@ -44,8 +42,8 @@ export function isCatalogText(key: string): boolean {
  */
 export function pickRestricted({ texts = {}, ...fields }: Brand): Brand {
   return {
-    ...filterKeys(fields, (name) => !catalogFields.has(name)),
-    texts: filterKeys(texts, (key) => !isCatalogText(key)),
+    ...Object.fromEntries(Object.entries(fields).filter(([name]) => !catalogFields.has(name))),
+    texts: Object.fromEntries(Object.entries(texts).filter(([key]) => !isCatalogText(key))),
   }
 }
 
@@ -62,7 +60,7 @@ function toPaths(brand: Brand): Map<string, unknown> {
 function requireSameRestricted(before: Brand, after: Brand): void {
   const old = toPaths(before)
   const next = toPaths(after)
-  const changed = unique([...old.keys(), ...next.keys()]).filter(
+  const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
     (path) => !isDeepStrictEqual(old.get(path), next.get(path)),
   )
   if (changed.length > 0)

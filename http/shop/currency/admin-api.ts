@@ -3,19 +3,17 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator, JsonResult } from '#http/core/routes/endpoint.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { pathParameter } from '#http/core/routes/input.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, pickFields, responseObject } from '#http/core/routes/response-schemas.ts'
 import { readIfMatch, replaceSpec, toEtagHeader } from '#http/core/routes/versions.ts'
 import { currencyFieldsSchema } from '#node/shop/currency/further.ts'
 import { requireFound } from '#util/errors.ts'
-import { optionalTrue } from '#util/id-schemas.ts'
 import { normalizePercent } from '#util/money.ts'
 
 const path = '/api/admin/currencies'
 const { step, less, isEnabled, languages, account } = currencyFieldsSchema.shape
-const rate = z.union([boundedString(20), z.number()]).transform((given) => normalizePercent(String(given)))
+const rate = z.union([z.string().max(20), z.number()]).transform((given) => normalizePercent(String(given)))
 const fields = {
   step: step.describe('A price is rounded up to a multiple of `step`, less `less`. In minor units'),
   less,
@@ -42,7 +40,7 @@ const currencyResponse = responseObject('FurtherCurrency', {
   ...fields,
   account,
   setAt: z.object({ rate: z.string(), bookRate: z.string() }).describe('When each rate was last entered'),
-  isUsed: optionalTrue.describe('Set if it can’t be deleted'),
+  isUsed: z.literal(true).optional().describe('Set if it can’t be deleted'),
 })
 
 function respond({ node }: AppContext, code: string): JsonResult {

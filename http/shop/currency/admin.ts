@@ -23,7 +23,6 @@ import type { FurtherCurrency } from '#node/shop/currency/further.ts'
 import { describeChange } from '#util/audit.ts'
 import { isoCurrencyCodes } from '#util/currencies.ts'
 import { dayMs } from '#util/durations.ts'
-import { fromKeys } from '#util/objects.ts'
 import { createRuleInputs, previewHtml, rateInput } from './rule-form.ts'
 
 const path = '/admin/currencies'
@@ -84,10 +83,10 @@ function createInputs(input: InputTypes, { shop, staff, stored }: Edit<{ value: 
     ),
     preview: input.group({}, (_, { typed }) => previewHtml(shop, typed)),
     languages: input
-      .group(fromKeys(locales, (locale) => input.checkbox(nameLanguage(locale))))
+      .group(Object.fromEntries(locales.map((locale) => [locale, input.checkbox(nameLanguage(locale))])))
       .convert<string[]>(
         (checked) => Object.keys(checked).filter((locale) => checked[locale]),
-        (languages) => fromKeys(languages, () => true),
+        (languages) => Object.fromEntries(languages.map((key) => [key, true])),
       ),
     account: hasPermission(staff, 'system') ? accountInput(input).default(undefined) : input.fixed(undefined),
   }

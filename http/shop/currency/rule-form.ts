@@ -14,7 +14,6 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { convertPrice, sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { takePage } from '#util/batches.ts'
 import { getAmountStep } from '#util/currencies.ts'
-import { indexBy } from '#util/lists.ts'
 import { normalizePercent } from '#util/money.ts'
 
 const numeric = { lengthMax: 20, inputMode: 'decimal' } as const
@@ -70,7 +69,11 @@ export function previewHtml(shop: AppContext, typed: FormValues): Html {
       return i18n.money(addTax(price, findAddedRate(node, variant!), getAmountStep(one)), one.code)
     }),
   ]
-  const rows = currency && [...indexBy(products, 'handle').values()].map((one) => toRow(one, currency))
+  const rows =
+    currency &&
+    [...new Map(products.map((product) => [product.handle, product])).values()].map((one) =>
+      toRow(one, currency),
+    )
   const hint = t('With a currency, a rate and a step, the preview shows some of your prices.')
   return html`<div id="prices" aria-live="polite">
     ${rows ? table('list', [t('Preview'), own.code, currency.code], rows) : paragraph(hint)}

@@ -1,7 +1,6 @@
 import { html } from 'hono/html'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { pluck, findBy } from '#util/lists.ts'
 
 const height = 60
 const step = 10
@@ -54,9 +53,9 @@ export function barChart(
   formatValue: (value: number) => string,
   { unit, format, end } = getDayScale(),
 ): Html {
-  const max = Math.max(1, ...pluck(bars, 'value'))
+  const max = Math.max(1, ...bars.map((bar) => bar.value))
   const top = roundUp(max)
-  const highest = findBy(bars, 'value', max)
+  const highest = bars.find((bar) => bar.value === max)
   const ticks = [top, top / 2, 0].map((value) => html`<span>${highest && formatValue(value)}</span>`)
   const peak =
     highest === undefined

@@ -1,7 +1,6 @@
 /** Aggregates hourly sales into calendar days in the shop's time zone. */
 
 import type { OrderSummary, SummaryQuery } from '#node/shop/orders/reads/summary-schemas.ts'
-import { pluck, times } from '#util/lists.ts'
 import { Temporal } from '#util/temporal.ts'
 
 /** One day's order counts and revenue (`total`, in minor units). `day` is `YYYY-MM-DD`. */
@@ -17,7 +16,9 @@ function listDayStarts(nowMs: number, count: number, timeZone: string): Temporal
   const today = Temporal.Instant.fromEpochMilliseconds(Math.floor(nowMs))
     .toZonedDateTimeISO(timeZone)
     .toPlainDate()
-  return times(count, (index) => today.subtract({ days: count - 1 - index }).toZonedDateTime(timeZone))
+  return Array.from({ length: count }, (_, index) =>
+    today.subtract({ days: count - 1 - index }).toZonedDateTime(timeZone),
+  )
 }
 
 /**
@@ -39,7 +40,7 @@ export function groupByDay(
   timeZone: string,
 ): DailySales[] {
   const starts = listDayStarts(nowMs, count, timeZone)
-  const startsMs = pluck(starts, 'epochMilliseconds')
+  const startsMs = starts.map((start) => start.epochMilliseconds)
   const byDay = Map.groupBy(hours, ({ hour }) => {
     const fromMs = Date.parse(hour.includes(':') ? `${hour}Z` : `${hour}:00Z`)
     return startsMs.findLastIndex((startMs) => startMs <= fromMs)

@@ -4,7 +4,6 @@ import type { AppContext } from '#http/core/context.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { troubleLink } from '#http/core/ui/manual-links.ts'
-import type { ByName } from '#util/objects.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
 import { problemItem } from './slots.ts'
 
@@ -12,7 +11,7 @@ import { problemItem } from './slots.ts'
  * Maps the name of a trouble's documentation page to the admin page with its details. Any other trouble links
  * to the cluster console.
  */
-const adminPaths: ByName<string> = {
+const adminPaths: Readonly<Record<string, string>> = {
   'payments-failing': '/admin/payments#gateways',
   'stock-reserved': '/admin/orders/last-units',
   'email-failing': '/admin/mail',

@@ -27,7 +27,6 @@ import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { Invalid, parseInputs } from '#http/core/ui/forms/input.ts'
 import { createInputs } from '#http/core/ui/forms/inputs.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import {
   discountCodeLengthMax,
@@ -37,7 +36,6 @@ import {
   type DiscountFields,
   type DiscountStatus,
 } from '#node/shop/discounts/discount.ts'
-import { compact } from '#util/lists.ts'
 import { truncate } from '#util/unicode.ts'
 import { pathCode } from './actions.ts'
 import { findObstacle, obstacleTexts } from './dependencies.ts'
@@ -58,7 +56,7 @@ const badges: { readonly [status in DiscountStatus]: readonly [style: string, la
 
 /** Renders a discount's current status. If it would be active or scheduled but gives nothing, it says why. */
 function statusBadge(shop: AppContext, discount: Discount): Html {
-  const status = getDiscountStatus(discount, toIsoTime(shop.now()))
+  const status = getDiscountStatus(discount, new Date(shop.now()).toISOString())
   const obstacle = (status === 'active' || status === 'scheduled') && findObstacle(shop, discount)
   const [style, label] = obstacle && status === 'active' ? ['hold', msg('Gives nothing')] : badges[status]
   return html`${badge(t(label), style)} ${obstacle && smallText(t(obstacleTexts[obstacle]))}`
@@ -66,7 +64,9 @@ function statusBadge(shop: AppContext, discount: Discount): Html {
 
 function discountRow(shop: AppContext, discount: Discount): (Html | string)[] {
   const { code, title, isAutomatic, uses, usesMax } = discount
-  const conditions = compact([isAutomatic && t('automatic'), ...listConditions(shop, discount)]).join(' · ')
+  const conditions = [isAutomatic && t('automatic'), ...listConditions(shop, discount)]
+    .filter(Boolean)
+    .join(' · ')
   return [
     html`${textLink(`${path}/${encodeURIComponent(code)}`, code)}${title && smallText(title)}`,
     withDetail(capitalize(describeValue(shop, discount)), capitalize(conditions)),

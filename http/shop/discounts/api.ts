@@ -3,7 +3,6 @@ import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
 import { administrator, JsonResult } from '#http/core/routes/endpoint.ts'
-import { optionalString, stringList, nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { requireSameAsPath } from '#http/core/routes/input.ts'
 import {
   optionalMoneyBody,
@@ -24,7 +23,6 @@ import {
   toEtagHeader,
   unmatchedRevision,
 } from '#http/core/routes/versions.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import {
   discountCodeLengthMax,
   discountCollectionsMax,
@@ -38,8 +36,7 @@ import {
 import type { Currency } from '#util/currencies.ts'
 import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { omitUndefined, positiveInt, variantIdSchema, optionalInt, nullableInt } from '#util/id-schemas.ts'
-import { unique } from '#util/lists.ts'
+import { omitUndefined, variantIdSchema } from '#util/id-schemas.ts'
 import { requireDiscount, pathCode } from './actions.ts'
 import { findObstacle, listShopMethods, type Obstacle, obstacleTexts } from './dependencies.ts'
 
@@ -50,7 +47,7 @@ const codeField = z
   .openapi({ type: 'string', description: 'Case and spaces do not matter', example: 'WELCOME10' })
 const instantField = z.iso
   .datetime({ offset: true, error: 'must be an RFC 3339 time, such as 2027-01-31T00:00:00+01:00' })
-  .transform((time) => toIsoTime(time))
+  .transform((time) => new Date(time).toISOString())
   .nullable()
   .default(null)
 
@@ -62,7 +59,8 @@ const discountBody = z.strictObject({
     z
       .strictObject({
         type: z.literal('free-shipping'),
-        methods: stringList
+        methods: z
+          .array(z.string())
           .max(freeShippingMethodsMax)
           .optional()
           .describe('The names of the methods that it pays for'),
@@ -77,14 +75,19 @@ const discountBody = z.strictObject({
       .describe('Only for a promotion. One free unit of the variant, while its stock lasts'),
   ]),
   title: z.string().trim().nullable().default(null).describe('Only for a promotion. What shoppers read'),
-  quantityMin: nullableInt.default(null).describe('Only for a promotion. The fewest units that it covers'),
+  quantityMin: z
+    .int()
+    .nullable()
+    .default(null)
+    .describe('Only for a promotion. The fewest units that it covers'),
   enabled: z.boolean().default(true),
   subtotalMin: optionalMoneyBody.describe('The smallest subtotal, before the discount'),
   startsAt: instantField,
   endsAt: instantField.describe('The first instant at which the code is no longer valid'),
-  usesMax: positiveInt.nullable().default(null),
+  usesMax: z.int().min(1).nullable().default(null),
   oncePerCustomer: z.boolean().default(false).describe('By account, guest session and e-mail address'),
-  collections: stringList
+  collections: z
+    .array(z.string())
     .min(1)
     .max(discountCollectionsMax)
     .nullable()
@@ -98,9 +101,9 @@ const discountBody = z.strictObject({
       'Whether it is a promotion, which applies without being entered. It then has no `usesMax` or ' +
         '`oncePerCustomer`, and a new percentage needs `subtotalMin` or `quantityMin`',
     ),
-  uses: optionalInt.describe('Ignored, so that a response can be sent back'),
-  status: optionalString.describe('Ignored'),
-  obstacle: optionalString.describe('Ignored'),
+  uses: z.int().optional().describe('Ignored, so that a response can be sent back'),
+  status: z.string().optional().describe('Ignored'),
+  obstacle: z.string().optional().describe('Ignored'),
 })
 
 /** The response schema of a discount. */
@@ -111,21 +114,21 @@ const discountResponse = responseObject('Discount', {
     z.object({ type: z.literal('amount'), amount: moneyResponse }),
     z.object({
       type: z.literal('free-shipping'),
-      methods: stringList.optional(),
+      methods: z.array(z.string()).optional(),
       priceMax: moneyResponse.optional(),
     }),
     z.object({ type: z.literal('multi-buy'), buy: z.int(), pay: z.int() }),
     z.object({ type: z.literal('gift'), variant: z.string() }),
   ]),
-  title: optionalString,
-  quantityMin: optionalInt,
+  title: z.string().optional(),
+  quantityMin: z.int().optional(),
   enabled: z.boolean(),
   subtotalMin: optionalMoneyResponse,
   startsAt: timeField.nullable(),
   endsAt: timeField.nullable(),
-  usesMax: nullableInt,
+  usesMax: z.int().nullable(),
   oncePerCustomer: z.boolean(),
-  collections: stringList.nullable(),
+  collections: z.array(z.string()).nullable(),
   excludesReduced: z.boolean(),
   automatic: z.boolean(),
   uses: z
@@ -168,7 +171,7 @@ function toFields(shop: AppContext, code: string, body: z.output<typeof discount
   const missing = collections?.findIndex((handle) => shop.node.collections.find(handle) === null) ?? -1
   if (missing >= 0) throw invalidField(`collections.${missing}`, 'there is no such collection')
   const scope = omitUndefined({
-    collections: collections ? unique(collections) : undefined,
+    collections: collections ? [...new Set(collections)] : undefined,
     excludesReduced: excludesReduced || undefined,
     isAutomatic: automatic || undefined,
     title: title ?? undefined,
@@ -178,7 +181,7 @@ function toFields(shop: AppContext, code: string, body: z.output<typeof discount
 }
 
 function serializeNow(shop: AppContext, discount: Discount): object {
-  const at = toIsoTime(shop.now())
+  const at = new Date(shop.now()).toISOString()
   return serializeDiscount(
     discount,
     shop.node.catalog.currency(),
@@ -213,7 +216,7 @@ const listPath = '/api/admin/discounts'
 export const discountRoutes = [
   administrator('discounts:read').get(listPath, {
     summary: 'List the discount codes and promotions, by code',
-    query: pageQuery.extend({ cursor: nonEmptyString(discountCodeLengthMax).optional() }),
+    query: pageQuery.extend({ cursor: z.string().min(1).max(discountCodeLengthMax).optional() }),
     response: createListSchema(discountResponse),
     problems: ['no-primary'],
     handler: async ({ shop, query: { cursor = '', limit } }) =>

@@ -5,7 +5,6 @@ import { formatMoney } from '#http/core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { toDay, toLastDay } from '#http/core/ui/i18n/days.ts'
 import type { DiscountFields } from '#node/shop/discounts/discount.ts'
-import { compact, findBy } from '#util/lists.ts'
 import { listShopMethods } from './dependencies.ts'
 
 const dayStyle = { dateStyle: 'medium', timeZone: 'UTC' } as const
@@ -33,7 +32,10 @@ export function describeValue(shop: AppContext, { value }: Pick<DiscountFields, 
 
 /** Returns a collection's title, also if the collection was deleted. */
 export function nameCollection({ node }: AppContext, handle: string): string {
-  return findBy(node.collections.all, 'handle', handle)?.title ?? t('{name} (deleted)', { name: handle })
+  return (
+    node.collections.all.find((summary) => summary.handle === handle)?.title ??
+    t('{name} (deleted)', { name: handle })
+  )
 }
 
 /** Returns a discount's conditions, each as a part of a sentence. */
@@ -42,7 +44,7 @@ export function listConditions(shop: AppContext, discount: Omit<DiscountFields, 
   const { timeZone } = shop.i18n
   const format = (day: string): string => new Date(day).toLocaleDateString(getAdminLanguage(), dayStyle)
   const names = collections?.map((handle) => nameCollection(shop, handle)).join(', ')
-  return compact([
+  return [
     names !== undefined && t('only for {names}', { names }),
     discount.excludesReduced && t('not for reduced items'),
     quantityMin !== undefined && t('when they buy at least {count}', { count: quantityMin }),
@@ -50,7 +52,7 @@ export function listConditions(shop: AppContext, discount: Omit<DiscountFields, 
     isOncePerCustomer && t('once per customer'),
     startsAt && t('from {day}', { day: format(toDay(startsAt, timeZone)) }),
     endsAt && t('through {day}', { day: format(toLastDay(endsAt, timeZone)) }),
-  ])
+  ].filter((text) => typeof text === 'string')
 }
 
 /** Returns one sentence that says what a discount does. */

@@ -25,7 +25,6 @@ import {
 } from '#node/shop/discounts/discount.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { Temporal } from '#util/temporal.ts'
 import { listShopMethods } from './dependencies.ts'
 import { nameCollection } from './describe.ts'
@@ -83,7 +82,7 @@ function methodsInput(shop: AppContext, stored?: Discount['value']): Input<strin
  * have since been deleted.
  */
 function collectionsInput(shop: AppContext, named: readonly string[] = []): Input<string[] | undefined> {
-  const handles = new Set([...named, ...pluck(shop.node.collections.all, 'handle')])
+  const handles = new Set([...named, ...shop.node.collections.all.map((summary) => summary.handle)])
   const prefix = 'collection.'
   const intro = introText(t('Choose none to cover all products.'))
   return new Input<string[] | undefined>({

@@ -2,24 +2,23 @@
 
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { openOrdersListedMax, type ErasureReport } from '#node/shop/erasure/erasure.ts'
 import { erasureBody, erasePerson, findPerson, previewErasure } from './actions.ts'
 
 const erasureReportSchema = responseObject('Erasure', {
-  account: nullableString.describe('The id of the account with this email'),
-  formerAccounts: stringList.describe(
-    'Accounts that had this email before. They lose only this previous address',
-  ),
+  account: z.string().nullable().describe('The id of the account with this email'),
+  formerAccounts: z
+    .array(z.string())
+    .describe('Accounts that had this email before. They lose only this previous address'),
   closedOrders: z.int().describe('Orders whose personal data is erased immediately'),
   openOrders: z.int().describe('Orders whose personal data is erased when they close'),
   pending: z
-    .array(z.object({ id: z.string(), number: nullableString }))
+    .array(z.object({ id: z.string(), number: z.string().nullable() }))
     .describe(`The oldest ${openOrdersListedMax} open orders`),
   unpaid: z
-    .array(z.object({ id: z.string(), number: nullableString }))
+    .array(z.object({ id: z.string(), number: z.string().nullable() }))
     .describe(
       `The oldest ${openOrdersListedMax} of \`closedOrders\` for which the customer still owes money`,
     ),
@@ -27,9 +26,10 @@ const erasureReportSchema = responseObject('Erasure', {
   isSubscriber: z.boolean().describe('Whether the mailing list has this email, in any status'),
   records: z.int().describe('The personal records and queued emails of extensions'),
   invoices: z.int().describe('The invoices and credit notes of these orders'),
-  invoicesRetainedUntil: nullableString.describe(
-    'The last day on which one of them keeps the name and address. Null if none does',
-  ),
+  invoicesRetainedUntil: z
+    .string()
+    .nullable()
+    .describe('The last day on which one of them keeps the name and address. Null if none does'),
 })
 
 /**

@@ -4,14 +4,12 @@ import { hasPermission, isReadOnly } from '#http/core/auth/roles.ts'
 import { type AppContext, hasRoute } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
 import type { EventStream } from '#http/core/routes/event-streams.ts'
-import { stringList, boundedString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '#http/core/routes/streams.ts'
 import type { ShopEvent } from '#node/api.ts'
 import type { FeedPage, FeedQuery } from '#node/shop/events/event.ts'
 import { hasErrorCode, SoukError, isSoukError, rethrowUnless } from '#util/errors.ts'
-import { compact } from '#util/lists.ts'
 import { parseFeedCursor, feedCursorSchema, checkEventFilters } from './schemas.ts'
 
 /** The most events per page of the event feed. A page has fewer if its events are large. */
@@ -26,9 +24,11 @@ const feedQuery = z.object({
       'An event `id` or a page’s `next`, to resume after it. ' +
         '`latest` returns only the cursor of the feed’s end',
     ),
-  types: boundedString(500)
-    .transform((types) => compact(types.split(',')))
-    .pipe(stringList.max(100))
+  types: z
+    .string()
+    .max(500)
+    .transform((types) => types.split(',').filter((text) => text !== ''))
+    .pipe(z.array(z.string()).max(100))
     .default([])
     .openapi({
       type: 'string',

@@ -1,9 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
-import { unique } from '#util/lists.ts'
 
 /** Serializes an attempt to deliver an event. The API returns event ids as strings. */
 export function serializeDelivery({ event, ...delivery }: { readonly event: number | null }): object {
@@ -12,7 +10,7 @@ export function serializeDelivery({ event, ...delivery }: { readonly event: numb
 
 /** Returns the first parts of all event types: `order` for `order.placed`. */
 export function listEventSubjects({ events }: AppContext): string[] {
-  return unique(events.types.map((type) => type.split('.')[0]!))
+  return [...new Set(events.types.map((type) => type.split('.')[0]!))]
 }
 
 /**
@@ -43,10 +41,13 @@ export function parseFeedCursor(text: string): number | 'latest' | null {
 export const shopEvents: EventFormat = {
   subject: 'shop',
   fields: {
-    fork: optionalString.describe(
-      'For `shop.restored`: the `id` of the last surviving event. ' +
-        'Later events that you received before this one are lost',
-    ),
+    fork: z
+      .string()
+      .optional()
+      .describe(
+        'For `shop.restored`: the `id` of the last surviving event. ' +
+          'Later events that you received before this one are lost',
+      ),
   },
   serialize: ({ fork }) => ({ fork: fork?.toString() }),
 }

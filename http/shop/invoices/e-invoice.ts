@@ -6,6 +6,7 @@
  * element without content is left out (`prune`).
  */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { toDay } from '#http/core/ui/i18n/days.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -14,8 +15,6 @@ import { getTaxIds, hasVatIdForm } from '#http/shop/addresses/seller.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { allocate, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
-import { compact, pluck, sum, sumOf } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import type { Address } from '#util/postal-address.ts'
 import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
 import { findDueAt, getListAmount } from './schemas.ts'
@@ -31,7 +30,7 @@ import {
  * The content of an XML element. A key is the name of a child element, `@_` and the name of an attribute, or
  * `#text`. An array repeats its element.
  */
-export type XmlContent = ByName<unknown>
+export type XmlContent = Readonly<Record<string, unknown>>
 
 /** A line of the e-invoice. `net` and `discount` are without tax, and `net` is after the discount. */
 type Item = {
@@ -90,7 +89,7 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
     .filter(({ amount }) => amount !== 0)
     .map((share) => ({ ...single, ...share, name: i18n.t('sheet.shippingCost', { name: shipping!.name }) }))
   const named = [...goods, ...shares].filter((item) => item.rate === rate)
-  const amounts = pluck(named, 'amount')
+  const amounts = named.map(({ amount }) => amount)
   const isItemized = net >= 0 && sum(amounts) === (pricesIncludeTax ? net + tax : net) && sum(amounts) > 0
   const nets = allocate(isItemized ? net : toNet(sum(amounts)), amounts)
   const items: Item[] = named.map((item, index) => ({ ...item, net: nets[index]! }))
@@ -98,10 +97,10 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
   // If the lines account for the whole net amount, no extra line is needed. The exception is a rate with some
   // tax (a rounded cent) but no lines, because every rate needs at least one line (rule BR-S-01 of EN 16931).
   if (rest === 0 && (items.length > 0 || tax === 0)) return items
-  const labels = compact([
+  const labels = [
     fee !== undefined && i18n.t('sheet.fee'),
     (fee === undefined || adjustment !== 0) && formatAdjustmentLabel(i18n, source, rest),
-  ])
+  ].filter((label) => label !== false)
   // Put the remainder on an extra line. A negative remainder gets the quantity -1, because a price can't be
   // negative (rule BR-27 of EN 16931).
   return [...items, { ...single, name: labels.join(', '), quantity: rest < 0 ? -1 : 1, net: rest }]
@@ -126,7 +125,7 @@ function findCategory({ exemption, seller }: Source, rate: string): string {
  * The codes of the list VATEX, by category. `G` has no code here, because the XML of issued documents must
  * not change.
  */
-const exemptionCodes: ByName<string> = { K: 'VATEX-EU-IC', AE: 'VATEX-EU-AE' }
+const exemptionCodes: Readonly<Record<string, string>> = { K: 'VATEX-EU-IC', AE: 'VATEX-EU-AE' }
 
 /** Returns the day of the time `at` in the document's time zone, in the format 102 (`YYYYMMDD`). */
 function toDate({ timeZone }: Source, at: string | null | undefined, name = 'udt:DateTimeString') {
@@ -317,7 +316,7 @@ function toSettlement(
   const format = (amount: number): string => formatPrice(amount, source.digits)
   const account = source.payment?.account
   const isInvoice = kind === 'invoice'
-  const net = sumOf(taxes, 'net')
+  const net = sumBy(taxes, (tax) => tax.net)
   const due = isInvoice ? source.amountDue : total
   // In France, the due date of a paid invoice is the day of payment (rule BR-FR-CO-09).
   const dueAt = billingMode?.endsWith('2') === true ? source.paidAt : findDueAt(source)

@@ -4,7 +4,6 @@
  */
 
 import { z } from '@hono/zod-openapi'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { replaceSpec } from '#http/core/routes/versions.ts'
@@ -15,7 +14,6 @@ import { Invalid } from '#http/core/ui/forms/input.ts'
 import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import { firstNumberMax, prefixLengthMax, prefixSchema } from '#node/shop/invoices/numbering.ts'
-import { positiveInt } from '#util/id-schemas.ts'
 
 /**
  * Normalizes a typed prefix of invoice numbers: converts it to upper case, and removes a trailing hyphen,
@@ -28,10 +26,10 @@ function normalizePrefix(typed: string): string {
     .replace(/[a-z]/g, (letter) => letter.toUpperCase())
 }
 
-const prefixField = boundedString(100).overwrite(normalizePrefix).pipe(prefixSchema)
+const prefixField = z.string().max(100).overwrite(normalizePrefix).pipe(prefixSchema)
 const seriesBody = z.strictObject({
   prefix: prefixField.describe(`Up to ${prefixLengthMax} letters, digits and hyphens, such as \`RE-2027\``),
-  firstNumber: positiveInt.max(firstNumberMax).default(1).describe('Of a prefix that has no document yet'),
+  firstNumber: z.int().min(1).max(firstNumberMax).default(1).describe('Of a prefix that has no document yet'),
 })
 const seriesResponse = z.object({ prefix: z.string(), firstNumber: z.int() })
 

@@ -1,9 +1,9 @@
 /** The API's schemas of invoices and credit notes, and their serialization. */
 
 import { z } from '@hono/zod-openapi'
+import { sumBy } from 'es-toolkit/math'
 import type { AppContext } from '#http/core/context.ts'
 import type { EventFormat } from '#http/core/events.ts'
-import { optionalString, nullableString, trimmedString } from '#http/core/routes/field-schemas.ts'
 import { moneyResponse, encode } from '#http/core/routes/money.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
@@ -25,9 +25,8 @@ import { getRetainedUntil } from '#node/shop/invoices/retention.ts'
 import { sumTax } from '#node/shop/quotes/totals.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
 import type { Currency } from '#util/currencies.ts'
-import { idSchema, omitUndefined, optionalBoolean } from '#util/id-schemas.ts'
+import { idSchema, omitUndefined } from '#util/id-schemas.ts'
 import { parseOrderId } from '#util/ids.ts'
-import { sumBy, sumOf } from '#util/lists.ts'
 
 const numberPattern = new RegExp(`^[A-Z0-9-]{1,${invoiceNumberLengthMax}}$`)
 const numberField = z.string().regex(numberPattern, 'the number of an invoice or credit note')
@@ -35,7 +34,11 @@ const filterQuery = z.object({
   kind: invoiceKindSchema.optional(),
   number: numberField.optional().describe('The exact number'),
   order: idSchema(parseOrderId).optional().openapi({ type: 'string', description: 'The `id` of an order' }),
-  buyer: trimmedString(200)
+  buyer: z
+    .string()
+    .trim()
+    .min(1)
+    .max(200)
     .optional()
     .describe('Words of the buyer’s name or company. A short or empty page may still have a `next`'),
   ...orderFilterQuery.pick({ from: true, to: true, sort: true }).shape,
@@ -73,18 +76,19 @@ const booksResponse = z.object({
 export const invoiceResponse = responseObject('Invoice', {
   number: z.string().describe('A series, a hyphen, and a number without gaps, such as `INV-000123`'),
   kind: invoiceKindSchema.describe('Amounts are positive in a credit note too'),
-  corrects: nullableString.describe('For a credit note: the number of its invoice'),
-  isReversal: optionalBoolean.describe('Set on the credit note that withdraws its invoice'),
-  isRepeat: optionalBoolean.describe('Set on a credit note that repeats one of a withdrawn invoice'),
-  replaces: optionalString.describe('For an invoice that was issued anew: the withdrawn one'),
+  corrects: z.string().nullable().describe('For a credit note: the number of its invoice'),
+  isReversal: z.boolean().optional().describe('Set on the credit note that withdraws its invoice'),
+  isRepeat: z.boolean().optional().describe('Set on a credit note that repeats one of a withdrawn invoice'),
+  replaces: z.string().optional().describe('For an invoice that was issued anew: the withdrawn one'),
   order: z.string().describe('The `id` of the order'),
   orderNumber: z.string(),
   orderedAt: timeField,
   shippedAt: timeField.nullable().describe('Null if the order had not shipped at `issuedAt`'),
   paidAt: timeField.nullable().describe('Null if the order was not fully paid at `issuedAt`'),
-  dueDate: optionalString.describe(
-    'For an invoice that was not fully paid: its printed due date, as `YYYY-MM-DD`',
-  ),
+  dueDate: z
+    .string()
+    .optional()
+    .describe('For an invoice that was not fully paid: its printed due date, as `YYYY-MM-DD`'),
   payment: z
     .object({
       method: z.string(),
@@ -99,9 +103,9 @@ export const invoiceResponse = responseObject('Invoice', {
   timeZone: z.string().describe('The time zone of the printed dates'),
   locale: z.string(),
   seller: sellerResponse,
-  sellerCountry: nullableString,
-  destinationCountry: nullableString.describe('The country to which the goods went'),
-  taxCountry: nullableString.describe('The country whose tax was charged'),
+  sellerCountry: z.string().nullable(),
+  destinationCountry: z.string().nullable().describe('The country to which the goods went'),
+  taxCountry: z.string().nullable().describe('The country whose tax was charged'),
   exemption: exemptionResponse,
   buyer: z
     .object(invoiceSchema.shape.buyer.unwrap().shape)
@@ -110,13 +114,14 @@ export const invoiceResponse = responseObject('Invoice', {
       'Null if the order has no contact, or the customer was erased. ' +
         '`recipient` is set if the goods went elsewhere',
     ),
-  buyerRetainedUntil: optionalString.describe(
-    'The customer was erased, and `buyer` is deleted after this day. Staff only',
-  ),
+  buyerRetainedUntil: z
+    .string()
+    .optional()
+    .describe('The customer was erased, and `buyer` is deleted after this day. Staff only'),
   lines: z.array(
     z.object({
       title: z.string(),
-      sku: nullableString,
+      sku: z.string().nullable(),
       quantity: z.int().describe('0 for a price reduction in a credit note'),
       unitPrice: moneyResponse,
       amount: moneyResponse.describe('After the line’s share of the discount'),
@@ -126,7 +131,7 @@ export const invoiceResponse = responseObject('Invoice', {
   pricesIncludeTax: totalsFields.pricesIncludeTax,
   subtotal: moneyResponse.describe('The sum of the lines before the discount'),
   discount: moneyResponse,
-  discountCode: nullableString,
+  discountCode: z.string().nullable(),
   shipping: z
     .object({
       name: z.string(),
@@ -172,7 +177,7 @@ export function getListAmount({ quantity, unitPrice, amount }: Invoice['lines'][
 /** Returns the sum of a document's lines before the discount, and the discount. */
 export function sumLines({ lines }: Invoice): { subtotal: number; discount: number } {
   const subtotal = sumBy(lines, getListAmount)
-  return { subtotal, discount: subtotal - sumOf(lines, 'amount') }
+  return { subtotal, discount: subtotal - sumBy(lines, (line) => line.amount) }
 }
 
 /** Returns the start of the day on which an invoice is due, or undefined if it has no due date. */

@@ -11,7 +11,6 @@ import { getTaxIds, listSellerAddress } from '#http/shop/addresses/seller.ts'
 import { createEpcMatrix } from '#http/shop/orders/payment/epc-qr.ts'
 import type { Invoice, InvoiceHead } from '#node/shop/invoices/invoice.ts'
 import { listNamedTaxes, sumTax } from '#node/shop/quotes/totals.ts'
-import { compact, pluck } from '#util/lists.ts'
 import { listFrenchTerms } from './france.ts'
 import { findDueAt, getListAmount, sumLines } from './schemas.ts'
 
@@ -65,14 +64,14 @@ type Source = Invoice & {
 function toSeller({ i18n, seller, sellerCountry, buyer }: Source): Party {
   const { vatId, taxId } = getTaxIds(seller)
   const isAbroad = sellerCountry !== null && (buyer?.country ?? sellerCountry) !== sellerCountry
-  const lines = compact([
+  const lines = [
     ...listSellerAddress(seller, sellerCountry),
     isAbroad && seller.city !== undefined && countryName(i18n, sellerCountry),
     seller.email,
     seller.phone,
     vatId && i18n.labeled(i18n.t('sheet.vatId'), vatId),
     taxId && i18n.labeled(i18n.t('sheet.taxId'), taxId),
-  ])
+  ].filter((line): line is string => Boolean(line))
   return { label: seller.name, lines }
 }
 
@@ -80,25 +79,27 @@ function listParties({ i18n, buyer, sellerCountry }: Source): Party[] {
   if (buyer === null) return []
   const { company, vatId, recipient } = buyer
   const vatIdLine = vatId && i18n.labeled(i18n.t('sheet.vatId'), vatId)
-  const lines = compact([company, ...addressLines(i18n, buyer, sellerCountry), vatIdLine])
-  return compact([
+  const lines = [company, ...addressLines(i18n, buyer, sellerCountry), vatIdLine].filter(
+    (line): line is string => Boolean(line),
+  )
+  return [
     { label: i18n.t('sheet.buyer'), lines },
     recipient && { label: i18n.t('sheet.recipient'), lines: addressLines(i18n, recipient, sellerCountry) },
-  ])
+  ].filter((item) => item !== undefined)
 }
 
 function listFacts(source: Source): SheetRow[] {
   const { i18n, kind, number, issuedAt, orderNumber, orderedAt, shippedAt } = source
   const dueAt = findDueAt(source)
   const name = kind === 'invoice' ? 'invoice' : 'credit'
-  return compact([
+  return [
     { label: i18n.t(`sheet.${name}Number`), value: number },
     { label: i18n.t(`sheet.${name}Date`), value: i18n.day(issuedAt) },
     dueAt !== undefined && { label: i18n.t('sheet.dueDate'), value: i18n.day(dueAt) },
     { label: i18n.t('sheet.orderNumber'), value: orderNumber },
     { label: i18n.t('sheet.orderDate'), value: i18n.day(orderedAt) },
     shippedAt !== null && { label: i18n.t('sheet.shippedDate'), value: i18n.day(shippedAt) },
-  ])
+  ].filter((item) => item !== false)
 }
 
 function formatIntro({ i18n, corrects, isReversal, replaces, invoicedAt }: Source): string {
@@ -113,7 +114,9 @@ export function formatLineTitle(i18n: I18n, { title, quantity }: Invoice['lines'
 }
 
 function toGoods({ i18n, money, lines, isTaxed }: Source): Sheet['goods'] {
-  const heads = compact(['item', 'quantity', 'price', isTaxed && 'tax', 'amount'] as const)
+  const heads = (['item', 'quantity', 'price', isTaxed && 'tax', 'amount'] as const).filter(
+    (head) => head !== false,
+  )
   const rows = lines.map((line) => {
     const [quantity, price] = line.quantity === 0 ? ['', ''] : [String(line.quantity), money(line.unitPrice)]
     const rate = isTaxed ? [i18n.percent(line.rate)] : []
@@ -121,7 +124,7 @@ function toGoods({ i18n, money, lines, isTaxed }: Source): Sheet['goods'] {
     return {
       title: formatLineTitle(i18n, line),
       sku: line.sku ?? '',
-      brief: compact(brief).join(' · '),
+      brief: brief.filter(Boolean).join(' · '),
       cells: [quantity, price, ...rate, money(getListAmount(line))],
     }
   })
@@ -176,18 +179,18 @@ function listSums(source: Source): SheetRow[] {
   const row = (label: string, amount: number): SheetRow => ({ label, value: money(amount) })
   const { subtotal, discount } = sumLines(source)
   const added = source.pricesIncludeTax ? [] : listTaxes(source).filter(({ tax }) => tax !== 0)
-  const steps = compact([
+  const steps = [
     discount !== 0 && row(formatDiscountLabel(i18n, source), -discount),
     toShippingRow(source),
     fee !== undefined && row(i18n.t('sheet.fee'), -fee),
     adjustment !== 0 && row(formatAdjustmentLabel(i18n, source, adjustment), adjustment),
     ...added.map(({ name, rate, tax }) => row(`${name || i18n.t('sheet.tax')} ${i18n.percent(rate)}`, tax)),
-  ])
-  return compact([
+  ].filter((step) => step !== false && step !== null)
+  return [
     source.lines.length > 0 && steps.length > 0 && row(i18n.t('sheet.subtotal'), subtotal),
     ...steps,
     row(i18n.t(source.kind === 'invoice' ? 'sheet.total' : 'sheet.creditTotal'), source.total),
-  ])
+  ].filter((item) => item !== false)
 }
 
 function toTaxes(source: Source): Sheet['taxes'] {
@@ -195,7 +198,7 @@ function toTaxes(source: Source): Sheet['taxes'] {
   // Omit the gross column if a rate consists of several taxes, such as a federal and a provincial tax. They
   // share one net amount, so a gross amount for each would be meaningless.
   const hasGross = taxes.every(({ parts = [] }) => parts.length < 2)
-  const heads = compact(['rate', 'net', 'tax', hasGross && 'gross'] as const)
+  const heads = (['rate', 'net', 'tax', hasGross && 'gross'] as const).filter((head) => head !== false)
   const listRows = (sums: Pick<Invoice, 'taxes' | 'currency'>, suffix: string) =>
     listTaxes({ ...source, ...sums }).map(({ name, rate, net, tax }) => [
       `${name} ${i18n.percent(rate)}${suffix}`.trim(),
@@ -218,11 +221,13 @@ function formatBooks({ i18n, books, currency, isTaxed }: Source): string {
   )
   const line = (label: string, amount: number): string =>
     i18n.labeled(`${label} (${books.currency})`, formatSignedMoney(i18n, amount, books.currency))
-  return compact([
+  return [
     i18n.labeled(i18n.t('sheet.bookRate'), `1 ${books.currency} = ${rate} ${currency}`),
     isTaxed && line(i18n.t('sheet.tax'), sumTax(books.taxes)),
     line(i18n.t('sheet.gross'), books.total),
-  ]).join('\n')
+  ]
+    .filter(Boolean)
+    .join('\n')
 }
 
 /**
@@ -247,14 +252,16 @@ function formatTerms(source: Source): string {
   const { i18n, money, kind, total, paidAt, amountPaid = 0, amountDue, shippedAt, requiresShipping } = source
   const { paidByGiftCard = 0 } = source
   if (kind !== 'invoice') return ''
-  return compact([
+  return [
     paidAt !== null && i18n.t('sheet.paid', { day: i18n.day(paidAt) }),
     amountPaid > 0 && i18n.t('sheet.amountPaid', { amount: money(amountPaid) }),
     paidByGiftCard > 0 && i18n.t('sheet.paidByGiftCard', { amount: money(paidByGiftCard) }),
     amountPaid > total && i18n.t('sheet.overpaid', { amount: money(amountPaid - total) }),
     amountDue !== 0 && i18n.t('sheet.due', { amount: money(amountDue) }),
     shippedAt === null && requiresShipping !== false && i18n.t('sheet.unshipped'),
-  ]).join(' ')
+  ]
+    .filter((part) => part !== false)
+    .join(' ')
 }
 
 /**
@@ -302,13 +309,15 @@ export function toSheet(i18n: I18n, invoice: Invoice): Sheet {
     goods: toGoods(source),
     sums: listSums(source),
     taxes: toTaxes(source),
-    remarks: compact([
+    remarks: [
       formatBooks(source),
       formatExemption(i18n, invoice),
       formatTerms(source),
       formatInstructions(source),
-      pluck(listFrenchTerms(i18n, invoice), 'text').join(' '),
-    ]),
+      listFrenchTerms(i18n, invoice)
+        .map((term) => term.text)
+        .join(' '),
+    ].filter((text) => text !== ''),
     ...toAccount(source),
     finePrint: invoice.seller.note,
   }

@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { nullableString } from '#http/core/routes/field-schemas.ts'
 import { lookupProblems } from '#http/core/routes/problems.ts'
 import { emailField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { responseObject, createListSchema } from '#http/core/routes/response-schemas.ts'
@@ -8,7 +7,6 @@ import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { serializeDelivery } from '#http/shop/events/schemas.ts'
 import { defaultMailLimits, mailLimitMax, mailSetting } from '#node/shop/mail/mail.ts'
 import { mailProblems } from '#node/shop/mail/status.ts'
-import { positiveInt, nullableInt } from '#util/id-schemas.ts'
 import {
   audienceField,
   type Preview,
@@ -19,7 +17,7 @@ import {
 } from './actions.ts'
 
 const timestamp = z.iso.datetime()
-const limitField = positiveInt.max(mailLimitMax).optional()
+const limitField = z.int().min(1).max(mailLimitMax).optional()
 const problemField = z.enum(mailProblems).nullable()
 
 const settingFields = {
@@ -37,12 +35,12 @@ const settingFields = {
 
 const deliveryResponse = responseObject('MailDelivery', {
   at: timestamp,
-  event: nullableString.describe('The `id` of the event; null for a test'),
+  event: z.string().nullable().describe('The `id` of the event; null for a test'),
   type: z.string(),
   subject: z.string().describe('What the event is about, such as the order id'),
   audience: audienceField,
   problem: problemField.describe('Null if the SMTP server accepted the email'),
-  status: nullableInt.describe('The SMTP reply code; null if there was no reply'),
+  status: z.int().nullable().describe('The SMTP reply code; null if there was no reply'),
   node: z.string().describe('The node that made the attempt'),
   durationMs: z.number(),
   answer: z.string().describe('The start of the reply without email addresses, or the error'),

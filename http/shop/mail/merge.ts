@@ -6,8 +6,8 @@
 import type { AppContext } from '#http/core/context.ts'
 import { paragraph, section, type Block, type MailDraft, type MailRule } from '#http/core/ui/mail/content.ts'
 import type { Audience, ShopEvent } from '#node/api.ts'
+import { descending } from '#util/comparators.ts'
 import { dayMs } from '#util/durations.ts'
-import { descending } from '#util/lists.ts'
 
 /**
  * The types of events, from the least to the most important. The most important event of an action sends the

@@ -10,7 +10,6 @@ import { toSquareJpeg } from '#http/shop/images/resize.ts'
 import type { Attachment } from '#node/shop/mail/mail.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import { imageWidths, parseImageUrl, type ImageUrlParts } from '#util/image.ts'
-import { compact } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 
 /** The most photos in an e-mail. Each has about 3 kB. */
@@ -62,5 +61,5 @@ export async function attachPhotos(shop: AppContext, given: readonly Block[]) {
     blocks.push(
       block.kind === 'items' ? { ...block, rows: await Array.fromAsync(block.rows, addPhoto) } : block,
     )
-  return { blocks, attachments: compact([...photos.values()]) }
+  return { blocks, attachments: [...photos.values()].filter((photo) => photo !== null) }
 }

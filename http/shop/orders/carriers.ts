@@ -3,8 +3,6 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
 import { trackingLengthMax, type Tracking } from '#node/shop/orders/shipments/tracking.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { times } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import { normalizeUnicode } from '#util/unicode.ts'
 
 /** The tracking URL prefix of each known carrier. The tracking number is appended. */
@@ -20,14 +18,14 @@ const trackingPages = {
   'Royal Mail': 'https://www.royalmail.com/track-your-item#/tracking-results/',
   UPS: 'https://www.ups.com/track?tracknum=',
   USPS: 'https://tools.usps.com/go/TrackConfirmAction?tLabels=',
-} as const satisfies ByName<string>
+} as const satisfies Readonly<Record<string, string>>
 
 /** The carriers with a known tracking URL. A merchant may also enter any other carrier. */
 export const carrierNames = Object.keys(trackingPages)
 
 type Carrier = keyof typeof trackingPages
 
-const otherNames: ByName<Carrier> = {
+const otherNames: Readonly<Record<string, Carrier>> = {
   'Austrian Post': 'Österreichische Post',
   'Federal Express': 'FedEx',
   'Post AT': 'Österreichische Post',
@@ -66,7 +64,7 @@ function listWords(text: string): string[] {
 export function findCarrier(text: string): Carrier | undefined {
   const words = listWords(text)
   const runs = words.flatMap((_, at) =>
-    times(nameWordsMax, (more) => words.slice(at, at + more + 1).join('')),
+    Array.from({ length: nameWordsMax }, (_, more) => words.slice(at, at + more + 1).join('')),
   )
   const [found, ...others] = runs.flatMap((run) => carriersByWord.get(run) ?? [])
   if (found === undefined || others.some((other) => trackingPages[other] !== trackingPages[found]))

@@ -1,4 +1,5 @@
 import type { z } from '@hono/zod-openapi'
+import { sumBy } from 'es-toolkit/math'
 import type { Contact } from '#crdt/order-details.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '#http/core/csv/report.ts'
@@ -26,7 +27,6 @@ import { restate } from '#node/shop/quotes/credits.ts'
 import { allocateTaxes, getAdjustment, sumGross, sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
-import { pluck, sumOf, unique } from '#util/lists.ts'
 import type { Address } from '#util/postal-address.ts'
 import { toOrderQuery } from './filters.ts'
 import { type orderExportQuery } from './schemas.ts'
@@ -85,7 +85,9 @@ function findSteps(order: OrderRecord, step: 'paid' | 'refunded') {
 
 /** Returns the comma-separated references, such as payment ids, of an order's payments or refunds. */
 function joinReferences(order: OrderRecord, step: 'paid' | 'refunded'): string {
-  return pluck(findSteps(order, step), 'reference').join(', ')
+  return findSteps(order, step)
+    .map((step) => step.reference)
+    .join(', ')
 }
 
 /**
@@ -117,7 +119,8 @@ const orderedColumns: Columns<Row> = {
   'Contact country': ({ contact }) => contact.country,
   'Contact phone': ({ contact }) => contact.phone,
   Note: ({ order }) => order.note,
-  Carrier: ({ order }) => unique(listShipments(order).flatMap(({ carrier }) => carrier ?? [])).join(', '),
+  Carrier: ({ order }) =>
+    [...new Set(listShipments(order).flatMap(({ carrier }) => carrier ?? []))].join(', '),
   'Tracking number': ({ order }) => listShipments(order).flatMap(listTrackingNumbers).join(', '),
   Payment: ({ order }) => order.payment,
   'Paid at': ({ order, time }) => time(findSteps(order, 'paid')[0]?.at),
@@ -129,7 +132,7 @@ const orderedColumns: Columns<Row> = {
   'Discount code': ({ order }) => (order.quote?.discountCode ?? order.quote?.inheritedCode)?.code,
   Discount: amountColumn(({ quote }) => quote.discount),
   'Shipping method': ({ order }) => order.quote?.shippingMethod?.name,
-  Shipping: amountColumn(({ quote }) => sumOf(quote.shipping, 'amount')),
+  Shipping: amountColumn(({ quote }) => sumBy(quote.shipping, ({ amount }) => amount)),
   'Shipping tax': amountColumn(({ taxes }) => taxes.shipping),
   Tax: amountColumn(({ quote }) => sumTax(quote.taxes)),
   Credited: amountColumn(({ credited }) => credited),

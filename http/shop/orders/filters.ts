@@ -4,7 +4,6 @@ import { z } from '@hono/zod-openapi'
 import type { Staff } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
-import { nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { pageQuery, flagSchema } from '#http/core/routes/request-schemas.ts'
 import { resolvePeriod } from '#http/core/ui/i18n/days.ts'
 import { choiceFields } from '#http/shop/quotes/schemas.ts'
@@ -38,13 +37,19 @@ export const orderFilterQuery = z.object({
     ),
   review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
   user: idSchema(parseUserId).optional().openapi({ type: 'string' }),
-  email: nonEmptyString(254).overwrite(toStoredEmail).optional().describe('The whole address, ignoring case'),
-  number: nonEmptyString(40).optional().describe('The exact order number'),
+  email: z
+    .string()
+    .min(1)
+    .max(254)
+    .overwrite(toStoredEmail)
+    .optional()
+    .describe('The whole address, ignoring case'),
+  number: z.string().min(1).max(40).optional().describe('The exact order number'),
   discount: choiceFields.discountCode.describe(
     'The code of a discount code or a promotion. It needs the permission `discounts:read`. ' +
       'A short or empty page may still have a `next`',
   ),
-  shippingMethod: nonEmptyString(200).optional().describe('The exact name of the shipping method'),
+  shippingMethod: z.string().min(1).max(200).optional().describe('The exact name of the shipping method'),
   pickup: z
     .enum(['to-collect', 'ready', 'none'])
     .optional()
@@ -52,7 +57,10 @@ export const orderFilterQuery = z.object({
       '`ready` has the orders with `awaitsPickup`, and `to-collect` also the open pickups. ' +
         '`none` leaves out all pickups',
     ),
-  q: nonEmptyString(queryTextLengthMax)
+  q: z
+    .string()
+    .min(1)
+    .max(queryTextLengthMax)
     .optional()
     .describe(
       'Words that must each be part of the number, contact, note, metadata, ' +

@@ -5,7 +5,7 @@ import { sessionLifetimeMs } from '#http/core/limits.ts'
 import { untranslated } from '#http/core/ui/i18n/translator.ts'
 import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
 import { dayMs } from '#util/durations.ts'
-import { optionalTrue, orderIdSchema, optionalInt } from '#util/id-schemas.ts'
+import { orderIdSchema } from '#util/id-schemas.ts'
 
 /** How long a payment link is valid. */
 export const paymentLinkLifetimeMs = sessionLifetimeMs
@@ -41,8 +41,8 @@ const lifetimesMs = { order: orderLinkLifetimeMs, payment: paymentLinkLifetimeMs
 const claimsSchema = z.object({
   o: orderIdSchema,
   e: z.int(),
-  c: optionalInt,
-  a: optionalTrue,
+  c: z.int().optional(),
+  a: z.literal(true).optional(),
 })
 
 /**

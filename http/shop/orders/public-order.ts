@@ -5,11 +5,11 @@
  * The lists are allowlists: a field that is added to orders stays hidden until it is named here.
  */
 
+import { mapValues } from 'es-toolkit/object'
 import { omitOfferedTexts } from '#node/shop/orders/offered-texts.ts'
 import type { HistoryEntry, Hold, OrderItems, OrderRecord } from '#node/shop/orders/order.ts'
 import { listTrackingNumbers } from '#node/shop/orders/shipments/shipments.ts'
 import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
-import { mapValues } from '#util/objects.ts'
 import { toTracking } from './carriers.ts'
 
 /**

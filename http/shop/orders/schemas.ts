@@ -1,13 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { contactSchema, orderDetailsSchema } from '#crdt/order-details.ts'
-import {
-  optionalString,
-  nullableString,
-  stringList,
-  nonEmptyString,
-  trimmedString,
-} from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { moneyResponse, optionalMoneyResponse, moneyBody } from '#http/core/routes/money.ts'
 import { exportQuery, pageQuery, requestObject, changeHeaders } from '#http/core/routes/request-schemas.ts'
@@ -37,7 +30,6 @@ import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { trackingLengthMax, trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
 import { lowQuantityMax } from '#node/shop/stock/stock.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
-import { optionalTrue, optionalBoolean, optionalInt, nullableInt } from '#util/id-schemas.ts'
 import { parseOrderId, type OrderId } from '#util/ids.ts'
 import { fitsTracking, parseLink } from './carriers.ts'
 import { orderFilterQuery } from './filters.ts'
@@ -50,14 +42,14 @@ export const cardSharesResponse = z
   .array(
     z.object({
       id: z.string(),
-      last4: optionalString,
+      last4: z.string().optional(),
       amount: moneyResponse,
-      isStoreCredit: optionalTrue,
-      replaces: optionalString.describe('The closed card whose share this store credit is'),
+      isStoreCredit: z.literal(true).optional(),
+      replaces: z.string().optional().describe('The closed card whose share this store credit is'),
     }),
   )
   .optional()
-const isGiftField = optionalTrue.describe('A promotion has added the line for free')
+const isGiftField = z.literal(true).optional().describe('A promotion has added the line for free')
 
 const contactBody = requestObject('Contact', {
   ...contactSchema.shape,
@@ -75,9 +67,11 @@ const contactBody = requestObject('Contact', {
 
 /** The body that places an order. */
 export const orderBody = requestObject('NewOrder', {
-  hash: nonEmptyString(shownCartLengthMax).describe(
-    'The `hash` of the cart or quote that the shopper agreed to, or `*` for any',
-  ),
+  hash: z
+    .string()
+    .min(1)
+    .max(shownCartLengthMax)
+    .describe('The `hash` of the cart or quote that the shopper agreed to, or `*` for any'),
   ...orderDetailsSchema.shape,
   metadata: newMetadataField.describe('For integrations. It is erased with the contact'),
   contact: contactBody
@@ -105,13 +99,13 @@ export type OrderBody = Omit<z.output<typeof orderBody>, 'giftCards'> & {
 }
 
 /** The reference of a payment, refund or other change. */
-export const referenceBody = trimmedString(referenceLengthMax)
+export const referenceBody = z.string().trim().min(1).max(referenceLengthMax)
 
-const trackingText = trimmedString(trackingLengthMax)
+const trackingText = z.string().trim().min(1).max(trackingLengthMax)
 const trackingNumber = trackingText.refine(fitsTracking, 'a tracking number has at most 100 characters')
 /** The carrier and tracking number of a shipment. */
 export const shipmentFields = requestObject('Shipment', {
-  carrier: trimmedString(100).optional(),
+  carrier: z.string().trim().min(1).max(100).optional(),
   tracking: trackingNumber.optional().describe('A number, or a link'),
   url: trackingText
     .refine((text) => parseLink(text) !== null, 'must be a link that begins with https://')
@@ -125,10 +119,10 @@ export const shipmentFields = requestObject('Shipment', {
 })
 
 const trackingResponse = z.object({
-  carrier: optionalString,
-  tracking: optionalString,
-  additionalTracking: stringList.optional(),
-  url: optionalString.describe('The link that was given, or else that of a known carrier'),
+  carrier: z.string().optional(),
+  tracking: z.string().optional(),
+  additionalTracking: z.array(z.string()).optional(),
+  url: z.string().optional().describe('The link that was given, or else that of a known carrier'),
 })
 const unitsResponse = z.array(
   z.object({ line: z.int().describe('An index into the order’s `lines`'), quantity: z.int() }),
@@ -199,15 +193,18 @@ const overshippedField = unitsResponse
   .describe('Further units in the shipment, which were credited or had shipped already')
 
 /** The request field that records a parcel which has already left, whatever the state of its order. */
-export const hasLeftField = optionalBoolean.describe(
-  'The parcel has left, so record it whatever the order’s state. ' +
-    'A canceled order is reopened. Units that are not to ship become `overshipped`',
-)
+export const hasLeftField = z
+  .boolean()
+  .optional()
+  .describe(
+    'The parcel has left, so record it whatever the order’s state. ' +
+      'A canceled order is reopened. Units that are not to ship become `overshipped`',
+  )
 
 /** The response schema of an order. */
 export const orderResponse = responseObject('Order', {
   id: z.string(),
-  number: nullableString,
+  number: z.string().nullable(),
   user: z.string(),
   status: orderStatusSchema,
   reason: refusalReasonSchema.optional(),
@@ -239,9 +236,12 @@ export const orderResponse = responseObject('Order', {
     z.object({
       ...variantFields,
       title: z.string(),
-      customerTitle: optionalString.describe(
-        'Only for staff: the title that the customer reads, if the order has a `locale` and stores it',
-      ),
+      customerTitle: z
+        .string()
+        .optional()
+        .describe(
+          'Only for staff: the title that the customer reads, if the order has a `locale` and stores it',
+        ),
       metadata: metadataResponse,
       quantity: z.int(),
       unitPrice: moneyResponse,
@@ -253,9 +253,10 @@ export const orderResponse = responseObject('Order', {
       shipped: z.int().describe('Units in shipments that are not canceled'),
       unshipped: z.int().describe('Units that are left to ship'),
       requiresShipping: z.literal(false).optional().describe('The line goes into no parcel'),
-      backordered: optionalInt.describe(
-        'Units that were not in stock when ordered, and ship later. Absent if there were none',
-      ),
+      backordered: z
+        .int()
+        .optional()
+        .describe('Units that were not in stock when ordered, and ship later. Absent if there were none'),
       isGift: isGiftField,
       releaseDate: z.iso.date().optional().describe('For a pre-order: the day that was promised'),
     }),
@@ -275,7 +276,7 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('Refunds that are pending at a gateway. They are still in `balance`; do not send them again'),
   credited: moneyResponse.describe('What cancellation, returns and goodwill have taken off the total'),
-  exemptionProof: optionalString.describe('How the buyer of a tax-free order was checked. For staff'),
+  exemptionProof: z.string().optional().describe('How the buyer of a tax-free order was checked. For staff'),
   writtenOff: moneyResponse.optional().describe('What the shop has given up. Absent if nothing'),
   balance: moneyResponse.describe(
     'total − credited − paid + refunded − writtenOff. Below 0, a refund is due',
@@ -298,22 +299,28 @@ export const orderResponse = responseObject('Order', {
       'When it was first on a pick list, a packing slip or a carrier’s file. ' +
         'Its shopper can then only ask to cancel it',
     ),
-  isCancellationRequested: optionalTrue.describe(
-    'The shopper has asked to cancel it, and staff have yet to decide',
-  ),
-  isPaymentProcessing: optionalTrue.describe(
-    'A delayed payment, such as a direct debit, is under way. The order does not expire meanwhile',
-  ),
-  isShopperActionNeeded: optionalTrue.describe(
-    'That payment waits for the shopper, as with a voucher. `paymentUrl` leads to its instructions',
-  ),
+  isCancellationRequested: z
+    .literal(true)
+    .optional()
+    .describe('The shopper has asked to cancel it, and staff have yet to decide'),
+  isPaymentProcessing: z
+    .literal(true)
+    .optional()
+    .describe('A delayed payment, such as a direct debit, is under way. The order does not expire meanwhile'),
+  isShopperActionNeeded: z
+    .literal(true)
+    .optional()
+    .describe(
+      'That payment waits for the shopper, as with a voucher. `paymentUrl` leads to its instructions',
+    ),
   holds: z
     .array(holdSchema)
     .optional()
     .describe('Why the order must not ship. Absent if there is no reason. Staff only'),
-  locale: optionalString.describe(
-    'The language of the order’s pages, e-mails and documents. Absent for the shop’s own',
-  ),
+  locale: z
+    .string()
+    .optional()
+    .describe('The language of the order’s pages, e-mails and documents. Absent for the shop’s own'),
   exchangeFor: orderReferenceField.describe('The order whose returned items this one replaces'),
   awaitedReturns: z
     .array(
@@ -325,10 +332,13 @@ export const orderResponse = responseObject('Order', {
     )
     .optional()
     .describe('Credited units that the customer has yet to send back. Absent if there are none'),
-  awaitsPickup: optionalTrue.describe('Goods are ready for pickup, and were not collected'),
-  isMatchedByEmail: optionalTrue.describe(
-    'The account has not placed the order, which only names its email. Never fill in a form from it',
-  ),
+  awaitsPickup: z.literal(true).optional().describe('Goods are ready for pickup, and were not collected'),
+  isMatchedByEmail: z
+    .literal(true)
+    .optional()
+    .describe(
+      'The account has not placed the order, which only names its email. Never fill in a form from it',
+    ),
   catalogVersion: z.int(),
   createdAt: timeField,
   placedAt: timeField.optional(),
@@ -337,16 +347,20 @@ export const orderResponse = responseObject('Order', {
     .describe(
       'Absent while nothing is paid. On `refund-due`, refund the negative `balance`, and report that',
     ),
-  paymentUrl: optionalString.describe(
-    'The payment link, valid for 30 days. Only on a single order that awaits an online payment',
-  ),
+  paymentUrl: z
+    .string()
+    .optional()
+    .describe('The payment link, valid for 30 days. Only on a single order that awaits an online payment'),
   paymentInstructions: z
     .object({
       amount: moneyResponse,
       reference: z.string(),
       text: z.string(),
       account: bankAccountSchema.optional().describe('Where a transfer goes. Without it, `text` says so'),
-      qrCode: optionalString.describe('For euros: the text of the EPC QR code. Encode it at the level M'),
+      qrCode: z
+        .string()
+        .optional()
+        .describe('For euros: the text of the EPC QR code. Encode it at the level M'),
     })
     .optional()
     .describe(
@@ -357,8 +371,8 @@ export const orderResponse = responseObject('Order', {
       status: z.string(),
       at: timeField,
       by: z.enum(['system', 'user', 'admin']),
-      name: optionalString.describe('Who made the change. Staff only'),
-      reference: optionalString.describe('The payment or refund id. Staff only'),
+      name: z.string().optional().describe('Who made the change. Staff only'),
+      reference: z.string().optional().describe('The payment or refund id. Staff only'),
       amount: moneyResponse
         .optional()
         .describe(
@@ -367,9 +381,9 @@ export const orderResponse = responseObject('Order', {
       giftCards: cardSharesResponse.describe(
         'For `paid` and `refunded`: the parts of `amount` that are gift cards, and not money',
       ),
-      isChargeback: optionalTrue.describe('A bank took the money back, or has reversed that'),
+      isChargeback: z.literal(true).optional().describe('A bank took the money back, or has reversed that'),
       credit: creditResponse.optional(),
-      voids: optionalInt.describe('The index of the entry whose credit or write-off no longer counts'),
+      voids: z.int().optional().describe('The index of the entry whose credit or write-off no longer counts'),
       exchange: orderReferenceField.describe(
         'The other order of an exchange. `amount` is offset between the two, and no money moved',
       ),
@@ -379,30 +393,38 @@ export const orderResponse = responseObject('Order', {
         .describe(
           'For `edited`: the order until then. Without `keepsLines`, the edit has replaced these lines',
         ),
-      keepsLines: optionalTrue.describe(
-        'For `edited`: the lines and earlier credits stay. It added what came, and `credit` has what went. With `exchange`: the free items that remain are still to ship',
-      ),
-      voidsReturn: optionalTrue.describe('The customer of a canceled exchange keeps the items'),
+      keepsLines: z
+        .literal(true)
+        .optional()
+        .describe(
+          'For `edited`: the lines and earlier credits stay. It added what came, and `credit` has what went. With `exchange`: the free items that remain are still to ship',
+        ),
+      voidsReturn: z.literal(true).optional().describe('The customer of a canceled exchange keeps the items'),
       paymentMethod: paymentMethodSchema.optional().describe('For `changed`: the new method'),
-      isPaymentFailure: optionalTrue.describe(
-        'For `changed`: a delayed payment, such as a direct debit, has failed',
-      ),
-      isCollected: optionalTrue.describe('For `changed`: the customer has collected a pickup'),
-      restock: optionalBoolean.describe('If the change named it. Staff only'),
-      isReturn: optionalTrue.describe('The credited units came back while others had yet to ship'),
+      isPaymentFailure: z
+        .literal(true)
+        .optional()
+        .describe('For `changed`: a delayed payment, such as a direct debit, has failed'),
+      isCollected: z.literal(true).optional().describe('For `changed`: the customer has collected a pickup'),
+      restock: z.boolean().optional().describe('If the change named it. Staff only'),
+      isReturn: z
+        .literal(true)
+        .optional()
+        .describe('The credited units came back while others had yet to ship'),
       awaited: unitsResponse.optional().describe('The credited units that had yet to come back'),
       returned: unitsResponse.optional().describe('For `return-received` and `return-waived`: the units'),
-      returnOf: optionalInt.describe('The index of the entry that awaited those units'),
+      returnOf: z.int().optional().describe('The index of the entry that awaited those units'),
       lines: unitsResponse.optional().describe('The units in a shipment'),
       overshipped: overshippedField,
-      shipment: optionalInt.describe(
-        'The number of the shipment that was canceled, or whose tracking was changed',
-      ),
+      shipment: z
+        .int()
+        .optional()
+        .describe('The number of the shipment that was canceled, or whose tracking was changed'),
     }),
   ),
 })
 
-const staleField = optionalTrue.describe('No quorum confirmed this read, so it may be outdated')
+const staleField = z.literal(true).optional().describe('No quorum confirmed this read, so it may be outdated')
 /** The response schema of an order read, which may be marked as stale. */
 export const orderReadResponse = orderResponse.extend({ stale: staleField }).openapi('OrderFound')
 /** The response schema of a page of orders. */
@@ -411,7 +433,7 @@ export const orderListResponse = createListSchema(orderResponse, { stale: staleF
 /** What the endpoints that change an order have in common. */
 export const orderChangeSpec = {
   headers: changeHeaders.omit({ 'Idempotency-Key': true }).extend({
-    'If-Match': optionalString.describe('The `ETag` of the order that you read'),
+    'If-Match': z.string().optional().describe('The `ETag` of the order that you read'),
   }),
   response: orderResponse,
   problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
@@ -434,16 +456,19 @@ export const orderProblemFields = {
     .union([z.string(), orderResponse])
     .optional()
     .describe('already-sold: the id of the order with these items; conflict: the order'),
-  max: optionalInt.describe(
-    'conflict: the limit of the field in `errors`, in units or minor units; ' +
-      'unpaid-limit: the value of `limit`',
-  ),
+  max: z
+    .int()
+    .optional()
+    .describe(
+      'conflict: the limit of the field in `errors`, in units or minor units; ' +
+        'unpaid-limit: the value of `limit`',
+    ),
   shortages: z
     .array(
       z.object({
         ...variantFields,
         requested: z.int(),
-        available: nullableInt.describe(`Null if more than ${lowQuantityMax} are left`),
+        available: z.int().nullable().describe(`Null if more than ${lowQuantityMax} are left`),
       }),
     )
     .optional()

@@ -1,13 +1,8 @@
 import { z } from '@hono/zod-openapi'
+import { sumBy } from 'es-toolkit/math'
+import { mapValues } from 'es-toolkit/object'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import {
-  optionalString,
-  nullableString,
-  stringList,
-  trimmedString,
-  boundedString,
-} from '#http/core/routes/field-schemas.ts'
 import { moneyResponse, encode } from '#http/core/routes/money.ts'
 import { lookupProblems } from '#http/core/routes/problems.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -25,16 +20,13 @@ import {
 } from '#node/shop/payments/payment.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
 import { countryCodes } from '#util/countries.ts'
-import { optionalBoolean } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumOf, findBy, pluck } from '#util/lists.ts'
-import { mapValues } from '#util/objects.ts'
 import { preparePaymentSettings } from './settings.ts'
 
 const source = { gateway: z.string(), provider: z.string().describe('The name of the gateway’s provider') }
 const wait = {
   turn: turnSchema.optional().describe('Who must act next, if the provider says so'),
-  reason: optionalString.describe('As the provider gives it'),
+  reason: z.string().optional().describe('As the provider gives it'),
 }
 const orderField = z.object({
   ...source,
@@ -85,7 +77,7 @@ const stripeStatusResponse = responseObject('StripeStatus', {
         mode: connectionSchema.shape.mode.nullable(),
         hasWebhookSecret: z.boolean(),
         ...connectionSchema.pick({ lastWebhookAt: true, problems: true }).shape,
-        unmatchedPayments: stringList.describe('The ids in `backlog.unmatchedPayments`'),
+        unmatchedPayments: z.array(z.string()).describe('The ids in `backlog.unmatchedPayments`'),
       }),
     )
     .describe('The nodes that responded'),
@@ -100,17 +92,17 @@ const recordFields = {
       amount: moneyResponse,
       isLive: z.boolean(),
       status: z.enum(['open', 'processing', 'paid', 'failed', 'expired']),
-      payment: nullableString.describe('The provider’s id of the payment'),
+      payment: z.string().nullable().describe('The provider’s id of the payment'),
       ...wait,
     }),
   ),
   refunds: z.array(
     z.object({
-      id: nullableString.describe('Null until the provider has created the refund'),
+      id: z.string().nullable().describe('Null until the provider has created the refund'),
       payment: z.string(),
       amount: moneyResponse,
       status: z.enum(['requested', 'pending', 'succeeded', 'failed']),
-      failure: nullableString,
+      failure: z.string().nullable(),
       ...wait,
       isRecorded: z.boolean().describe('Whether the order’s history has it'),
     }),
@@ -126,7 +118,7 @@ const recordFields = {
       reason: z.string(),
       chargedBack: moneyResponse.describe('What it has taken, without holds, fees and refunds'),
       turn: wait.turn,
-      isRefundable: optionalBoolean.describe('Whether the provider allows a refund while it is open'),
+      isRefundable: z.boolean().optional().describe('Whether the provider allows a refund while it is open'),
     }),
   ),
 }
@@ -146,7 +138,7 @@ async function readStatus({ node }: AppContext, only?: string) {
   const { openOrders, unmatchedPayments, refundedSoon: _refundedSoon, ...orderLists } = all
   const resolve = (code = node.currency.own().code) => node.currency.resolve(code)
   const backlog = {
-    openOrders: sumOf(filterByGateway(openOrders, only), 'count'),
+    openOrders: sumBy(filterByGateway(openOrders, only), ({ count }) => count),
     ...mapValues(orderLists, (items) =>
       filterByGateway(items, only).map((item) => encode(orderField, item, resolve(item.currency))),
     ),
@@ -190,9 +182,9 @@ export const gatewayRoutes = [
     response: stripeStatusResponse,
     handler: async ({ shop }) => {
       const { nodes, backlog } = await readStatus(shop, 'stripe')
-      const unmatchedPayments = pluck(backlog?.unmatchedPayments ?? [], 'payment')
+      const unmatchedPayments = (backlog?.unmatchedPayments ?? []).map(({ payment }) => payment)
       const connections = nodes.map(({ gateways, ...node }) => {
-        const own = findBy(gateways, 'gateway', 'stripe')
+        const own = gateways.find((gateway) => gateway.gateway === 'stripe')
         const { mode = null, acceptsWebhooks = false, lastWebhookAt = null, problems = [] } = own ?? {}
         return {
           ...node,
@@ -244,12 +236,13 @@ const methodFields = {
     ),
 }
 const accountBody = z.strictObject({
-  holder: trimmedString(70),
-  iban: boundedString(50).describe('Spaces are ignored'),
-  bic: boundedString(20).default(''),
+  holder: z.string().trim().min(1).max(70),
+  iban: z.string().max(50).describe('Spaces are ignored'),
+  bic: z.string().max(20).default(''),
   bank: z.string().trim().max(100).default(''),
 })
-const countriesField = stringList
+const countriesField = z
+  .array(z.string())
   .min(1)
   .max(countryCodes.length)
   .optional()

@@ -2,7 +2,6 @@ import { z } from '@hono/zod-openapi'
 import type { AppRequest } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import { anybody } from '#http/core/routes/endpoint.ts'
-import { stringList } from '#http/core/routes/field-schemas.ts'
 import { pathParameter, readBody } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -17,7 +16,7 @@ export const methodResponse = responseObject('PaymentMethod', {
   name: z.string().describe('In the shop’s own language, or in that of `language`'),
   description: z.string().describe('Plain text with line breaks'),
   gateways: z
-    .array(z.object({ id: z.string(), name: z.string(), brands: stringList }))
+    .array(z.object({ id: z.string(), name: z.string(), brands: z.array(z.string()) }))
     .optional()
     .describe('The choices for `online`. Add `&gateway=ID` to an order’s `paymentUrl`, or that page asks'),
 })

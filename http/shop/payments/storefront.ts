@@ -24,7 +24,6 @@ import {
 } from '#http/shop/orders/storefront/access.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
-import { findBy } from '#util/lists.ts'
 import { startPayment } from './start.ts'
 
 /**
@@ -86,7 +85,9 @@ export const payPages = [
     // Choose the gateway. If a payment has already been started and waits for the shopper, such as a voucher
     // to pay in a store, any gateway will do: `startPayment` then returns the URL of that payment, whichever
     // gateway is named.
-    const gateway = order.isShopperActionNeeded ? gateways.list()[0] : findBy(offered, 'id', wanted)
+    const gateway = order.isShopperActionNeeded
+      ? gateways.list()[0]
+      : offered.find((definition) => definition.id === wanted)
     return await renderInOrderLanguage(visit, order, async (localized) =>
       withoutReferrer(access, await forwardView(localized, access, gateway?.id)),
     )

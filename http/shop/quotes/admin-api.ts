@@ -5,7 +5,6 @@ import { formatReading, readingFields } from '#http/core/csv/small-table.ts'
 import type { EventFormat } from '#http/core/events.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { optionalString, stringList } from '#http/core/routes/field-schemas.ts'
 import {
   optionalMoneyBody,
   optionalMoneyResponse,
@@ -25,7 +24,6 @@ import { paymentTermDaysDefault } from '#node/shop/quotes/seller.ts'
 import { placesMax, shippingRatesMax } from '#node/shop/quotes/shipping.ts'
 import { taxPartsMax, taxRateSchema, taxRatesMax } from '#node/shop/quotes/tax-rate.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { optionalBoolean, optionalInt, nullableInt } from '#util/id-schemas.ts'
 import { allowSellerNote } from './admin/editing.ts'
 import { listChanges } from './tax-table/changes.ts'
 import { taxFields } from './tax-table/columns.ts'
@@ -36,7 +34,7 @@ import { planTable, savePlan } from './tax-table/save.ts'
 // values.
 const trimmed = z.string().trim().max(2_000)
 const optionalText = trimmed.nullable().default(null)
-const optionalInteger = nullableInt.default(null)
+const optionalInteger = z.int().nullable().default(null)
 
 const placesBody = z
   .array(
@@ -83,7 +81,7 @@ const taxRateBody = z.strictObject({
   taxClass: optionalText.describe('The `taxClass` of variants. Null is the standard class'),
   rate: percentBody,
   parts: z
-    .array(z.strictObject({ name: trimmed, rate: percentBody, skipsShipping: optionalBoolean }))
+    .array(z.strictObject({ name: trimmed, rate: percentBody, skipsShipping: z.boolean().optional() }))
     .max(taxPartsMax)
     .optional()
     .describe('The named taxes, such as GST and PST, whose rates add up to `rate`'),
@@ -91,9 +89,10 @@ const taxRateBody = z.strictObject({
     .strictObject({ reason: z.enum(exemptionSchema.shape.reason.options), note: trimmed.default('') })
     .optional()
     .describe('For a standard rate of 0: why there is no tax. Invoices print `note`, or else the reason'),
-  deductsHomeTax: optionalBoolean.describe(
-    'For a standard rate of 0: the tax of the shop’s location comes off prices that include it',
-  ),
+  deductsHomeTax: z
+    .boolean()
+    .optional()
+    .describe('For a standard rate of 0: the tax of the shop’s location comes off prices that include it'),
   shipping: z
     .enum(taxRateSchema.shape.shipping.options)
     .default('goods')
@@ -119,10 +118,13 @@ const sellerBody = z.strictObject({
   email: emailField.optional(),
   phone: trimmed.min(1).optional(),
   note: trimmed.default('').describe('For the foot of each invoice, such as a register entry'),
-  paymentTermDays: optionalInt.describe(
-    'The days until an unpaid invoice is due, if its order has no payment deadline. ' +
-      `By default ${paymentTermDaysDefault}`,
-  ),
+  paymentTermDays: z
+    .int()
+    .optional()
+    .describe(
+      'The days until an unpaid invoice is due, if its order has no payment deadline. ' +
+        `By default ${paymentTermDaysDefault}`,
+    ),
 })
 
 const settingsBody = z.strictObject({
@@ -132,13 +134,17 @@ const settingsBody = z.strictObject({
   timeZone: trimmed.default(initial.timeZone).describe('An IANA time zone'),
   pricesIncludeTax: z.boolean().default(initial.pricesIncludeTax),
   seller: sellerBody.nullable().default(null).describe('Without a seller, no invoices are issued'),
-  payWithinHours: nullableInt
+  payWithinHours: z
+    .int()
+    .nullable()
     .default(initial.payWithinHours)
     .describe(
       'An order by bank transfer, or without a method, is canceled after this time without any payment. ' +
         'Null keeps it open',
     ),
-  payOnlineWithinMinutes: nullableInt
+  payOnlineWithinMinutes: z
+    .int()
+    .nullable()
     .default(initial.payOnlineWithinMinutes)
     .describe('The same for an order that is paid online'),
   unpaidUnitsMax: z
@@ -179,7 +185,7 @@ const settingsBody = z.strictObject({
         'One without a rate gets the shop’s own',
     ),
   postalRates: z
-    .strictObject({ count: z.int(), countries: stringList.max(300) })
+    .strictObject({ count: z.int(), countries: z.array(z.string()).max(300) })
     .nullable()
     .default(null)
     .describe('The imported rates by postal code. Ignored in a request'),
@@ -200,7 +206,7 @@ function requireAll({ shape }: z.ZodObject, replaced: z.ZodRawShape = {}): z.Zod
 /** The response schema of the checkout settings. */
 const checkoutSettingsResponse = requireAll(settingsBody, {
   seller: sellerResponse.nullable(),
-  postalRates: z.object({ count: z.int(), countries: stringList }).nullable(),
+  postalRates: z.object({ count: z.int(), countries: z.array(z.string()) }).nullable(),
   shippingRates: z.array(
     requireAll(shippingRateBody, {
       price: moneyResponse,
@@ -213,7 +219,7 @@ const checkoutSettingsResponse = requireAll(settingsBody, {
     requireAll(taxRateBody, {
       rate: z.string().describe('A percentage, as exact decimal text'),
       parts: z
-        .array(z.object({ name: z.string(), rate: z.string(), skipsShipping: optionalBoolean }))
+        .array(z.object({ name: z.string(), rate: z.string(), skipsShipping: z.boolean().optional() }))
         .optional(),
     }),
   ),
@@ -253,7 +259,7 @@ export const taxImportRoute = administrator('settings:write').post('/api/admin/t
   bodySizeBytesMax: tableSizeBytesMax,
   query: dryRunQuery,
   body: requestObject('TaxTable', {
-    csv: optionalString.describe('The table as text. Give this or `file`'),
+    csv: z.string().optional().describe('The table as text. Give this or `file`'),
     file: z.base64().optional().describe('A CSV file in any encoding, or an .xlsx workbook, in Base64'),
     columns: createColumnsSchema(
       Object.keys(taxFields)

@@ -6,7 +6,6 @@ import type { CartView } from '#node/shop/carts/cart.ts'
 import type { DiscountRefusal } from '#node/shop/discounts/discount.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import type { UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import type { CartQuote } from './serializers.ts'
 
 /**
@@ -83,7 +82,7 @@ export function unusedCodeText(
   if (discountCode?.code === code || discountRefusal !== null) return ''
   const saving = promotions.filter(({ amount }) => amount > 0)
   const rivals = saving.length > 0 ? saving : promotions.filter(({ type }) => type === 'free-shipping')
-  const other = unusedCodeReason === 'promotion' && pluck(rivals, 'title').join(', ')
+  const other = unusedCodeReason === 'promotion' && rivals.map((rival) => rival.title).join(', ')
   if (other) return i18n.t('discount.better', { code, other })
   return i18n.t(unusedCodeReason === 'no-saving' ? 'discount.noSaving' : 'discount.costlier', { code })
 }

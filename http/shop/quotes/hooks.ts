@@ -10,7 +10,6 @@ import { defineSlot } from '#http/core/slots.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
 import { offeredOptionsMax, type Offer } from '#node/shop/quotes/offer.ts'
-import { findBy } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
 
 /** The parts of the shopper's input that quote hooks receive. */
@@ -40,7 +39,7 @@ export function isPricedByAddress(shop: AppContext): boolean {
 
 function combine(one: Offer, other: Offer): Offer {
   const options = [...(one.shipping ?? []), ...(other.shipping ?? [])]
-  const unique = options.filter((option) => findBy(options, 'name', option.name) === option)
+  const unique = options.filter((option) => options.find((item) => item.name === option.name) === option)
   return {
     shipping: (one.shipping ?? other.shipping) && unique.slice(0, offeredOptionsMax),
     replacesRates: one.replacesRates === true || other.replacesRates === true,

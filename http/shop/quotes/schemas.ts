@@ -1,7 +1,6 @@
 /** The schemas of a shopper's choices at checkout, and of the reasons why a cart can't be ordered. */
 
 import { z } from '@hono/zod-openapi'
-import { optionalString, nullableString, nonEmptyString } from '#http/core/routes/field-schemas.ts'
 import { moneyResponse, optionalMoneyResponse } from '#http/core/routes/money.ts'
 import { timeField, responseObject } from '#http/core/routes/response-schemas.ts'
 import {
@@ -12,7 +11,6 @@ import {
 } from '#node/shop/discounts/discount.ts'
 import { reasonSchema } from '#node/shop/quotes/exemption.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
-import { optionalBoolean, optionalTrue } from '#util/id-schemas.ts'
 
 /** The response schema of the taxes of a quote, a credit or an invoice. */
 export const taxesResponse = z
@@ -37,8 +35,11 @@ export const shippingOptionResponse = responseObject('ShippingOption', {
     .object({ instructions: z.string() })
     .optional()
     .describe('Set if the customer collects the order'),
-  code: optionalString.describe('Set if an extension has offered it: its id of the service or pickup point'),
-  isPickupPoint: optionalBoolean.describe('True if the parcel goes to the pickup point in `name`'),
+  code: z
+    .string()
+    .optional()
+    .describe('Set if an extension has offered it: its id of the service or pickup point'),
+  isPickupPoint: z.boolean().optional().describe('True if the parcel goes to the pickup point in `name`'),
 })
 /** The response schema of the reason why an order or a document has no tax. */
 export const exemptionResponse = z
@@ -51,10 +52,11 @@ export const totalsFields = {
   pricesIncludeTax: z.boolean().describe('Whether `subtotal`, `discount` and shipping include tax'),
   subtotal: moneyResponse.describe('The sum of the lines'),
   discount: moneyResponse.describe('What the code, the promotions and staff take off the lines'),
-  discountCode: nullableString,
-  isDiscountAutomatic: optionalTrue.describe(
-    'Set in an older order whose `discountCode` is an automatic discount',
-  ),
+  discountCode: z.string().nullable(),
+  isDiscountAutomatic: z
+    .literal(true)
+    .optional()
+    .describe('Set in an older order whose `discountCode` is an automatic discount'),
   promotions: z
     .array(
       z.object({
@@ -70,9 +72,10 @@ export const totalsFields = {
   taxes: taxesResponse,
   tax: moneyResponse,
   exemption: exemptionResponse,
-  isHomeTaxDeducted: optionalTrue.describe(
-    'The lines cost less than in the catalog, because the tax of the shop’s location came off',
-  ),
+  isHomeTaxDeducted: z
+    .literal(true)
+    .optional()
+    .describe('The lines cost less than in the catalog, because the tax of the shop’s location came off'),
   total: moneyResponse.describe('With discount, shipping and tax'),
 }
 
@@ -81,9 +84,9 @@ export const giftsField = z
   .array(
     z.object({
       variant: z.string(),
-      sku: nullableString,
+      sku: z.string().nullable(),
       title: z.string(),
-      image: nullableString,
+      image: z.string().nullable(),
       promotion: z.string().describe('The title of its promotion'),
     }),
   )
@@ -96,7 +99,10 @@ export const missingForFreeShippingField = optionalMoneyResponse.describe(
 
 /** The request fields that a quote and an order share, besides the contact. */
 export const choiceFields = {
-  shippingMethod: nonEmptyString(shippingMethodLengthMax)
+  shippingMethod: z
+    .string()
+    .min(1)
+    .max(shippingMethodLengthMax)
     .optional()
     .describe('The `name` of a shipping option. Defaults to the first'),
   discountCode: z
@@ -123,7 +129,7 @@ export const shippingRefusalResponse = responseObject('ShippingRefusal', {
       'No rate has the country; none covers this address, weight and value; the chosen method does not; ' +
         'or an extension refuses the order',
     ),
-  message: optionalString.describe('declined: the reason, for the shopper'),
+  message: z.string().optional().describe('declined: the reason, for the shopper'),
 })
 
 /** The extra fields of the error responses `discount-invalid` and `not-shippable`. */

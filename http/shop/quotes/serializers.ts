@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit/math'
 import type { AppContext } from '#http/core/context.ts'
 import { serializeMoney } from '#http/core/routes/money.ts'
 import { getReason, type OrderExemption } from '#node/shop/quotes/exemption.ts'
@@ -5,7 +6,6 @@ import { listCurrentPromotions, type Quote } from '#node/shop/quotes/quote.ts'
 import type { ShippingOption } from '#node/shop/quotes/shipping.ts'
 import { sumTax, type TaxLine } from '#node/shop/quotes/totals.ts'
 import type { Currency } from '#util/currencies.ts'
-import { sumOf } from '#util/lists.ts'
 import type { HookAnswer } from './hooks.ts'
 
 /** A cart's quote with its `hash`, shipping options and problems. */
@@ -36,7 +36,7 @@ export function serializeTotals(quote: Quote, currency: Currency) {
   const { pricesIncludeTax, shippingMethod, taxes, exemption, isHomeTaxDeducted } = quote
   // Sum the shipping amounts instead of using the method's price. After staff have edited an order, it may
   // have been charged for two shipping methods, one of which was credited.
-  const price = sumOf(quote.shipping, 'amount')
+  const price = sumBy(quote.shipping, ({ amount }) => amount)
   return {
     pricesIncludeTax,
     subtotal: serializeMoney(quote.subtotal, currency),

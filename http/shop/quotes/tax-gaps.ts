@@ -13,7 +13,6 @@ import { getHome, type CheckoutSettings } from '#node/shop/quotes/checkout-setti
 import { otherCountries, type Destination } from '#node/shop/quotes/places.ts'
 import { findOtherMemberState, findTax, listCountryRates } from '#node/shop/quotes/tax.ts'
 import { countryCodes } from '#util/countries.ts'
-import { compact, pluck } from '#util/lists.ts'
 import { describeCountries } from './admin/places.ts'
 
 /** The places for which the merchant has yet to set the tax. */
@@ -49,7 +48,7 @@ function listServedRegions(
   isWorldwide: boolean,
 ): (string | undefined)[] {
   const hasRegionalTax = listCountryRates(settings, country).some(({ region }) => region !== null)
-  const regions = hasRegionalTax ? pluck(listRegions(country), 'code') : [undefined]
+  const regions = hasRegionalTax ? listRegions(country).map((region) => region.code) : [undefined]
   if (isWorldwide || settings.shippingRates.length === 0) return regions
   const deliveries = settings.shippingRates.filter(({ pickup }) => pickup === undefined)
   const named = deliveries.filter(({ countries }) => countries.includes(country))
@@ -143,7 +142,7 @@ export function describeTaxGaps(shop: AppContext): string | null {
     isEuOpen && t('Choose which VAT your customers in other EU countries pay.'),
     describeLocationGap(settings),
   ]
-  return compact(texts).join(' ') || null
+  return texts.filter(Boolean).join(' ') || null
 }
 
 /**

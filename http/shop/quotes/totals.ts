@@ -1,10 +1,10 @@
+import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import { strongText, type Fact, factList } from '#http/core/ui/components.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listCurrentPromotions, type Quote } from '#node/shop/quotes/quote.ts'
 import { getAdjustment, listNamedTaxes } from '#node/shop/quotes/totals.ts'
-import { sumBy, sumOf } from '#util/lists.ts'
 
 /** The admin omits `translate`, because staff read the stored names of taxes and shipping methods. */
 type Formats = Pick<I18n, 't' | 'money' | 'percent'> & Partial<Pick<I18n, 'translate'>>
@@ -48,11 +48,11 @@ export function listTotals(
     const value = given === 0 ? i18n.t(withoutAmount) : minus(given)
     added.push({ label: i18n.t('totals.discount', { code: code.code }), value })
   }
-  const byStaff = reduction - sumOf(promotions, 'amount')
+  const byStaff = reduction - sumBy(promotions, (promotion) => promotion.amount)
   if (byStaff > 0) added.push({ label: i18n.t('sheet.reduction'), value: minus(byStaff) })
   if (shippingMethod !== null) {
     const name = translate(shippingMethod.name, 'shipping')
-    const price = sumOf(quote.shipping, 'amount')
+    const price = sumBy(quote.shipping, ({ amount }) => amount)
     const value = price === 0 ? i18n.t('totals.free') : money(price)
     added.push({ label: i18n.t('totals.shipping', { name }), value })
   }

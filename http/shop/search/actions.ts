@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { SharedNode } from '#http/core/context.ts'
 import { queryTextLengthMax } from '#http/core/limits.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { listShownProducts } from '#http/shop/catalog/actions.ts'
 
 const productsMax = 6
@@ -20,5 +19,5 @@ export function suggest(node: SharedNode, typed: string) {
 
 /** The query for search suggestions. */
 export const suggestionsQuery = z.object({
-  q: boundedString(queryTextLengthMax).describe('The text typed so far'),
+  q: z.string().max(queryTextLengthMax).describe('The text typed so far'),
 })

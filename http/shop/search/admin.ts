@@ -11,7 +11,6 @@ import {
   type Synonyms,
 } from '#node/shop/search/synonyms.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { compact, unique } from '#util/lists.ts'
 
 /** Formats synonym groups as text, one group per line. */
 export function formatSynonyms(groups: Synonyms): string {
@@ -23,7 +22,7 @@ export function parseSynonyms(text: string): string[][] | string {
   const groups: string[][] = []
   for (const [index, line] of text.split(/\r?\n/).entries()) {
     if (line.trim() === '') continue
-    const words = compact(unique(line.split(/[=,]/).map((word) => word.trim())))
+    const words = [...new Set(line.split(/[=,]/).map((word) => word.trim()))].filter((word) => word !== '')
     const number = index + 1
     if (words.length < 2)
       return t('Line {number} needs at least two synonyms, such as “sofa = couch”.', { number })

@@ -2,7 +2,6 @@ import { z } from '@hono/zod-openapi'
 import type { SharedContext } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
-import { optionalString, nullableString, trimmedString } from '#http/core/routes/field-schemas.ts'
 import { moneyResponse, serializeMoney } from '#http/core/routes/money.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
@@ -22,7 +21,7 @@ import {
 import { suggestionsQuery, suggest } from './actions.ts'
 
 const groupsField = z
-  .array(z.array(trimmedString(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
+  .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
   .max(synonymGroupsMax)
   .openapi({ description: 'Groups of equivalent search terms', example: [['sofa', 'couch', 'settee']] })
 
@@ -46,8 +45,8 @@ const suggestionsSchema = responseObject('Suggestions', {
     z.object({
       handle: z.string(),
       title: z.string(),
-      variant: optionalString.describe('The id of the variant that `q` names, if any'),
-      image: nullableString,
+      variant: z.string().optional().describe('The id of the variant that `q` names, if any'),
+      image: z.string().nullable(),
       price: moneyResponse.describe('The price of the cheapest variant that matches'),
       pricePerUnit: pricePerUnitField,
       hasOtherPrices: z.boolean(),

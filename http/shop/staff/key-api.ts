@@ -3,12 +3,10 @@ import type { Context } from 'hono'
 import { roles, parseStaffName } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { idempotencyKey, requireSameAsPath } from '#http/core/routes/input.ts'
 import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { keyHeader, pathField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { ApiKey } from '#node/shop/staff/api-key.ts'
 import { requireFound } from '#util/errors.ts'
 import { isOrphaned, parseNewName, putKey } from './actions.ts'
@@ -38,10 +36,13 @@ const keyFields = {
 const apiKeySchema = responseObject('Key', keyFields)
 const createdApiKeySchema = responseObject('KeyMade', {
   ...keyFields,
-  key: optionalString.describe(
-    'The secret, for the Authorization header. Returned only on creation, and for 24 hours to a retry ' +
-      'with the same Idempotency-Key. It is never stored',
-  ),
+  key: z
+    .string()
+    .optional()
+    .describe(
+      'The secret, for the Authorization header. Returned only on creation, and for 24 hours to a retry ' +
+        'with the same Idempotency-Key. It is never stored',
+    ),
 })
 /** The request body that creates or updates an API key. */
 const keyBody = requestObject('KeyWish', {
@@ -93,7 +94,7 @@ export const keyRoutes = [
     handler: async ({ shop, context, staff, body }) => {
       const name = parseNewName(context.req.param('name'))
       requireSameAsPath('name', name, body.name)
-      const until = body.ends === null ? null : toIsoTime(body.ends)
+      const until = body.ends === null ? null : new Date(body.ends).toISOString()
       const input = { name, role: body.role, ends: until }
       const { key, secret, isNew } = await putKey({ shop, staff }, input, {
         requestKey: idempotencyKey(context),

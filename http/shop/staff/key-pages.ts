@@ -12,7 +12,7 @@ import { Editor } from '#http/core/ui/forms/editor.ts'
 import { section, untitledSection, type Content } from '#http/core/ui/forms/fields.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
 import { getAdminLanguage, msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
-import { toIsoTime, toLastInstant } from '#http/core/ui/i18n/days.ts'
+import { toLastInstant } from '#http/core/ui/i18n/days.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { ApiKey, PutKeyResult } from '#node/shop/staff/api-key.ts'
 import { dayMs } from '#util/durations.ts'
@@ -128,7 +128,7 @@ const editor = new Editor({
     ),
     ends: input
       .day(t('Valid through'), { marker: t('(UTC). Leave empty for no expiration.') })
-      .convert((last) => toIsoTime(Date.parse(last) + dayMs), lastValidDay)
+      .convert((last) => new Date(Date.parse(last) + dayMs).toISOString(), lastValidDay)
       .optional(),
   }),
   save: ({ key, ...fields }, submit) => {

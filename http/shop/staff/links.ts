@@ -6,7 +6,6 @@
 import { z } from 'zod'
 import { defaultAdminName } from '#http/core/auth/roles.ts'
 import { defineService, type AppContext, type AppRequest } from '#http/core/context.ts'
-import { stringList } from '#http/core/routes/field-schemas.ts'
 import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { button, type Block, type Content } from '#http/core/ui/mail/content.ts'
@@ -31,7 +30,7 @@ const claimsSchema = z.object({
    * Set if the invitation was created with the admin token. The link then stops working when that token is
    * replaced.
    */
-  proof: stringList.optional(),
+  proof: z.array(z.string()).optional(),
 })
 const getResetCounter = defineService(() => new WindowCounter(hourMs))
 

@@ -7,7 +7,6 @@ import type { Block } from '#http/core/ui/mail/content.ts'
 import { actorKinds, label, nouns, subjects, verbs } from '#http/shop/audit/labels.ts'
 import type { Person } from '#node/shop/staff/person.ts'
 import type { Audited } from '#util/audit.ts'
-import { indexBy } from '#util/lists.ts'
 import { truncate } from '#util/unicode.ts'
 import { send } from './links.ts'
 
@@ -55,7 +54,8 @@ export function notifyOwners(
   outbox.waiting += 1
   outbox.last = outbox.last
     .then(async () => {
-      for (const owner of indexBy(owners, 'id').values()) await send(shop, owner, content)
+      for (const owner of new Map(owners.map((owner) => [owner.id, owner])).values())
+        await send(shop, owner, content)
     })
     .catch((error: unknown) => shop.logger.error({ err: error }, 'failed to email the owners about a change'))
     .finally(() => (outbox.waiting -= 1))

@@ -8,7 +8,6 @@ import { isIP } from 'node:net'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { publicFile } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { defineAsset } from '#http/core/ui/assets/sources.ts'
@@ -18,7 +17,6 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Passkey, Person } from '#node/shop/staff/person.ts'
 import { minuteMs } from '#util/durations.ts'
 import { SoukError, notFound, conflict } from '#util/errors.ts'
-import { pluck } from '#util/lists.ts'
 
 /** The script of `passkeyForm`. */
 export const passkeyScript = defineAsset('passkeys.js', import.meta.resolve('./passkeys.js'))
@@ -37,7 +35,7 @@ const algorithms = [-8, -7, -257]
 
 const challengeSchema = z.object({ atMs: z.number() })
 const credentialSchema = z.object({
-  id: boundedString(keyLengthMax),
+  id: z.string().max(keyLengthMax),
   rawId: z.string(),
   type: z.literal('public-key'),
 })
@@ -83,11 +81,11 @@ function listOrigins({ shop, context }: AppRequest): URL[] {
 function getExpectations(request: AppRequest) {
   const origins = listOrigins(request)
   return {
-    expectedOrigin: pluck(origins, 'origin'),
+    expectedOrigin: origins.map(({ origin }) => origin),
     // Also accept the shop's host name as the RP ID, because passkeys created before `--admin-url` was set
     // are bound to it. That is safe: the origin check still rejects a request made by a third-party script in
     // the storefront.
-    expectedRPID: pluck([...origins, new URL(request.shop.shopUrl)], 'hostname'),
+    expectedRPID: [...origins, new URL(request.shop.shopUrl)].map(({ hostname }) => hostname),
     // Skip the library's check of the challenge, because `readChallenge` verifies it.
     expectedChallenge: () => true,
   }
@@ -137,7 +135,7 @@ export async function addPasskey(
       return null
     const checks = {
       ...getExpectations(request),
-      expectedRPID: pluck(listOrigins(request), 'hostname'),
+      expectedRPID: listOrigins(request).map((origin) => origin.hostname),
       requireUserVerification: false,
       supportedAlgorithmIDs: algorithms,
     }
@@ -247,7 +245,7 @@ export const relatedOriginsFile = publicFile('/.well-known/webauthn', { cost: co
  * work, the page shows an explanation instead.
  */
 export function passkeyForm(request: AppRequest, action: string, options: object, content: Content): Html {
-  const origins = pluck(listOrigins(request), 'origin')
+  const origins = listOrigins(request).map(({ origin }) => origin)
   const [origin] = origins
   const elsewhere =
     origin === undefined

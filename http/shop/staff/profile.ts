@@ -20,7 +20,6 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { Person } from '#node/shop/staff/person.ts'
 import { hourMs } from '#util/durations.ts'
 import { forbidden, requireFound } from '#util/errors.ts'
-import { fromKeys } from '#util/objects.ts'
 import { hashNewPassword, parseNewName, verifyPassword } from './actions.ts'
 import { currentPassword, newPassword, personName, usernameField, actionForm } from './forms.ts'
 import { enter, findSession } from './login.ts'
@@ -128,7 +127,7 @@ function action<Name extends keyof AllInputs>(
     const { shop, loggedInAtMs } = visit
     const all = getInputs(visit)
     const form = actionForm<Inputs>({
-      inputs: () => fromKeys(names, (key) => all[key]),
+      inputs: () => Object.fromEntries(names.map((key) => [key, all[key]])),
       async run(values) {
         const changed = await run(values as InputValues<Pick<AllInputs, Name>>, visit)
         if (changed === null) return seeOther(shop, path)

@@ -9,7 +9,6 @@ import { listTable, pageHead } from '#http/core/ui/admin-lists.ts'
 import { hidden } from '#http/core/ui/components.ts'
 import { buttonForm, settingsView } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { actorKinds, label } from '#http/shop/audit/labels.ts'
 import { findSession } from './login.ts'
@@ -27,7 +26,7 @@ export function sessionsTable(visit: AdminVisit, sessions: readonly ListedSessio
   // Session times are in cluster time, a clock that stops while the cluster is down and so can lag behind the
   // calendar. This offset converts them to calendar time for display.
   const offsetMs = shop.node.clusterTime.calendarMs() - shop.node.clusterTime.nowMs()
-  const time = (atMs: number) => relativeTime(shop, toIsoTime(atMs + offsetMs))
+  const time = (atMs: number) => relativeTime(shop, new Date(atMs + offsetMs).toISOString())
   const rows = sessions.map(({ id, staff, address, browser, loggedInAtMs, usedAtMs }) => [
     html`${staff.name}<small>${staff.kind !== 'person' && label(actorKinds, staff.kind)}</small>
       <code class="breakable">${address}</code><small class="breakable" translate="no">${browser}</small>`,

@@ -21,7 +21,6 @@ import {
 import { rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { VariantId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 
 /** The query of the stock list. */
 export const stockQuery = pageQuery.extend({
@@ -67,7 +66,7 @@ export function listVariants({ handle, title, status, variants }: Product): Stoc
  * @throws `no-primary`
  */
 export async function readLevels({ node }: AppContext, items: readonly StockItem[]): Promise<StockItem[]> {
-  const levels = await node.stock.getLevels(pluck(items, 'variant'))
+  const levels = await node.stock.getLevels(items.map(({ variant }) => variant))
   return items.map((item, at) => ({ ...item, level: levels[at]?.level ?? null }))
 }
 
@@ -113,7 +112,7 @@ async function listNamed(
     .filter(({ item }) => (sku === undefined || item.sku === sku) && hasState(item.level, state))
   const following = found[limit]
   return {
-    items: pluck(found.slice(0, limit), 'item'),
+    items: found.slice(0, limit).map(({ item }) => item),
     next: following ? `n.${following.at}` : null,
   }
 }

@@ -23,9 +23,8 @@ import {
 } from '#node/shop/stock/stock.ts'
 import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { omitUndefined, optionalBoolean, nullableInt } from '#util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { parseSku, type Sku, type VariantId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
 
@@ -35,9 +34,10 @@ const stockResponse = responseObject('Stock', {
   handle: z.string(),
   title: z.string().describe('The titles of the product and the variant'),
   tracked: z.boolean().describe('A variant that is not tracked always sells'),
-  quantity: nullableInt.describe(
-    'The units that can still be ordered. Negative if oversold, null if not tracked',
-  ),
+  quantity: z
+    .int()
+    .nullable()
+    .describe('The units that can still be ordered. Negative if oversold, null if not tracked'),
   allowsOversell: z.boolean().describe('Whether it still sells when nothing is left'),
   available: z.boolean().describe('False if it is sold out'),
 })
@@ -63,10 +63,11 @@ const changeFields = z.strictObject({
   delta: stockQuantitySchema
     .optional()
     .describe('Is added to the quantity of a tracked variant. Requires an Idempotency-Key'),
-  tracked: optionalBoolean.describe(
-    '`true` starts tracking with a quantity of 0. `false` discards the quantity',
-  ),
-  allowsOversell: optionalBoolean,
+  tracked: z
+    .boolean()
+    .optional()
+    .describe('`true` starts tracking with a quantity of 0. `false` discards the quantity'),
+  allowsOversell: z.boolean().optional(),
 })
 type ChangeFields = z.output<typeof changeFields>
 
@@ -123,7 +124,7 @@ export function findBySku({ node }: AppContext, sku: Sku, path: string): Variant
   if (only === undefined)
     throw fieldError('not-found', path, withValues('no variant has the SKU {sku}', { sku }))
   if (others.length === 0) return only
-  const variants = pluck([only, ...others], 'id')
+  const variants = [only, ...others].map((variant) => variant.id)
   throw fieldError('conflict', path, `several variants have the SKU ${sku}; name one by its id`, { variants })
 }
 
@@ -279,7 +280,7 @@ export const stockEvents: EventFormat = {
 /** The extra fields that error responses about stock may have. */
 export const stockProblemFields = {
   conflicts: z
-    .array(z.object({ ...variantFields, quantity: nullableInt }))
+    .array(z.object({ ...variantFields, quantity: z.int().nullable() }))
     .optional()
     .describe('precondition-failed: the current stock of the variants whose expectation failed'),
 }

@@ -2,7 +2,6 @@ import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { largeJsonSizeBytesMax } from '#http/core/limits.ts'
 import { administrator, JsonResult } from '#http/core/routes/endpoint.ts'
-import { stringList } from '#http/core/routes/field-schemas.ts'
 import { readUpload, requireBody, requireType } from '#http/core/routes/input.ts'
 import { flagSchema } from '#http/core/routes/request-schemas.ts'
 import { responseObject } from '#http/core/routes/response-schemas.ts'
@@ -27,8 +26,10 @@ const binary = z.string().openapi({ format: 'binary' })
 const homeResponse = welcomeSchema.required().openapi('HomePage')
 const themeResponse = z.strictObject(themeBody.shape).openapi('Theme')
 const report = {
-  changes: stringList.describe('The names of the fields that differ'),
-  warnings: stringList.describe('What shoppers won’t see as it is set, such as a color that fails contrast'),
+  changes: z.array(z.string()).describe('The names of the fields that differ'),
+  warnings: z
+    .array(z.string())
+    .describe('What shoppers won’t see as it is set, such as a color that fails contrast'),
 }
 const draftResponse = responseObject('ThemeDraft', { ...report, theme: themeResponse })
 

@@ -19,7 +19,6 @@ import { SoukError, isSoukError, conflict, forbidden } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { findImageNames, imageSizeBytesMax, imageWidths, parseImageUrl } from '#util/image.ts'
 import { withValues } from '#util/message.ts'
-import { hasFields } from '#util/objects.ts'
 import { editDraft, readDraft } from './draft.ts'
 import { parseThemeFiles, themeFilePattern, type ThemeFiles } from './files.ts'
 import { listThemeProblems } from './problems.ts'
@@ -44,7 +43,7 @@ async function* listEntries({
   const { css, fonts, texts, logo: _logo, darkLogo: _darkLogo, favicon: _favicon, ...fields } = theme
   yield { name: 'theme.json', input: toJson(fields) }
   yield { name: 'theme.css', input: css }
-  if (hasFields(texts)) yield { name: 'texts.json', input: toJson(texts) }
+  if (Object.keys(texts).length > 0) yield { name: 'texts.json', input: toJson(texts) }
   const snippets = archivedSnippets.list(shop)[0]?.read(shop)
   if (snippets && hasPermission(staff, 'system')) yield { name: snippetsPath, input: toJson(snippets) }
   for (const { name, base64 } of fonts) yield { name: `fonts/${name}`, input: Buffer.from(base64, 'base64') }

@@ -7,7 +7,6 @@ import { listTextErrors } from '#http/core/ui/theme/checks.ts'
 import { allowPaymentTexts, allowLivePaymentTexts } from '#http/shop/content/permissions.ts'
 import { presets } from '#node/shop/theme/schema/presets.ts'
 import { applyFields, type Theme, type ThemeField, type ThemeFields } from '#node/shop/theme/schema/theme.ts'
-import { fromKeys } from '#util/objects.ts'
 import { getRevision, requireRevision } from '#util/revisions.ts'
 
 /**
@@ -45,7 +44,7 @@ export function readDraft(shop: AppContext) {
 
 /** Returns some fields of a theme. */
 export function pickFields<Name extends ThemeField>(theme: Theme, names: readonly Name[]): Pick<Theme, Name> {
-  return fromKeys(names, (name) => theme[name]) as Pick<Theme, Name>
+  return Object.fromEntries(names.map((name) => [name, theme[name]])) as Pick<Theme, Name>
 }
 
 /**

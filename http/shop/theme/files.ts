@@ -8,7 +8,6 @@ import { stripBom } from '#util/bom.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
-import { filterKeys } from '#util/objects.ts'
 
 /** Files by their paths, such as `fonts/brand.woff2`. */
 export type ThemeFiles = ReadonlyMap<string, Buffer>
@@ -70,7 +69,7 @@ export function parseThemeFiles(files: ThemeFiles): { brand: Brand; fields: Them
   })
   const [shared, others] = splitFields(all)
   const pick = (isOfBrand: boolean): object =>
-    filterKeys(others, (name) => name in brandBody.shape === isOfBrand)
+    Object.fromEntries(Object.entries(others).filter(([name]) => name in brandBody.shape === isOfBrand))
   return {
     brand: checkBrand(pick(true)),
     fields: check(themeBody, { ...shared, ...pick(false) }, 'theme.json'),

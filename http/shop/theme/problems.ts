@@ -9,7 +9,6 @@ import { isHero, type Link, listSectionCollections, type Section } from '#node/s
 import type { Theme } from '#node/shop/theme/schema/theme.ts'
 import type { Handle } from '#util/ids.ts'
 import { parseImageUrl } from '#util/image.ts'
-import { unique } from '#util/lists.ts'
 import { isDeadLink } from './storefront/navigation.ts'
 
 const adjustmentTexts = {
@@ -89,12 +88,12 @@ export function listSectionProblems(shop: SharedContext, sections: readonly Sect
   const products = sections.flatMap((section) => (section.type === 'products' ? section.products : []))
   return [
     ...sections.flatMap(listImageProblems),
-    ...unique(sections.flatMap(listSectionCollections))
+    ...[...new Set(sections.flatMap(listSectionCollections))]
       .filter((handle) => !collections.find(handle)?.published)
       .map((handle) =>
         t('The collection “{handle}” is skipped, because it is unpublished or does not exist.', { handle }),
       ),
-    ...unique(products)
+    ...[...new Set(products)]
       .filter((handle) => catalog.productStatus(handle as Handle) !== 'active')
       .map((handle) =>
         t('The product “{handle}” is skipped, because it is not active or does not exist.', { handle }),

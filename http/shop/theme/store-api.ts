@@ -1,7 +1,6 @@
 /** The public endpoints for what a custom storefront shows around the catalog. */
 
 import { z } from '@hono/zod-openapi'
-import { nullableString } from '#http/core/routes/field-schemas.ts'
 import { responseObject, createItemsSchema } from '#http/core/routes/response-schemas.ts'
 import { sharedEndpoint } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
@@ -17,7 +16,7 @@ const menu = z.array(link.extend({ href: link.shape.href.nullable().optional(), 
 const shopResponse = responseObject('Storefront', {
   name: z.string(),
   description: z.string(),
-  logo: nullableString.describe('The URL of the logo'),
+  logo: z.string().nullable().describe('The URL of the logo'),
   menu,
   footerColumns: menu,
   footerLinks: z.array(link).describe('The content pages that every page links to, such as the legal texts'),

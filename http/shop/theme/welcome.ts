@@ -17,7 +17,6 @@ import {
 } from '#node/shop/theme/schema/sections.ts'
 import { themeSetting } from '#node/shop/theme/settings.ts'
 import { lengthsMax, trimmed } from '#util/content-fields.ts'
-import { unique } from '#util/lists.ts'
 
 /** Validates a welcome. */
 export const welcomeSchema = z.strictObject({
@@ -37,7 +36,7 @@ export type Welcome = z.output<typeof welcomeSchema>
 function toWelcome({ node }: SharedContext, sections: readonly Section[]): Welcome {
   const [first] = sections
   const { heading = '', text = '', image = null, button = null } = isHero(first) ? first : {}
-  const handles = unique(sections.flatMap(listSectionCollections))
+  const handles = [...new Set(sections.flatMap(listSectionCollections))]
   const collections = handles.filter((handle) => node.collections.find(handle) !== null)
   return { heading, text, image, button, collections }
 }

@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
-import { stringList, boundedString } from '#http/core/routes/field-schemas.ts'
 import { pathId } from '#http/core/routes/input.ts'
 import { pathField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import {
@@ -14,13 +13,16 @@ import { requireFound } from '#util/errors.ts'
 
 /** The request body that creates or updates a webhook. */
 export const webhookBody = requestObject('NewWebhook', {
-  url: boundedString(webhookUrlLengthMax)
+  url: z
+    .string()
+    .max(webhookUrlLengthMax)
     .superRefine((url, context) => {
       const message = validateUrl(url)
       if (message !== null) context.addIssue({ code: 'custom', message })
     })
     .openapi({ example: 'https://example.com/souk' }),
-  events: stringList
+  events: z
+    .array(z.string())
     .max(webhookEventsMax)
     .default([])
     .openapi({

@@ -48,7 +48,6 @@ import type { ReaderState } from '#node/shop/events/delivery/delivery.ts'
 import { webhookNamePattern, type WebhookView } from '#node/shop/webhooks/webhook.ts'
 import { isSoukError, notFound } from '#util/errors.ts'
 import { getFieldErrors, invalidRequest, invalidField } from '#util/field-errors.ts'
-import { findBy } from '#util/lists.ts'
 import { atField } from '#util/message.ts'
 import { requireWebhook, webhookBody, webhookName } from './actions.ts'
 
@@ -195,7 +194,7 @@ function nameInput(input: InputTypes): Input<string> {
  * can't receive events".
  */
 function explainRefusal(error: unknown): never {
-  const refusal = isSoukError(error) ? findBy(getFieldErrors(error), 'path', 'url') : undefined
+  const refusal = isSoukError(error) ? getFieldErrors(error).find((error) => error.path === 'url') : undefined
   if (refusal === undefined) throw error
   throw invalidField('url', atField(t('this URL can’t receive events'), refusal.message))
 }

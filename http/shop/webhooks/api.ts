@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { requireSameAsPath } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
@@ -12,7 +11,6 @@ import {
   serializeDelivery,
 } from '#http/shop/events/schemas.ts'
 import type { WebhookView } from '#node/shop/webhooks/webhook.ts'
-import { nullableInt } from '#util/id-schemas.ts'
 import { requireWebhook, webhookName, webhookBody } from './actions.ts'
 
 const timestamp = z.iso.datetime()
@@ -20,10 +18,10 @@ const timestamp = z.iso.datetime()
 const webhookResponseSchema = responseObject('Webhook', {
   name: z.string(),
   url: z.string(),
-  events: stringList,
+  events: z.array(z.string()),
   enabled: z.boolean(),
   disabled: z
-    .object({ at: timestamp, why: nullableString.describe('Null if an operator disabled it') })
+    .object({ at: timestamp, why: z.string().nullable().describe('Null if an operator disabled it') })
     .nullable(),
   state: z
     .object({
@@ -40,10 +38,10 @@ const webhookResponseSchema = responseObject('Webhook', {
 
 const deliveryResponseSchema = responseObject('WebhookDelivery', {
   at: timestamp,
-  event: nullableString.describe('The `id` of the event; null for a test'),
+  event: z.string().nullable().describe('The `id` of the event; null for a test'),
   type: z.string(),
   subject: z.string().describe('The order, the account, or the handle of the product'),
-  status: nullableInt.describe('Null if there was no response'),
+  status: z.int().nullable().describe('Null if there was no response'),
   node: z.string().describe('The node that made the attempt'),
   durationMs: z.number(),
   answer: z.string().describe('The start of the response body, or the error'),

@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { text } from '#util/id-schemas.ts'
-import { pluck } from '#util/lists.ts'
 
 /**
  * One kind of replicated data, such as carts or files. A module registers it so that its replication lag is
@@ -90,7 +89,7 @@ export function findPulling(reports: readonly BacklogReport[]): BacklogReport[] 
  * count that any member reports, because a member that is cut off from its peers reports too many.
  */
 export function countUnavailable(reports: readonly BacklogReport[]): Map<string, number> {
-  const labels = new Set(reports.flatMap(({ backlogs }) => pluck(backlogs ?? [], 'label')))
+  const labels = new Set(reports.flatMap(({ backlogs }) => (backlogs ?? []).map((backlog) => backlog.label)))
   const countAt = ({ backlogs }: BacklogReport, label: string): number =>
     backlogs?.find((backlog) => backlog.label === label)?.unavailable ?? 0
   const counts = [...labels].map(

@@ -5,7 +5,7 @@ import { command } from '#node/core/log/commands.ts'
 import { findLevelRefusal } from '#node/core/log/feature-level.ts'
 import { succeeded, failed, effect, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { watch, type Describe } from '#util/audit.ts'
-import { memberIdSchema, optionalInt, optionalBoolean } from '#util/id-schemas.ts'
+import { memberIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, MemberId } from '#util/ids.ts'
 import { memberJoinSchema, memberRecordSchema, type MemberJoin, type MemberRecord } from './member.ts'
 import type { ClusterRows } from './members-table.ts'
@@ -132,14 +132,14 @@ export const updateMember = command('member.update', {
   level: 1,
   body: z.object({
     id: memberIdSchema,
-    eligible: optionalBoolean,
-    draining: optionalBoolean,
+    eligible: z.boolean().optional(),
+    draining: z.boolean().optional(),
     capacity: z.number().min(0).max(1_000).optional(),
     url: memberRecordSchema.shape.url.optional(),
     p2p: memberRecordSchema.shape.p2p.optional(),
     level: memberRecordSchema.shape.level.optional(),
     release: memberRecordSchema.shape.release.optional(),
-    replaceable: optionalBoolean,
+    replaceable: z.boolean().optional(),
   }),
   apply(tables: ClusterRows, update, { index }) {
     const members = tables.members.all()
@@ -279,7 +279,7 @@ export const removeMember = command('member.remove', {
  */
 export const finalizeUpgrade = command('upgrade.finalize', {
   level: 1,
-  body: z.object({ level: z.int().min(1), upgradedAtMs: optionalInt }),
+  body: z.object({ level: z.int().min(1), upgradedAtMs: z.int().optional() }),
   apply(tables: ClusterRows, { level, upgradedAtMs }, { index }) {
     const current = tables.clusterLevel()
     if (current === null) return failed('conflict', 'the cluster does not exist yet')

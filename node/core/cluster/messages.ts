@@ -10,8 +10,6 @@ import {
   memberIdSchema,
   text,
   zoneSchema,
-  optionalInt,
-  optionalBoolean,
 } from '#util/id-schemas.ts'
 import { logLevels } from '#util/log-level.ts'
 import { backlogsSchema } from './backlog.ts'
@@ -49,7 +47,7 @@ export const memberListSchema = z.object({
   /** The cluster's feature level, or null if the sender does not know it yet. */
   clusterLevel: clusterLevelSchema.nullable(),
   /** The feature level of the sender's release. Releases before level 4 don't send it. */
-  senderLevel: optionalInt,
+  senderLevel: z.int().optional(),
   term,
   primary: memberIdSchema.nullable(),
   /** The sender's catalog version, which tells a starting node how far behind it is. */
@@ -175,14 +173,14 @@ export const heartbeatSchema = z.object({
    */
   age: index,
   /** True if the sender has found its data directory to be stale and is stopping. */
-  isStale: optionalBoolean,
+  isStale: z.boolean().optional(),
   /**
    * Set if the sender's data is older than the backup. The value is the log index of a change that the backup
    * has and the sender's log lacks.
    */
   missingIndex: index.optional(),
   /** True if the sender's data directory was last used on another machine, so that it may be a clone. */
-  isMoved: optionalBoolean,
+  isMoved: z.boolean().optional(),
   /** Increases with each heartbeat of one process run, so that receivers can drop reordered heartbeats. */
   sequence: z.int().min(0),
   draining: z.boolean(),

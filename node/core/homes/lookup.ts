@@ -1,7 +1,6 @@
 import type { ResponseOf, Rpc } from '#node/core/network/messages.ts'
 import { rethrowUnexpected, type SoukError } from '#util/errors.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 import type { HomeContext } from './context.ts'
 import { homeAssumeRpc, homeLookupRpc, type HomeAssignment } from './messages.ts'
 import { isHigher, type LookupResponse } from './selection.ts'
@@ -50,7 +49,7 @@ export class HomeLookup {
   ): Promise<Map<MemberId, LookupResponse>> {
     const { selfId, members } = this.#context
     const own = this.#homes.assignment(user)
-    const all = unique([...(own === null ? [] : [own.home]), ...this.#homes.serverSet(user)])
+    const all = [...new Set([...(own === null ? [] : [own.home]), ...this.#homes.serverSet(user)])]
     const targets = all.filter(
       (member) => member !== selfId && members.get(member) !== null && !excluded.has(member),
     )

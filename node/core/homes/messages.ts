@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { rpc } from '#node/core/network/messages.ts'
-import { memberIdSchema, userIdSchema, optionalBoolean } from '#util/id-schemas.ts'
+import { memberIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import { traceSchema } from '#util/trace.ts'
 
 /**
@@ -49,7 +49,7 @@ export const homeLookupRpc = rpc('home-lookup', {
 /** Asks a member to become the user's home server under `assignment`. */
 export const homeAssumeRpc = rpc('home-assume', {
   /** `isNew`: the user is new, so there is no data to fetch. */
-  request: z.object({ user: userIdSchema, assignment: homeAssignmentSchema, isNew: optionalBoolean }),
+  request: z.object({ user: userIdSchema, assignment: homeAssignmentSchema, isNew: z.boolean().optional() }),
   response: z.object({ assignment: homeAssignmentSchema, serving: z.boolean() }),
 })
 

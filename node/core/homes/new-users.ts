@@ -3,8 +3,8 @@
  * server set (the members that store the user's data) that contains the chosen member.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import type { MemberId, UserId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
 import type { HomeContext } from './context.ts'
 import type { LoadTracker } from './load.ts'
 import { listNearest, serverSet, shouldPassOn, unitHash } from './placement.ts'

@@ -7,7 +7,6 @@
 
 import { z } from 'zod'
 import { dayMs } from '#util/durations.ts'
-import { optionalInt } from '#util/id-schemas.ts'
 
 /**
  * The calendar's state. `isDoubted` is true while the members' wall clocks have made an implausible jump,
@@ -26,7 +25,7 @@ export const calendarSchema = z.object({
    * The part of `offsetMs` that is unconfirmed: an implausible jump forward that the calendar has followed
    * anyway, because that much time may really have passed.
    */
-  doubtedMs: optionalInt,
+  doubtedMs: z.int().optional(),
 })
 /** The calendar's state. */
 export type Calendar = z.infer<typeof calendarSchema>

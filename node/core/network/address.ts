@@ -8,7 +8,6 @@ import type { Clock } from '#util/clock.ts'
 import { Semaphore } from '#util/concurrency.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { MemberId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 
 /** A host name or IP address, and a port. */
 export type Address = { readonly host: string; readonly port: number }
@@ -107,7 +106,7 @@ export class DnsResolver {
         .map(({ address }) => address)
       // Drop link-local IPv6 addresses, which can't be dialed without a zone id. On macOS, `localhost` has
       // one.
-      return unique(addresses).filter((address) => !address.startsWith('fe80:'))
+      return [...new Set(addresses)].filter((address) => !address.startsWith('fe80:'))
     } catch {
       return []
     }

@@ -9,7 +9,7 @@ import { describeOldRelease } from '#node/core/sqlite/format.ts'
 import type { Emitter } from '#util/emitter.ts'
 import { conflict, forbidden } from '#util/errors.ts'
 import { generationsSchema } from '#util/generations.ts'
-import { clusterIdSchema, incarnationIdSchema, text, optionalBoolean } from '#util/id-schemas.ts'
+import { clusterIdSchema, incarnationIdSchema, text } from '#util/id-schemas.ts'
 import type { ClusterId, MemberId } from '#util/ids.ts'
 import { seePage } from '#util/pages.ts'
 
@@ -104,7 +104,7 @@ export const helloSchema = z.object({
    * Whether the sender knows a primary. If a link drops large packets, the receiver gets nothing but
    * handshake messages. This field then tells the receiver that the cluster works without it.
    */
-  hasPrimary: optionalBoolean,
+  hasPrimary: z.boolean().optional(),
   /** The sender's last log entry, for detecting a member whose log was rolled back. */
   lastTerm: term,
   lastIndex: index,

@@ -1,7 +1,6 @@
 /** Definitions of RPCs and gossip topics. A module lists its own in `defineModule`. */
 
 import type { z } from 'zod'
-import type { ByName } from '#util/objects.ts'
 
 /** A request and response between two nodes. Both are validated on receipt. */
 export type Rpc<Request = unknown, Response = unknown> = {
@@ -58,7 +57,7 @@ export type MessageOf<T extends Topic> = z.infer<T['message']>
 /** All RPCs by kind, and all topics by name. */
 export type Protocol = {
   readonly rpcs: { readonly [kind: string]: Rpc }
-  readonly topics: ByName<Topic>
+  readonly topics: Readonly<Record<string, Topic>>
 }
 
 /** A request as it is sent: its fields, and the kind of its RPC. */

@@ -7,7 +7,6 @@
 import { z } from 'zod'
 import { SoukError, assert, conflict } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
-import { pluck } from '#util/lists.ts'
 import type { Connection, RowKey, Value } from './connection.ts'
 import type { TableSchema, TableSchemas } from './migrations.ts'
 
@@ -236,7 +235,7 @@ export class Changesets {
 
   #getPutSql(table: string, columns: string): string {
     return this.#putSql.getOrInsertComputed(`${table} ${columns}`, () => {
-      const known = pluck(this.#getSchema(table).columns, 'name')
+      const known = this.#getSchema(table).columns.map((column) => column.name)
       const names = columns.split(',')
       for (const name of names) assert(known.includes(name), `this release has column ${table}.${name}`)
       return `INSERT OR REPLACE INTO "${table}" (${quote(names)}) VALUES (${names.map(() => '?').join()})`

@@ -4,7 +4,6 @@
  */
 
 import type Database from 'better-sqlite3'
-import type { ByName } from '#util/objects.ts'
 import type { Connection } from './connection.ts'
 
 /**
@@ -26,7 +25,7 @@ export type TableSchema = {
   readonly columns: readonly { readonly name: string; readonly level: number; readonly defaultSql: string }[]
 }
 /** The tables of a database, by name. */
-export type TableSchemas = ByName<TableSchema>
+export type TableSchemas = Readonly<Record<string, TableSchema>>
 
 /**
  * The migrations of each module, in the order of the modules. Migration `i` upgrades version `i` to `i + 1`.

@@ -10,7 +10,6 @@ import type { Environment } from '#util/environment.ts'
 import { InvariantError, isStorageFailure } from '#util/errors.ts'
 import { extendGenerations } from '#util/generations.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { decodeEntry, extendChecksum, isLargeEntry, readChangeset, type EntryData } from './entry.ts'
 import type { ShopDatabase } from './shop.ts'
 
@@ -138,7 +137,7 @@ export class Applier implements StateMachine {
       })
       if (shop.versions.current().version !== version) shop.versions.dropOldest()
       shop.setLogChecksum(checksum)
-      const entries = pluck(parsed, 'entry')
+      const entries = parsed.map(({ entry }) => entry)
       shop.setGenerations(extendGenerations(shop.generations(), entries))
       shop.setApplied(parsed.reduce(advanceApplied, this.#applied))
       const change = parsed.findLast(({ data }) => data !== null && !data.isHousekeeping)?.data

@@ -10,7 +10,6 @@ import { ignoreDiskFull } from '#node/core/sqlite/disk-full.ts'
 import { hourMs } from '#util/durations.ts'
 import type { Environment } from '#util/environment.ts'
 import { InvariantError } from '#util/errors.ts'
-import { pluck } from '#util/lists.ts'
 import type { LocalDatabase } from './local.ts'
 
 /**
@@ -52,7 +51,7 @@ export class CrashGuard {
   listOwn(): number[] {
     const { clock, local } = this.#options
     const recent = local.crashes().filter(({ atMs }) => Math.abs(clock.wallMs() - atMs) < rememberedMs)
-    return pluck(recent, 'fingerprint')
+    return recent.map((crash) => crash.fingerprint)
   }
 
   /**

@@ -9,7 +9,6 @@ import type { Trigger } from '#node/core/sqlite/changesets.ts'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { Meta } from '#node/core/sqlite/meta.ts'
 import type { LogIndex, UserId } from '#util/ids.ts'
-import type { ByName } from '#util/objects.ts'
 import type { Translate } from '#util/text-contexts.ts'
 import type { CommandTable } from './commands.ts'
 import type { JsonColumn } from './dropped-fields.ts'
@@ -161,7 +160,7 @@ export type DocumentLanguage = {
   /** Whether the merchant wants new invoices in the language of their order. */
   readonly isUsedForInvoices: boolean
   /** The merchant's wording of the document's messages, by their keys. */
-  readonly texts: ByName<string>
+  readonly texts: Readonly<Record<string, string>>
   /** Returns the translation of a text that the merchant wrote, or else the text itself. */
   readonly translate: Translate
 }

@@ -11,7 +11,7 @@ import {
 } from '#node/core/sqlite/changesets.ts'
 import { describeOldRelease } from '#node/core/sqlite/format.ts'
 import { InvariantError } from '#util/errors.ts'
-import { compiled, optionalTrue, text } from '#util/id-schemas.ts'
+import { compiled, text } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 
 /** The format of an entry's data. Version 1 holds the command itself, and is refused. */
@@ -54,7 +54,7 @@ export const entryDataSchema = z.object({
    * Marks routine entries that even an idle shop writes. A backup that lacks only these entries has lost no
    * data.
    */
-  isHousekeeping: optionalTrue,
+  isHousekeeping: z.literal(true).optional(),
   effect: z.object({ type: text(), data: z.unknown().optional() }).optional(),
   /** The changeset, or its JSON as zstd in base64. */
   rows: z.union([changesetSchema, text()]),

@@ -16,7 +16,6 @@ import type { Changeset } from '#node/core/sqlite/changesets.ts'
 import type { Environment } from '#util/environment.ts'
 import { hasErrorCode, isSoukError, isStorageFailure } from '#util/errors.ts'
 import { isRandomCommandId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { runCommand } from './apply.ts'
 import type { CommandTable } from './commands.ts'
 import type { CrashGuard } from './crash-guard.ts'
@@ -43,7 +42,7 @@ const unappliedLengthMax = 48 * 1024
  * The kinds of housekeeping commands: those that even an idle cluster runs, and whose effects a restore
  * discards.
  */
-const housekeeping = new Set<string>(pluck(clusterCommands, 'kind')).difference(
+const housekeeping = new Set<string>(clusterCommands.map((command) => command.kind)).difference(
   new Set([createCluster.kind, finalizeUpgrade.kind]),
 )
 

@@ -1,9 +1,9 @@
 /** What the modules declare about their storage, combined into the layout of `shop.db` and `local.db`. */
 
+import { mapValues } from 'es-toolkit/object'
 import type { Migration, TableSchemas } from '#node/core/sqlite/migrations.ts'
 import { openMemory, type Schema } from '#node/core/sqlite/open.ts'
 import { assert } from '#util/errors.ts'
-import { mapValues, fromKeys, type ByName } from '#util/objects.ts'
 import { readTableSchemas } from './table-schemas.ts'
 
 /**
@@ -29,7 +29,7 @@ export type Declaration = {
   readonly catalog?: 'source' | 'derived'
 }
 
-type Declarations<Value = Declaration> = ByName<Value>
+type Declarations<Value = Declaration> = Readonly<Record<string, Value>>
 type PerDatabase<Value> = { readonly shop: Value; readonly local: Value }
 
 /** Tells the integrity check how to recompute a running digest (a hash of rows that every write updates). */
@@ -101,7 +101,7 @@ function merge<Value>(
 }
 
 function toSet(names: readonly string[] = []): Declarations<true> {
-  return fromKeys(names, () => true)
+  return Object.fromEntries(names.map((key) => [key, true]))
 }
 
 function normalize(declarations: Declarations<Scope | Declaration>): Declarations {

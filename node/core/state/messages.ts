@@ -1,16 +1,8 @@
 import { z } from 'zod'
 import { rpc } from '#node/core/network/messages.ts'
-import {
-  boundedText,
-  digestSchema,
-  emptySchema,
-  memberIdSchema,
-  nonNegativeInt,
-  positiveInt,
-  text,
-} from '#util/id-schemas.ts'
+import { digestSchema, memberIdSchema, text } from '#util/id-schemas.ts'
 
-const index = nonNegativeInt
+const index = z.int().min(0)
 
 /** Returns a voter's digest of the row range that starts after the primary key `after`. */
 export const scrubRangeRpc = rpc('scrub-range', {
@@ -22,9 +14,9 @@ export const scrubRangeRpc = rpc('scrub-range', {
      * version.
      */
     scope: z.enum(['log', 'catalog']),
-    table: boundedText(100),
+    table: text().max(100),
     after: z
-      .array(z.union([boundedText(2_000), z.number()]))
+      .array(z.union([text().max(2_000), z.number()]))
       .max(16)
       .nullable(),
   }),
@@ -42,7 +34,7 @@ export const scrubVerifyRpc = rpc('scrub-verify', {
 
 /** Opens a catalog snapshot at the receiver, to be downloaded with `snapshot-read`. */
 export const snapshotOpenRpc = rpc('snapshot-open', {
-  request: emptySchema,
+  request: z.object({}),
   response: z.object({
     snapshot: text(),
     sizeBytes: index,
@@ -55,11 +47,14 @@ export const snapshotOpenRpc = rpc('snapshot-open', {
 /** Returns a byte range of an open snapshot, in base64. */
 export const snapshotReadRpc = rpc('snapshot-read', {
   request: z.object({
-    snapshot: boundedText(64),
+    snapshot: text().max(64),
     offset: index,
-    sizeBytesMax: positiveInt.max(1024 * 1024),
+    sizeBytesMax: z
+      .int()
+      .min(1)
+      .max(1024 * 1024),
   }),
-  response: z.object({ bytes: boundedText(6 * 1024 * 1024) }),
+  response: z.object({ bytes: text().max(6 * 1024 * 1024) }),
 })
 
 /**
@@ -67,7 +62,7 @@ export const snapshotReadRpc = rpc('snapshot-read', {
  */
 export const snapshotInstallRpc = rpc('snapshot-install', {
   request: z.object({
-    snapshot: boundedText(64),
+    snapshot: text().max(64),
     index,
     term: index,
     config: z.object({ voters: z.array(memberIdSchema), learners: z.array(memberIdSchema) }),

@@ -6,7 +6,6 @@
 import type { Migration, TableSchemas } from '#node/core/sqlite/migrations.ts'
 import { openMemory, type Schema } from '#node/core/sqlite/open.ts'
 import { assert } from '#util/errors.ts'
-import { unique } from '#util/lists.ts'
 
 type Column = { table: string; name: string; isKey: number; defaultSql: string }
 
@@ -64,7 +63,7 @@ function limitToLevel(schema: Schema, level: number): Schema {
 export function readTableSchemas(schema: Schema): TableSchemas {
   for (const [module, steps] of Object.entries(schema.migrations))
     for (const step of steps) if (typeof step !== 'string') checkAdditive(module, step.additive)
-  const levels = unique(Object.values(schema.migrations).flat().map(getLevel)).sort((a, b) => a - b)
+  const levels = [...new Set(Object.values(schema.migrations).flat().map(getLevel))].sort((a, b) => a - b)
   const newest = levels.pop() ?? 1
   const addedAt = new Map<string, number>()
   for (const level of levels)

@@ -2,7 +2,6 @@ import type { Core } from '#node/core/core.ts'
 import type { Emitter } from '#util/emitter.ts'
 import { formatList } from '#util/format-list.ts'
 import type { MemberId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { repeatingTask } from '#util/timing.ts'
 import type { Trouble } from '#util/troubles.ts'
 import { fingerprintsRpc, settingsHeartbeat, type Fingerprints } from './messages.ts'
@@ -54,7 +53,7 @@ function groupBySetting(members: readonly Member[], flag: string): string[][] {
     else group.push(member)
   }
   return groups
-    .map((group) => pluck(group, 'node').sort())
+    .map((group) => group.map(({ node }) => node).sort())
     .sort((one, other) => other.length - one.length || (one[0]! < other[0]! ? -1 : 1))
 }
 
@@ -63,7 +62,7 @@ function groupBySetting(members: readonly Member[], flag: string): string[][] {
  * The issue lists all flags that differ.
  */
 function findDifferences(members: readonly Member[]): Trouble[] {
-  const flags = new Set(members.flatMap(({ fingerprints }) => pluck(fingerprints.flags, 'name')))
+  const flags = new Set(members.flatMap(({ fingerprints }) => fingerprints.flags.map((flag) => flag.name)))
   const differences = [...flags].sort().flatMap((flag) => {
     const [usual = [], ...others] = groupBySetting(members, flag)
     return others.map((nodes) => ({ flag: /^[A-Z]/.test(flag) ? flag : `--${flag}`, nodes, usual }))
@@ -71,7 +70,7 @@ function findDifferences(members: readonly Member[]): Trouble[] {
   return [...Map.groupBy(differences, ({ nodes, usual }) => [...nodes, '', ...usual].join()).values()].map(
     (same) => {
       const { nodes, usual } = same[0]!
-      const names = pluck(same, 'flag')
+      const names = same.map(({ flag }) => flag)
       return {
         kind: 'settings-differ',
         nodes,

@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { boundedText, emptySchema } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
-const digest = boundedText(32)
+const digest = text().max(32)
 const signatures = z.array(digest).max(64)
 
 const fingerprintsSchema = z.object({
@@ -15,7 +15,7 @@ const fingerprintsSchema = z.object({
    */
   keys: signatures,
   /** For each flag, a signature of each form of its value by each key. */
-  flags: z.array(z.object({ name: boundedText(64), signatures })).max(256),
+  flags: z.array(z.object({ name: text().max(64), signatures })).max(256),
 })
 /**
  * Signatures of a member's shared settings, which let other members compare the values without seeing them.
@@ -27,6 +27,6 @@ export const settingsHeartbeat = fields(heartbeatSchema, { settingsDigest: diges
 
 /** Returns a member's fingerprints. Its heartbeat carries only their digest. */
 export const fingerprintsRpc = rpc('setting-fingerprints', {
-  request: emptySchema,
+  request: z.object({}),
   response: fingerprintsSchema,
 })

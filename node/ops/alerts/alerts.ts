@@ -6,7 +6,6 @@ import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { normalizeEmail } from '#util/email.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { compact, pluck } from '#util/lists.ts'
 import { every } from '#util/timing.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 import { readReport, type Duty } from './duty.ts'
@@ -65,7 +64,10 @@ export function createAlertService(context: AlertContext) {
     hasTrouble(): boolean {
       const keys = failureDetector.livePeers().flatMap((id) => readReport(context, id)?.troubles ?? [])
       // A trouble's key begins with its kind.
-      const kinds = [...pluck(cluster.health().troubles, 'kind'), ...keys.map((key) => key.split(' ')[0]!)]
+      const kinds = [
+        ...cluster.health().troubles.map((trouble) => trouble.kind),
+        ...keys.map((key) => key.split(' ')[0]!),
+      ]
       return kinds.some((kind) => !isTroubleKind(kind) || !troubleKinds[kind].isMerchantTask)
     },
 
@@ -76,8 +78,8 @@ export function createAlertService(context: AlertContext) {
       return {
         afterMs: alertAfterMs,
         recipients: listRecipients(context),
-        mailNodes: pluck(duty.listReports(), 'node'),
-        heartbeatNodes: pluck(sender.duty.listReports(), 'node'),
+        mailNodes: duty.listReports().map((report) => report.node),
+        heartbeatNodes: sender.duty.listReports().map((report) => report.node),
         testedAt: test?.cluster === stores.local.clusterId() ? test.at : null,
         open: (notice?.open ?? []).map(({ key, sentence, remedy, sinceMs }) => ({
           key,
@@ -101,7 +103,7 @@ export function createAlertService(context: AlertContext) {
 function listIssues(mail: Duty, ping: Duty): HealthIssue[] {
   const mailError = mail.findError(1)
   const pingError = ping.findError(heartbeatFailuresMin)
-  return compact([
+  const issues: (HealthIssue | false)[] = [
     mailError !== null && {
       kind: 'alerts-failing',
       nodes: [],
@@ -114,7 +116,8 @@ function listIssues(mail: Duty, ping: Duty): HealthIssue[] {
       sentence: `The heartbeat to your monitor fails: ${pingError}.`,
       remedy: 'Check --heartbeat-url. Until it works, the loss of all hosts may go unnoticed.',
     },
-  ])
+  ]
+  return issues.filter((issue) => issue !== false)
 }
 
 /**

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { boundedText, emptySchema, nonNegativeInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /**
  * The most troubles (health issues) that a peer message or an alert e-mail lists. The most severe come first.
@@ -13,15 +13,15 @@ export const troubleTextLengthMax = 1_000
 /** The most addresses that get alerts. */
 export const recipientsMax = 110
 
-const count = nonNegativeInt
-const key = boundedText(150)
-const node = boundedText(100)
+const count = z.int().min(0)
+const key = text().max(150)
+const node = text().max(100)
 
 const troubleSchema = z.object({
   /** Identifies the trouble while its details change: its kind, and the node that it concerns. */
   key,
-  sentence: boundedText(troubleTextLengthMax),
-  remedy: boundedText(troubleTextLengthMax).nullable(),
+  sentence: text().max(troubleTextLengthMax),
+  remedy: text().max(troubleTextLengthMax).nullable(),
   /** The node that observed the trouble. */
   seenBy: node,
 })
@@ -51,12 +51,12 @@ export const noticeSchema = z.object({
    */
   revision: count,
   /** A random id, from which the Message-IDs of the e-mails are derived. */
-  id: boundedText(32),
+  id: text().max(32),
   atMs: z.int(),
   open: z.array(alertSchema).max(troublesMax),
   ended: z.array(alertSchema.extend({ untilMs: z.int() })).max(troublesMax),
   /** The addresses to which the e-mail still has to be sent. */
-  owed: z.array(boundedText(254)).max(recipientsMax),
+  owed: z.array(text().max(254)).max(recipientsMax),
   /** Whether the SMTP server has accepted the e-mail for at least one address. */
   isTold: z.boolean(),
 })
@@ -72,7 +72,7 @@ const versionSchema = noticeSchema
  */
 export type NoticeVersion = z.infer<typeof versionSchema>
 
-const dutySchema = z.object({ failures: count, error: boundedText(300).optional() })
+const dutySchema = z.object({ failures: count, error: text().max(300).optional() })
 /** How many times in a row a member has failed at a shared job (see `Duty`), and the last error. */
 export type DutyReport = z.infer<typeof dutySchema>
 
@@ -96,6 +96,6 @@ export const alertsHeartbeat = fields(heartbeatSchema, { alerts: alertsReportSch
  * (`troubles`). The member's heartbeat carries only the e-mail's version and the issues' keys.
  */
 export const alertDetailsRpc = rpc('alert-details', {
-  request: emptySchema,
+  request: z.object({}),
   response: z.object({ notice: noticeSchema.nullable(), troubles: z.array(troubleSchema).max(troublesMax) }),
 })

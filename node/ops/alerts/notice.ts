@@ -4,7 +4,6 @@
  */
 
 import { dayMs } from '#util/durations.ts'
-import { pluck } from '#util/lists.ts'
 import { troublesMax, type Alert, type Notice, type NoticeVersion, type Trouble } from './messages.ts'
 import { holdKey, type TroubleTracker } from './troubles.ts'
 
@@ -53,7 +52,7 @@ function getAgeMs({ atMs }: Notice, nowMs: number): number {
 export function isNoticeDue({ last, tracker, nowMs, afterMs }: Situation): boolean {
   const ageMs = last === null ? Infinity : getAgeMs(last, nowMs)
   if (ageMs < afterMs) return false
-  const open = pluck(last?.open ?? [], 'key')
+  const open = (last?.open ?? []).map(({ key }) => key)
   // If the owners already know that the shop is on hold (it elects no primary until they run `souk recover`),
   // send only the daily reminder. Further alerts would not help them. Either the hold itself causes the other
   // health issues, or this host is just a clone of a real host, and its issues don't affect the real shop.

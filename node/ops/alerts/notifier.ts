@@ -5,7 +5,6 @@ import type { Health } from '#node/ops/monitoring/health.ts'
 import { collectReports } from '#node/shop/events/delivery/history.ts'
 import { outcomes } from '#node/shop/mail/classify.ts'
 import type { MailService } from '#node/shop/mail/mailer.ts'
-import { indexBy, pluck } from '#util/lists.ts'
 import { createDuty, type Duty, readReport } from './duty.ts'
 import {
   alertDetailsRpc,
@@ -127,18 +126,18 @@ export class Notifier {
     const { clock, cluster, nodeConfig, tickMs } = this.#context
     const { state, troubles: issues } = cluster.health()
     const troubles = toTroubles(issues, state === 'waiting', nodeConfig.node)
-    this.#ownKeys = pluck(troubles, 'key')
+    this.#ownKeys = troubles.map((trouble) => trouble.key)
     const nowMs = clock.monotonicMs()
     // Count at most two ticks of elapsed time. If this process was paused, it doesn't know whether the
     // troubles lasted throughout the pause.
     const elapsedMs = Math.min(nowMs - this.#tickedAtMs, 2 * tickMs)
     this.#tickedAtMs = nowMs
-    const open = pluck(this.#notice?.open ?? [], 'key')
+    const open = (this.#notice?.open ?? []).map(({ key }) => key)
     this.#tracker.observe(new Set([...this.#ownKeys, ...peerKeys]), open, elapsedMs)
     const earlier = [...this.#seenTroubles.values()].filter(
       ({ key }) => this.#tracker.has(key) && !this.#ownKeys.includes(key),
     )
-    this.#seenTroubles = indexBy([...troubles, ...earlier], 'key')
+    this.#seenTroubles = new Map([...troubles, ...earlier].map((item) => [item.key, item]))
   }
 
   #situation(): Situation {
@@ -162,7 +161,7 @@ export class Notifier {
     const notice = createNotice(this.#situation(), troubles, { id, owed: listRecipients() })
     if (notice === null) return
     this.#adopt(notice)
-    const [open, ended] = [notice.open, notice.ended].map((alerts) => pluck(alerts, 'key'))
+    const [open, ended] = [notice.open, notice.ended].map((alerts) => alerts.map((alert) => alert.key))
     if (notice.open.length === 0 || (notice.owed.length > 0 && this.duty.listReports().length > 0))
       logger.info({ open, ended }, 'notifying the owners')
     else

@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { boundedText, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The most addresses that get alerts besides those of the owners. */
 export const extraAddressesMax = 10
 
-const alertSettingsSchema = z.object({ addresses: z.array(boundedText(254)).max(extraAddressesMax) })
+const alertSettingsSchema = z.object({ addresses: z.array(text().max(254)).max(extraAddressesMax) })
 
 /** Extra addresses that get alerts besides the owners, such as that of the hosts' administrator. */
 export const alertSetting: Setting<z.infer<typeof alertSettingsSchema>> = {

@@ -3,7 +3,6 @@
 import { formatMinute } from '#node/core/log/outcome.ts'
 import type { Mail } from '#node/shop/mail/mail.ts'
 import { formatDuration } from '#util/durations.ts'
-import { pluck } from '#util/lists.ts'
 import { toOneLine } from '#util/unicode.ts'
 import type { Alert, Notice } from './messages.ts'
 import type { ShopProfile } from './port.ts'
@@ -92,7 +91,7 @@ function describeSubject(notice: Notice): string {
 export function renderNotice(notice: Notice, shop: ShopProfile): AlertMail {
   const open = groupBySentence(notice.open).map((same): Paragraph => {
     const [{ key, sentence, remedy, seenBy }] = same
-    const sinceMs = Math.min(...pluck(same, 'sinceMs'))
+    const sinceMs = Math.min(...same.map(({ sinceMs }) => sinceMs))
     return [
       sentence,
       `What to do: ${remedy ?? `Read the log of ${seenBy}.`}`,

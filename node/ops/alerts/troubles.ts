@@ -4,7 +4,6 @@
  */
 
 import type { HealthIssue } from '#node/ops/monitoring/health.ts'
-import { compact, unique } from '#util/lists.ts'
 import { isTroubleKind, troubleKinds } from '#util/trouble-kinds.ts'
 import { toExcerpt } from '#util/unicode.ts'
 import { troublesMax, troubleTextLengthMax, type Trouble } from './messages.ts'
@@ -41,7 +40,7 @@ const flappingCountMin = 3
 const flappingFactor = 12
 
 function join(texts: readonly (string | null)[]): string {
-  const joined = unique(compact(texts)).join(' ')
+  const joined = [...new Set(texts.filter((text) => text !== null))].join(' ')
   return toExcerpt(joined, troubleTextLengthMax)
 }
 

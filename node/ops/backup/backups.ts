@@ -10,10 +10,9 @@ import type { ImageService } from '#node/shop/images/images.ts'
 import type { ImageMaintenance } from '#node/shop/images/maintenance.ts'
 import type { ImageSync } from '#node/shop/images/sync.ts'
 import { formatOrderNumber } from '#node/shop/orders/order-number.ts'
+import { ascending } from '#util/comparators.ts'
 import { hasErrorCode, rethrowUnexpected } from '#util/errors.ts'
-import { emptySchema } from '#util/id-schemas.ts'
 import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '#util/ids.ts'
-import { ascending } from '#util/lists.ts'
 import { noPrimary, overloaded } from '#util/timing.ts'
 import { CartExport, readCartPage } from './cart-export.ts'
 import { encodeCartsPart, encodeSummaryPart, encodeBackup, type Part, type Summary } from './file.ts'
@@ -32,7 +31,7 @@ const applyWaitMs = 5_000
 /**
  * A linearizable query for the applied log index, which covers every command applied before the query began.
  */
-const appliedIndexQuery = query('applied-index', { level: 1, request: emptySchema, response: z.int() })
+const appliedIndexQuery = query('applied-index', { level: 1, request: z.object({}), response: z.int() })
 
 type OpenedSnapshot = ResponseOf<typeof backupOpenRpc> & { readonly voter: MemberId }
 

@@ -1,10 +1,10 @@
+import { sumBy } from 'es-toolkit/math'
 import type { Core } from '#node/core/core.ts'
 import type { RequestOf, ResponseOf } from '#node/core/network/messages.ts'
 import type { CartTable } from '#node/shop/carts/carts-table.ts'
 import { batches } from '#util/batches.ts'
 import type { Clock } from '#util/clock.ts'
 import type { MemberId, NodeName, UserId } from '#util/ids.ts'
-import { pluck, sumOf } from '#util/lists.ts'
 import { TimeSlice, pause } from '#util/timing.ts'
 import { backupCartsRpc, type CartCopy } from './messages.ts'
 
@@ -56,7 +56,7 @@ export async function readCartPage(
       state: state.toBase64(),
       edits: edits.map((edit) => edit.toBase64()),
     })
-    sizeBytes += state.byteLength + sumOf(edits, 'byteLength')
+    sizeBytes += state.byteLength + sumBy(edits, (edit) => edit.byteLength)
   }
   const isEnd = users.length < cartsScannedMax
   return { carts: copies, through: isEnd ? null : (users.at(-1) ?? null) }
@@ -113,7 +113,7 @@ export class CartExport {
     }
     await fetchFrom([selfId], null)
     const until = ends[0] ?? null
-    const allMembers = pluck(members.list(), 'id')
+    const allMembers = members.list().map(({ id }) => id)
     const others = allMembers.filter((member) => member !== selfId)
     await fetchFrom(others, until)
     // While carts are being moved between members, read all members twice. A single pass could miss a cart,
@@ -138,9 +138,9 @@ export class CartExport {
 }
 
 function totalSizeBytes(copies: readonly CartCopy[]): number {
-  return sumOf(
+  return sumBy(
     copies.flatMap(({ state, edits }) => [state, ...edits]),
-    'length',
+    ({ length }) => length,
   )
 }
 

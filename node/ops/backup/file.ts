@@ -14,7 +14,7 @@ import { formerMemberSchema } from '#node/core/cluster/timelines/timelines-table
 import { checkBackupVersion, formatVersion } from '#node/core/sqlite/format.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { clusterIdSchema, nodeNameSchema, nonNegativeInt } from '#util/id-schemas.ts'
+import { clusterIdSchema, nodeNameSchema } from '#util/id-schemas.ts'
 import { asBuffer } from '#util/streams.ts'
 import { cartCopySchema, shopContentsSchema, type CartCopy } from './messages.ts'
 
@@ -32,7 +32,7 @@ type PartKind = (typeof kinds)[number]
 /** One length-prefixed section of a backup file. */
 export type Part = { readonly kind: PartKind; readonly bytes: Uint8Array }
 
-const count = nonNegativeInt
+const count = z.int().min(0)
 
 /** Describes what a backup contains. */
 export const summarySchema = shopContentsSchema.extend({

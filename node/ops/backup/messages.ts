@@ -3,18 +3,11 @@ import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { generationIdSchema } from '#util/generations.ts'
-import {
-  boundedText,
-  clusterIdSchema,
-  nonNegativeInt,
-  text,
-  userIdSchema,
-  nullableText,
-} from '#util/id-schemas.ts'
+import { clusterIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 
-const index = nonNegativeInt
-const base64 = boundedText(6 * 1024 * 1024)
-const hash = boundedText(64)
+const index = z.int().min(0)
+const base64 = text().max(6 * 1024 * 1024)
+const hash = text().max(64)
 
 /** One replica of a cart, as stored on disk. Replicas of a user's cart may differ after a partition. */
 export const cartCopySchema = z.object({
@@ -31,7 +24,7 @@ export type CartCopy = z.infer<typeof cartCopySchema>
 /** Counts that describe a snapshot of `shop.db`. */
 export const shopContentsSchema = z.object({
   orders: index,
-  newestOrder: nullableText,
+  newestOrder: text().nullable(),
   accounts: index,
 })
 
@@ -84,7 +77,7 @@ const bucketReportSchema = z.object({
    * False if the next voter should take over writing. A failed deletion sets `error`, but leaves this true.
    */
   canWrite: z.boolean(),
-  error: boundedText(300).nullable(),
+  error: text().max(300).nullable(),
   failingMs: index,
   /**
    * The names of other logs in the bucket, such as a replaced cluster's or a cloned host's, that have changes
@@ -99,9 +92,9 @@ export type BucketReport = z.infer<typeof bucketReportSchema>
 export const bucketHeartbeat = fields(heartbeatSchema, { bucket: bucketReportSchema.optional() })
 
 const damageSchema = z.object({
-  reason: boundedText(300),
+  reason: text().max(300),
   /** The key of the damaged object, or null if something is missing. */
-  name: boundedText(300).nullable(),
+  name: text().max(300).nullable(),
   foundAtMs: index,
   /** When the damage was repaired, so that the newest state became restorable again. Null until then. */
   repairedAtMs: index.nullable(),

@@ -1,6 +1,5 @@
 import type { Core } from '#node/core/core.ts'
 import { Emitter } from '#util/emitter.ts'
-import { pluck } from '#util/lists.ts'
 import { repeatingTask } from '#util/timing.ts'
 import type { CertificateService } from './certificates.ts'
 import type { HttpsPorts } from './port.ts'
@@ -93,7 +92,14 @@ async function hasBetterPeer(
   const { draining, members, selfId } = options
   const peers = members.list().filter(({ id }) => id !== selfId)
   if (peers.length === 0) return false
-  if (kind === 'not-ready' && draining.shouldYield(selfId, pluck(peers, 'id'))) return true
+  if (
+    kind === 'not-ready' &&
+    draining.shouldYield(
+      selfId,
+      peers.map((peer) => peer.id),
+    )
+  )
+    return true
   const addresses = await https.resolve(https.name)
   // If the domain doesn't resolve, use the hosts of the members' peer addresses. The fault that cut this
   // node off may also have broken its DNS.

@@ -1,5 +1,3 @@
-import type { ByName } from '#util/objects.ts'
-
 /** A certificate chain and its private key, both as PEM, with the leaf's validity in Unix milliseconds. */
 export type Certificate = {
   readonly chain: string
@@ -9,7 +7,7 @@ export type Certificate = {
 }
 
 /** A text that is encrypted once for each key of the cluster secret, by the key's fingerprint. */
-export type Ciphertexts = ByName<string>
+export type Ciphertexts = Readonly<Record<string, string>>
 
 /** Authenticated encryption with this node's current cluster secret. */
 export type Cipher = {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { Setting } from '#node/shop/settings/setting.ts'
+import { ascending } from '#util/comparators.ts'
 import { memberIdSchema, text } from '#util/id-schemas.ts'
-import { ascending } from '#util/lists.ts'
 
 /** The most names besides the domain and the admin's. */
 export const aliasesMax = 4

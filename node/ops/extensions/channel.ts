@@ -12,7 +12,6 @@ import { defineRecords } from '#node/shop/records/kind.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
 import { SoukError } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
-import { findBy } from '#util/lists.ts'
 import { withTimeout } from '#util/timing.ts'
 import { droppedEventsMax, saveHandlerProgress, subscriptionsMax } from './commands.ts'
 import { handlerSenderRpcs, type ExtensionReport } from './messages.ts'
@@ -95,7 +94,7 @@ export function createHandlerChannel(context: ExtensionContext, members: Members
       log.submit(saveHandlerProgress, checkpoint, { waitLocal: true }),
 
     async prepare(name: string, event: FeedEvent): Promise<Prepared<ReceiverResponse> | 'declined'> {
-      const own = findBy(extensions.loaded, 'name', name)
+      const own = extensions.loaded.find((extension) => extension.name === name)
       if (own === undefined) return 'declined'
       const handles = ({ eventTypes = [] }: { readonly eventTypes?: readonly string[] | undefined }) =>
         eventTypes.length > 0 && matchesTypeFilter(eventTypes, event.type)

@@ -1,7 +1,7 @@
+import { sumBy } from 'es-toolkit/math'
 import { Dispatcher, tickIntervalMs } from '#node/shop/events/delivery/dispatcher.ts'
 import { formatList } from '#util/format-list.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { pluck, sumBy, unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { ThrottledLog } from '#util/throttled-log.ts'
 import { every } from '#util/timing.ts'
@@ -109,8 +109,8 @@ function listIssues(all: readonly ExtensionState[]): Trouble[] {
     const issues: Trouble[] = []
     const failing = states.filter((state) => state.failing !== undefined)
     if (failing.length > 0) {
-      const nodes = pluck(failing, 'node').sort()
-      const parts = formatList(unique(failing.map((state) => state.failing!)).sort(), 'and')
+      const nodes = failing.map((extension) => extension.node).sort()
+      const parts = formatList([...new Set(failing.map((state) => state.failing!))].sort(), 'and')
       issues.push({
         kind: 'extension-failing',
         nodes,

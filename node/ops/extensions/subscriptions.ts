@@ -1,7 +1,6 @@
 import { tickIntervalMs } from '#node/shop/events/delivery/dispatcher.ts'
 import { retryWindowMs } from '#node/shop/events/delivery/queue.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
-import { unique } from '#util/lists.ts'
 import type { ThrottledLog } from '#util/throttled-log.ts'
 import { repeatingTask } from '#util/timing.ts'
 import { subscriptions, type ExtensionContext } from './channel.ts'
@@ -62,6 +61,6 @@ async function subscribe(context: ExtensionContext, { name, eventTypes }: Loaded
   const created = { types: [], run: { id: random.bytes(8).toHex(), after } }
   await records.write((batch) => {
     const { types, run } = find() ?? created
-    batch.put(subscriptions, { name, types: unique([...types, ...eventTypes]).sort(), run })
+    batch.put(subscriptions, { name, types: [...new Set([...types, ...eventTypes])].sort(), run })
   })
 }

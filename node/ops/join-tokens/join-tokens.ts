@@ -4,7 +4,6 @@ import { defineRecords } from '#node/shop/records/kind.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
 import { forbidden } from '#util/errors.ts'
 import { text } from '#util/id-schemas.ts'
-import { findBy, unique } from '#util/lists.ts'
 
 const tokensMax = 100
 const addressesMax = 50
@@ -58,7 +57,7 @@ export function createJoinTokenService({ clusterTime, random, stores }: Core, re
    * @throws `forbidden` if it is not valid.
    */
   function check(id: string): JoinTokenRecord {
-    const found = findBy(list(), 'id', id)
+    const found = list().find((item) => item.id === id)
     if (found === undefined) throw forbidden('the join token has expired or was revoked')
     return found
   }
@@ -100,7 +99,7 @@ export function createJoinTokenService({ clusterTime, random, stores }: Core, re
     async redeem(id: string, address: string): Promise<void> {
       await records.write((batch) => {
         const used = check(id)
-        const usedBy = unique([...used.usedBy, address]).slice(0, addressesMax)
+        const usedBy = [...new Set([...used.usedBy, address])].slice(0, addressesMax)
         batch.put(joinTokenRecords, { ...used, usedBy })
       })
     },

@@ -1,8 +1,8 @@
 /** Warns before a disk is full. All hosts store the same data, so their disks fill up together. */
 
+import { sum } from 'es-toolkit/math'
 import type { DiskSpace } from '#util/clock.ts'
 import { dayMs, hourMs, minuteMs } from '#util/durations.ts'
-import { sum } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { Trouble } from '#util/troubles.ts'
 

@@ -3,8 +3,6 @@
 import type { Absence } from '#node/core/cluster/failure-detector.ts'
 import type { MemberRecord } from '#node/core/cluster/member.ts'
 import { formatDuration } from '#util/durations.ts'
-import { indexBy } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import type { SelfReport } from './event.ts'
 
 type EventKind =
@@ -43,8 +41,8 @@ export function describeMemberChanges(
 ): EventMessage[] {
   // The first member list after startup produces no events, because there is nothing to compare it with.
   if (before.length === 0) return []
-  const old = indexBy(before, 'node')
-  const now = indexBy(after, 'node')
+  const old = new Map(before.map((item) => [item.node, item]))
+  const now = new Map(after.map((item) => [item.node, item]))
   const removed = before.filter(({ node }) => !now.has(node))
   return [
     ...after.flatMap((member) => describeChange(old.get(member.node), member) ?? []),
@@ -127,7 +125,7 @@ export type FormerPrimary = {
   readonly isEligible: boolean
 }
 
-const transferReasons: ByName<string> = {
+const transferReasons: Readonly<Record<string, string>> = {
   stopping: 'it is being stopped',
   'disk-full': 'its disk is full',
   halted: 'it has stopped applying the log',

@@ -1,6 +1,6 @@
 import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
+import { ascending } from '#util/comparators.ts'
 import type { Environment } from '#util/environment.ts'
-import { ascending } from '#util/lists.ts'
 import type { EventMessage } from './event-messages.ts'
 import { eventsMax, type ClusterEvent } from './event.ts'
 

@@ -8,7 +8,6 @@ import type { Damage } from '#node/ops/backup/messages.ts'
 import { formatDuration } from '#util/durations.ts'
 import { formatList } from '#util/format-list.ts'
 import { generationIdSchema } from '#util/generations.ts'
-import { compact } from '#util/lists.ts'
 import { formatMessage, withValues } from '#util/message.ts'
 import { seePage } from '#util/pages.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
@@ -156,7 +155,7 @@ function isCanceledRemoval({ eligible }: HealthInput, { kind, nodes }: Trouble):
 export function listTroubles(input: HealthInput): Trouble[] {
   // The members don't talk to a removed node, so it can't tell how they are.
   if (input.isRemoved) return [describeRemoval(input)]
-  return compact([
+  return [
     canCommit(input) ? null : findBlockingIssue(input),
     findSplitBrain(input),
     findClockJump(input),
@@ -170,7 +169,9 @@ export function listTroubles(input: HealthInput): Trouble[] {
     ...findReplicationIssues(collectReports(input.members)),
     ...(input.added ?? []).filter((trouble) => !isCanceledRemoval(input, trouble)),
     findFailedCommand(input),
-  ]).sort(byRank)
+  ]
+    .filter((trouble) => trouble !== null)
+    .sort(byRank)
 }
 
 /** Returns the cluster's health, as shown by `souk status`, the probes, the pages and the log. */

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fields } from '#node/core/cluster/fields.ts'
 import { heartbeatSchema } from '#node/core/cluster/messages.ts'
 import { rpc } from '#node/core/network/messages.ts'
-import { boundedText, emptySchema } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { clusterEventSchema, eventsMax, selfReportSchema } from './event.ts'
 import { historySchema, memberStatsSchema } from './stats.ts'
 
@@ -13,7 +13,7 @@ export const statsHeartbeat = fields(heartbeatSchema, { stats: memberStatsSchema
 
 /** Returns the member's recent events and stats history, for a node that has just started. */
 export const clusterEventsRpc = rpc('events', {
-  request: emptySchema,
+  request: z.object({}),
   response: z.object({
     events: z.array(clusterEventSchema).max(eventsMax),
     history: historySchema,
@@ -23,16 +23,16 @@ export const clusterEventsRpc = rpc('events', {
 /** The most troubles that a member's local checks report. The most severe come first. */
 export const localTroublesMax = 50
 
-const digest = boundedText(16)
+const digest = text().max(16)
 const messageSchema = z.object({
-  id: boundedText(4_000),
-  values: z.record(boundedText(40), boundedText(1_000)),
+  id: text().max(4_000),
+  values: z.record(text().max(40), text().max(1_000)),
 })
 const troubleSchema = z.object({
   /** Later releases may add values. */
-  kind: boundedText(40),
-  nodes: z.array(boundedText(100)).max(100),
-  subject: boundedText(100).nullable(),
+  kind: text().max(40),
+  nodes: z.array(text().max(100)).max(100),
+  subject: text().max(100).nullable(),
   sentence: messageSchema,
   remedy: messageSchema.nullable(),
 })
@@ -43,4 +43,4 @@ export type LocalTroubles = z.infer<typeof localTroublesSchema>
 /** Heartbeat field that changes with the member's local troubles. Absent if there are none. */
 export const troublesHeartbeat = fields(heartbeatSchema, { troublesDigest: digest.optional() })
 /** Returns the member's local troubles. */
-export const troublesRpc = rpc('troubles', { request: emptySchema, response: localTroublesSchema })
+export const troublesRpc = rpc('troubles', { request: z.object({}), response: localTroublesSchema })

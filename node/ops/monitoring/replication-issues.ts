@@ -7,7 +7,6 @@ import {
   type BacklogReport,
   type DataKind,
 } from '#node/core/cluster/backlog.ts'
-import { pluck } from '#util/lists.ts'
 import type { Trouble } from '#util/troubles.ts'
 
 /** Returns one health issue for all members that are behind, or none if no member is. */
@@ -16,7 +15,7 @@ export function findLagIssues(reports: readonly BacklogReport[]): Trouble[] {
   if (behind.length === 0) return []
   const sentence = `Data is still being copied: ${formatReports(behind)}.`
   const remedy = 'Stop no node until this is done; souk status --wait waits for it.'
-  return [{ kind: 'replicating', nodes: pluck(behind, 'node'), sentence, remedy }]
+  return [{ kind: 'replicating', nodes: behind.map((report) => report.node), sentence, remedy }]
 }
 
 /** Returns the replication issues of the whole cluster, most severe first. */

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { boundedText, positiveInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The number of samples retained: one hour. */
 export const samplesMax = 360
@@ -31,7 +31,7 @@ export const measures = ['slowMs', 'failures', 'loadPercent', 'diskPercent'] as 
 export type Measure = (typeof measures)[number]
 
 const memberSeriesSchema = z.object({
-  node: boundedText(100),
+  node: text().max(100),
   slowMs: seriesSchema,
   failures: seriesSchema,
   loadPercent: seriesSchema,
@@ -40,7 +40,7 @@ const memberSeriesSchema = z.object({
 
 /** The last hour of stats of the whole cluster. */
 export const historySchema = z.object({
-  intervalMs: positiveInt,
+  intervalMs: z.int().min(1),
   /** New orders per interval, for the whole shop. */
   orders: seriesSchema,
   members: z.array(memberSeriesSchema).max(1_000),

@@ -13,7 +13,6 @@ import { cartsHeartbeat } from '#node/shop/carts/messages.ts'
 import type { OrderTable } from '#node/shop/orders/orders-table.ts'
 import { requireFound } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import type { Trouble } from '#util/troubles.ts'
 import { computeFaultTolerance } from './fault-tolerance.ts'
 import {
@@ -109,7 +108,7 @@ function readView(options: StatusOptions) {
     catalog: shop.versions.current(),
     orders: primaryTracker.voters().includes(selfId) ? { count, digest } : null,
     settled: options.replication.isSettled(),
-    fetching: pluck(findPulling(reports), 'node'),
+    fetching: findPulling(reports).map((report) => report.node),
     backup: options.bucketPeers.status(),
     upgrade: readUpgrade(options),
     homes: {

@@ -1,7 +1,6 @@
 import type { MemberRecord } from '#node/core/cluster/member.ts'
 import type { UpgradeStatus } from '#node/core/cluster/upgrades.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
-import { pluck } from '#util/lists.ts'
 
 type Input = UpgradeStatus & {
   readonly members: readonly Pick<MemberRecord, 'node' | 'level' | 'release'>[]
@@ -17,7 +16,7 @@ export function describeUpgrade({ state, level, finalizesInMs, members, nowMs }:
   const finalizesAt = finalizesInMs === null ? null : formatInstant(nowMs + finalizesInMs)
   const groups = [...Map.groupBy(members, ({ release }) => release)]
   const releases = groups.map(([release, own]) => {
-    const nodes = groups.length === 1 ? 'every node' : pluck(own, 'node').join(', ')
+    const nodes = groups.length === 1 ? 'every node' : own.map(({ node }) => node).join(', ')
     return `Souk ${release} on ${nodes}`
   })
   const next = {

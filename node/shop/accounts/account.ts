@@ -1,15 +1,6 @@
 import { z } from 'zod'
 import type { HomeLocation } from '#node/core/homes/homes.ts'
-import {
-  boundedText,
-  nonEmptyText,
-  optionalTrue,
-  positiveInt,
-  requestLocaleSchema,
-  omitUndefined,
-  text,
-  userIdSchema,
-} from '#util/id-schemas.ts'
+import { requestLocaleSchema, omitUndefined, text, userIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, UserId } from '#util/ids.ts'
 import { addressSchema } from '#util/postal-address.ts'
 
@@ -20,13 +11,13 @@ import { addressSchema } from '#util/postal-address.ts'
 export const accountRecordSchema = z.object({
   id: userIdSchema,
   email: text().min(3).max(254),
-  name: boundedText(200).optional(),
-  passwordHash: boundedText(300),
+  name: text().max(200).optional(),
+  passwordHash: text().max(300),
   createdAt: text(),
   /** Set once the owner has opened a link that was sent to `email`. */
-  isEmailVerified: optionalTrue,
+  isEmailVerified: z.literal(true).optional(),
   /** Log index at which all earlier sessions were revoked. Absent if that never happened. */
-  sessionsSince: positiveInt.optional(),
+  sessionsSince: z.int().min(1).optional(),
   /** The language of the page on which the latest e-mail about the account was requested. */
   locale: requestLocaleSchema,
 })
@@ -62,7 +53,7 @@ export type AccountSummary = z.infer<typeof accountSummarySchema>
 export const accountsPerPage = 500
 
 /** A revoked session token: its id and the cluster time at which it expires. */
-export const revokedTokenSchema = z.object({ id: nonEmptyText(64), expiresAtMs: z.number() })
+export const revokedTokenSchema = z.object({ id: text().min(1).max(64), expiresAtMs: z.number() })
 /** The id and expiry of a session token that was revoked by a logout. */
 export type RevokedToken = z.infer<typeof revokedTokenSchema>
 /** Most revoked tokens in one command or message (about 7 kB). */

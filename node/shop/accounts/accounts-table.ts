@@ -6,7 +6,6 @@ import { PublishingTable, type AppendEvent } from '#node/shop/events/events-tabl
 import { emptyDigest } from '#util/digest.ts'
 import { normalizeEmail } from '#util/email.ts'
 import type { Digest, LogIndex, UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import type { accountEventTypes, AccountRecord, RevokedToken } from './account.ts'
 import type { AddressTable } from './addresses-table.ts'
 import type { EmailChangeTable } from './email-changes-table.ts'
@@ -205,7 +204,7 @@ export class AccountTable extends PublishingTable<typeof accountEventTypes> {
   }
 
   appendRevoked({ index, tokens }: RevokedTokens): void {
-    const expiresAtMs = Math.max(...pluck(tokens, 'expiresAtMs'))
+    const expiresAtMs = Math.max(...tokens.map((token) => token.expiresAtMs))
     const sql = 'INSERT INTO revoked_tokens ("index", expires_at_ms, tokens) VALUES (?, ?, ?)'
     this.connection.run(sql, index, expiresAtMs, JSON.stringify(tokens))
     this.#newestRevoked.invalidate()

@@ -2,17 +2,8 @@ import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { formatInstant, succeeded, failed, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import { RunningDigest } from '#util/digest.ts'
-import {
-  boundedText,
-  nonNegativeInt,
-  optionalTrue,
-  positiveInt,
-  requestLocaleSchema,
-  clientIdSchema,
-  userIdSchema,
-} from '#util/id-schemas.ts'
+import { clientIdSchema, requestLocaleSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type UserId } from '#util/ids.ts'
-import { findBy } from '#util/lists.ts'
 import {
   addressesMax,
   accountRecordSchema,
@@ -39,7 +30,7 @@ const emailChangesMax = 3
 const emailChangeWindowMs = 86_400_000
 
 /** Validates the result of a command that revokes all sessions of an account. */
-export const revocationResultSchema = z.object({ sessionsSince: positiveInt })
+export const revocationResultSchema = z.object({ sessionsSince: z.int().min(1) })
 
 /**
  * Updates the running hash of all account data for a row that changes from `before` to `after` (null: no
@@ -101,8 +92,8 @@ export const setPassword = command('account.password', {
   level: 1,
   body: z.object({
     user: userIdSchema,
-    previousHash: boundedText(300),
-    passwordHash: boundedText(300),
+    previousHash: text().max(300),
+    passwordHash: text().max(300),
   }),
   result: revocationResultSchema,
   apply(tables: AccountRows, change, { index }) {
@@ -127,8 +118,8 @@ export const resetPassword = command('account.reset-password', {
      * The account's `sessionsSince` when the link was requested. Any later revocation of all sessions, such
      * as by a change of the e-mail address, raises the account's value and so invalidates the link.
      */
-    since: nonNegativeInt,
-    passwordHash: boundedText(300),
+    since: z.int().min(0),
+    passwordHash: text().max(300),
     /** Whether the request came from a session of the account. */
     isLoggedIn: z.boolean(),
     successor: userIdSchema,
@@ -158,7 +149,7 @@ export const setEmail = command('account.email', {
   level: 1,
   body: z.object({
     user: userIdSchema,
-    previousHash: boundedText(300),
+    previousHash: text().max(300),
     email: accountRecordSchema.shape.email,
     locale: requestLocaleSchema,
   }),
@@ -201,7 +192,7 @@ export const recordPasswordReset = command('account.record-password-reset', {
   body: z.object({
     user: userIdSchema,
     client: clientIdSchema.optional(),
-    isVerification: optionalTrue,
+    isVerification: z.literal(true).optional(),
     locale: requestLocaleSchema,
   }),
   apply(tables: AccountRows, { user, client, isVerification, locale }) {
@@ -224,7 +215,7 @@ export const recordPasswordReset = command('account.record-password-reset', {
  */
 export const verifyEmail = command('account.verify-email', {
   level: 1,
-  body: z.object({ user: userIdSchema, since: nonNegativeInt }),
+  body: z.object({ user: userIdSchema, since: z.int().min(0) }),
   apply(tables: AccountRows, { user, since }) {
     const account = tables.accounts.get(user)
     if (account === null || (account.sessionsSince ?? 0) !== since)
@@ -278,7 +269,7 @@ export const saveAddress = command('address.save', {
   apply(tables: AccountRows, { user, address }) {
     if (tables.accounts.get(user) === null) return failed('not-found', 'no such account')
     const saved = tables.addresses.addresses(user)
-    const before = findBy(saved, 'id', address.id)
+    const before = saved.find((item) => item.id === address.id)
     if (before === undefined && saved.length >= addressesMax)
       return failed('conflict', `an account has at most ${addressesMax} addresses`)
     tables.addresses.putAddress(user, address)
@@ -292,7 +283,7 @@ export const deleteAddress = command('address.delete', {
   level: 1,
   body: z.object({ user: userIdSchema, id: savedAddressSchema.shape.id }),
   apply(tables: AccountRows, { user, id }) {
-    const address = findBy(tables.addresses.addresses(user), 'id', id)
+    const address = tables.addresses.addresses(user).find((address) => address.id === id)
     if (address !== undefined) removeAddress(tables, user, address)
     return succeeded(null)
   },

@@ -3,10 +3,10 @@ import { changes } from '#node/core/cluster/changes.ts'
 import { fields } from '#node/core/cluster/fields.ts'
 import { memberListSchema } from '#node/core/cluster/messages.ts'
 import { rpc, topic } from '#node/core/network/messages.ts'
-import { nonNegativeInt, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
+import { orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import { revokedTokenSchema, revokedTokensMax } from './account.ts'
 
-const index = nonNegativeInt
+const index = z.int().min(0)
 
 /** Returns session revocations and erasures in log order. */
 const revocationsRpc = rpc('revocation-changes', {

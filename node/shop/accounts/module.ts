@@ -1,6 +1,7 @@
+import { z } from 'zod'
 import { defineModule } from '#node/core/module.ts'
 import { cartsModule } from '#node/shop/carts/module.ts'
-import { nonNegativeInt, omitUndefined, text } from '#util/id-schemas.ts'
+import { omitUndefined, text } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
 import { addressSchema } from '#util/postal-address.ts'
 import { accountEventTypes, accountRecordSchema } from './account.ts'
@@ -128,12 +129,12 @@ export const accountsModule = defineModule({
        * For a password reset: the account's `sessionsSince`. Absent if its sessions were revoked after the
        * request.
        */
-      sessionsSince: nonNegativeInt,
+      sessionsSince: z.int().min(0),
       /**
        * For `account.verification-requested`: the account's `sessionsSince`. Absent if its sessions were
        * revoked after the request.
        */
-      verificationSince: nonNegativeInt,
+      verificationSince: z.int().min(0),
       /** The language of the e-mail about the event. Absent for the shop's own language. */
       accountLocale: text(),
     },

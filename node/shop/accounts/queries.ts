@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { query } from '#node/core/module.ts'
-import { boundedText, userIdSchema } from '#util/id-schemas.ts'
+import { text, userIdSchema } from '#util/id-schemas.ts'
 import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './account.ts'
 
 /** Longest e-mail address in a lookup. Must match the limit in `accountRecordSchema`. */
@@ -15,7 +15,7 @@ const accountOfUser = {
 /** Finds an account by its e-mail, ignoring case. */
 export const accountByEmail = query('account-by-email', {
   level: 1,
-  request: z.object({ email: boundedText(emailLengthMax) }),
+  request: z.object({ email: text().max(emailLengthMax) }),
   response: accountRecordSchema.nullable(),
 })
 /** Finds an account by its id. */

@@ -2,7 +2,6 @@ import { pageEnd } from '#node/core/log/change-puller.ts'
 import type { ResponseOf } from '#node/core/network/messages.ts'
 import { writeDurably } from '#node/core/sqlite/group-commit.ts'
 import type { LogIndex, UserId } from '#util/ids.ts'
-import { pluck, unique } from '#util/lists.ts'
 import type { AccountContext } from './accounts-table.ts'
 import { revocationsMemberList, revocationChanges } from './messages.ts'
 
@@ -60,7 +59,7 @@ async function applyPage({ local }: Stores, page: Page, eraser: Eraser): Promise
       for (const { user, index } of loggedOut) local.revocations.revokeBefore(user, index)
       for (const { tokens } of revoked) local.revocations.revoke(tokens, { isInLog: true })
     })
-  const users = unique(pluck(erased, 'user'))
+  const users = [...new Set(erased.map(({ user }) => user))]
   await Promise.all(users.map((user) => eraser.erase(user)))
   const erasedIndex = [...erased, ...erasures].reduce((newest, { index }) => Math.max(newest, index), 0)
   await writeDurably(local, () => {

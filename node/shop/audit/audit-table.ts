@@ -1,5 +1,4 @@
 import { Table } from '#node/core/state/table.ts'
-import { pluck, unique } from '#util/lists.ts'
 import { getNoun, measureTail, readEntry, toSearchText } from './audit-rows.ts'
 import type { AuditEntry } from './entry.ts'
 
@@ -41,8 +40,8 @@ export class AuditTable extends Table {
       entries.push(entry)
       text += `${toSearchText(entry)}\n`
     }
-    const times = pluck(entries, 'at').sort()
-    const words = unique(text.split(/\s+/)).join(' ')
+    const times = entries.map((entry) => entry.at).sort()
+    const words = [...new Set(text.split(/\s+/))].join(' ')
     this.connection.run(
       `INSERT INTO audit_ranges (last_id, first_id, earliest_at, latest_at, nouns, words)
         VALUES (?, ?, ?, ?, ?, ?)`,
@@ -50,7 +49,7 @@ export class AuditTable extends Table {
       first,
       times[0]!,
       times.at(-1)!,
-      unique(entries.map(getNoun)).join(' '),
+      [...new Set(entries.map(getNoun))].join(' '),
       words.length > wordsLengthMax ? null : words,
     )
   }

@@ -6,7 +6,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, defineModule, query, succeeded } from '#node/core/module.ts'
 import type { Actor } from '#util/actor.ts'
 import { fieldChangeSchema, type FieldChange } from '#util/audit.ts'
-import { boundedText, emptySchema } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { auditReport } from './audit-report.ts'
 import { AuditTable } from './audit-table.ts'
 import { auditPageSchema, auditQuerySchema, type AuditPage, type AuditQuery } from './entry.ts'
@@ -18,8 +18,8 @@ const pageQuery = query('audit-log', { level: 1, request: auditQuerySchema, resp
 const recordAction = command('audit.record', {
   level: 1,
   body: z.object({
-    action: boundedText(60),
-    subject: boundedText(200),
+    action: text().max(60),
+    subject: text().max(200),
     changes: z.array(fieldChangeSchema).max(10).optional(),
   }),
   // Mark the command as housekeeping, so that it does not make the latest backup count as outdated. Taking a
@@ -34,7 +34,7 @@ const recordAction = command('audit.record', {
 /** Indexes the next range of audit entries for searching. */
 const indexEntries = command('audit.index', {
   level: 1,
-  body: emptySchema,
+  body: z.object({}),
   // Indexing does not make a backup outdated, because a restored shop simply indexes the remaining entries
   // itself.
   isHousekeeping: () => true,

@@ -4,16 +4,11 @@ import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import {
   handleSchema,
   nodeNameSchema,
-  nonEmptyText,
-  nonNegativeInt,
   orderIdSchema,
-  positiveInt,
   skuSchema,
   text,
   userIdSchema,
   variantIdSchema,
-  optionalInt,
-  nullableText,
 } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
@@ -44,10 +39,10 @@ export const cartViewSchema = z.object({
        * How many units of the same variant are in earlier lines of the cart. Those lines get the variant's
        * stock first. Absent if there are none.
        */
-      unitsBefore: optionalInt,
+      unitsBefore: z.int().optional(),
       /** Empty if the variant no longer exists. `unitPrice` is then zero. */
       handle: z.union([handleSchema, z.literal('')]),
-      image: nullableText,
+      image: text().nullable(),
       unitPrice: z.number(),
       lineTotal: z.number(),
       forSale: z.boolean(),
@@ -101,9 +96,9 @@ export type CartChangeResult = { cart: CartView; acks: number; wanted: number }
 const metadata = metadataSchema.optional()
 const byId = { variant: variantIdSchema, metadata }
 /** `item` is the id of a line or a variant, or a SKU, as in the URL of a cart item. */
-const byItem = { item: nonEmptyText(255) }
-const add = { kind: z.literal('add'), quantity: positiveInt.max(quantityMax) }
-const set = { kind: z.literal('set'), quantity: nonNegativeInt.max(quantityMax) }
+const byItem = { item: text().min(1).max(255) }
+const add = { kind: z.literal('add'), quantity: z.int().min(1).max(quantityMax) }
+const set = { kind: z.literal('set'), quantity: z.int().min(0).max(quantityMax) }
 const remove = { kind: z.literal('remove') }
 
 /** A cart change. The home server resolves a `sku` or an `item` with its cart and catalog. */

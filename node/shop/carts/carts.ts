@@ -6,7 +6,6 @@ import { Emitter } from '#util/emitter.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { LogIndex, MemberId, OrderId, UserId } from '#util/ids.ts'
 import type { Lock } from '#util/keyed-mutex.ts'
-import { pluck } from '#util/lists.ts'
 import { repeatingTask } from '#util/timing.ts'
 import { CartActivation } from './activation.ts'
 import type { CartChange, CartChangeResult, CartView } from './cart.ts'
@@ -323,7 +322,7 @@ export class CartService {
    */
   async refresh(user: UserId): Promise<void> {
     const { failureDetector, homes, transport } = this.#context
-    const connected = new Set(pluck(transport.connected(), 'id'))
+    const connected = new Set(transport.connected().map((peer) => peer.id))
     const pulls = homes
       .serverSet(user)
       .filter((member) => connected.has(member) && failureDetector.alive(member))

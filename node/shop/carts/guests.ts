@@ -1,8 +1,8 @@
+import { chunk } from 'es-toolkit/array'
 import type { CartDocument } from '#crdt/cart.ts'
 import type { CartLine } from '#crdt/types.ts'
 import { noHome } from '#node/core/homes/retry-policy.ts'
 import type { RequestOf, ResponseOf } from '#node/core/network/messages.ts'
-import { chunks } from '#util/batches.ts'
 import { isSoukError, rethrowUnexpected } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { isGuest, type MemberId, type UserId } from '#util/ids.ts'
@@ -272,7 +272,7 @@ export class GuestMerger {
 
   async #mergeLateChanges(): Promise<void> {
     const slice = new TimeSlice(this.#context.clock)
-    for (const guests of chunks(Array.from(this.#late), cartsPerMessageMax)) {
+    for (const guests of chunk(Array.from(this.#late), cartsPerMessageMax)) {
       const marks: MergeMark[] = []
       for (const guest of guests) {
         await slice.step()

@@ -1,6 +1,5 @@
 import { isDiskFull } from '#node/core/sqlite/disk-full.ts'
 import type { UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import type { CartContext } from './carts-table.ts'
 import { guestsMergedRpc } from './messages.ts'
 
@@ -42,7 +41,7 @@ export function createMergeMarks({ homes, rpc, selfId, stores }: CartContext) {
       )
       const sent = [...Map.groupBy(deliveries, ({ member }) => member)].map(async ([member, own]) => {
         if (member === selfId || homes.lookup.isKnownDead(member)) return
-        await rpc.tryRequest(member, guestsMergedRpc, { marks: pluck(own, 'mark') }, { timeoutMs })
+        await rpc.tryRequest(member, guestsMergedRpc, { marks: own.map(({ mark }) => mark) }, { timeoutMs })
       })
       await Promise.all([store(marks), ...sent])
     },

@@ -2,7 +2,6 @@ import type { CartLine } from '#crdt/types.ts'
 import type { Clock } from '#util/clock.ts'
 import type { VariantId, UserId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
-import { addTo } from '#util/numbers.ts'
 
 const cartsMax = 10_000
 /**
@@ -30,7 +29,7 @@ export function createMergedNotices(clock: Clock) {
     add(user: UserId, additions: readonly CartLine[]): void {
       if (additions.length === 0) return
       const { lines } = current(user) ?? { lines: new Map<VariantId, number>() }
-      for (const { variant, quantity } of additions) addTo(lines, variant, quantity)
+      for (const { variant, quantity } of additions) lines.set(variant, (lines.get(variant) ?? 0) + quantity)
       notices.set(user, { lines, firstShownAtMs: null })
     },
 

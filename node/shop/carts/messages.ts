@@ -5,15 +5,7 @@ import { homeAssignmentSchema, homeRequestFields } from '#node/core/homes/messag
 import { frameSizeBytesMax } from '#node/core/network/frames.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { batches } from '#util/batches.ts'
-import {
-  boundedText,
-  emptySchema,
-  memberIdSchema,
-  nonEmptyText,
-  nonNegativeInt,
-  userIdSchema,
-  optionalBoolean,
-} from '#util/id-schemas.ts'
+import { memberIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { cartChangeSchema, cartViewSchema } from './cart.ts'
 
 /** Most carts in one message, which bounds the work per event loop tick. */
@@ -34,11 +26,11 @@ const holdersMax = 32
 /** Most deltas in one stored cart row. In practice, a row reaches its size limit before it has this many. */
 const editsMax = 1_000
 
-const index = nonNegativeInt
-const base64 = boundedText(6 * 1024 * 1024)
-const hash = boundedText(64)
-const incarnationIdSchema = boundedText(64)
-export const keySchema = nonEmptyText(200)
+const index = z.int().min(0)
+const base64 = text().max(6 * 1024 * 1024)
+const hash = text().max(64)
+const incarnationIdSchema = text().max(64)
+export const keySchema = text().min(1).max(200)
 
 /**
  * Why a cart is read:
@@ -104,7 +96,7 @@ export const cartChangeRpc = rpc('cart-change', {
 /** An update from the home server to a subscriber. A null cart means that the home server has changed. */
 export const cartUpdateRpc = rpc('cart-update', {
   request: z.object({ user: userIdSchema, cart: cartViewSchema.nullable() }),
-  response: emptySchema,
+  response: z.object({}),
 })
 
 /** Replicates carts to a member of their server sets. Rejected items get no ack. */
@@ -181,7 +173,7 @@ export const cartCopyRpc = rpc('cart-copy', {
  */
 export const cartsCopiedRpc = rpc('carts-copied', {
   request: z.object({ receipts: z.array(copyReceiptSchema).max(cartsPerCopyMax), placement: index }),
-  response: emptySchema,
+  response: z.object({}),
   openTo: 'removed-members',
 })
 
@@ -204,7 +196,7 @@ export const cartPullRpc = rpc('cart-pull', {
   }),
 })
 
-const envelopeSchema = z.object({ content: boundedText(frameSizeBytesMax), digest: hash })
+const envelopeSchema = z.object({ content: text().max(frameSizeBytesMax), digest: hash })
 /** A message as JSON text, with its SHA-256 digest. */
 export type Envelope = z.infer<typeof envelopeSchema>
 
@@ -234,14 +226,14 @@ export const guestMergeRpc = rpc('guest-merge', {
      * Whether `--cart-acks` replicas of the account's cart now contain `copy`. Absent if the request had no
      * `copy`.
      */
-    isReplicated: optionalBoolean,
+    isReplicated: z.boolean().optional(),
   }),
 })
 
 /** Tells a replica which guest carts are fully merged and need no more work (see `MergeMark`). */
 export const guestsMergedRpc = rpc('guests-merged', {
   request: z.object({ marks: z.array(z.object({ user: userIdSchema, hash })).max(cartsPerMessageMax) }),
-  response: emptySchema,
+  response: z.object({}),
 })
 
 const cartWatermarkSchema = z.object({ incarnation: incarnationIdSchema, after: index, through: index })
@@ -256,10 +248,10 @@ export type CartWatermark = z.infer<typeof cartWatermarkSchema>
  * its watermark.
  */
 export const cartsHeartbeat = fields(heartbeatSchema, {
-  carts: nonNegativeInt,
-  undeliveredCarts: nonNegativeInt,
-  underReplicatedCarts: nonNegativeInt,
-  oldestUndeliveredMs: nonNegativeInt,
-  oldestUnderReplicatedMs: nonNegativeInt,
+  carts: z.int().min(0),
+  undeliveredCarts: z.int().min(0),
+  underReplicatedCarts: z.int().min(0),
+  oldestUndeliveredMs: z.int().min(0),
+  oldestUnderReplicatedMs: z.int().min(0),
   cartWatermark: cartWatermarkSchema,
 })

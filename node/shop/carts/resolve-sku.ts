@@ -9,7 +9,6 @@ import type { CartEdit, RequestKey } from '#crdt/types.ts'
 import type { VariantTable } from '#node/shop/catalog/variants-table.ts'
 import { conflict, requireFound } from '#util/errors.ts'
 import type { Sku, VariantId } from '#util/ids.ts'
-import { pluck, unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { CartChange } from './cart.ts'
 
@@ -29,8 +28,8 @@ function requireUnambiguous(sku: Sku, candidates: readonly VariantId[]): Variant
 }
 
 function findLines({ variants, document }: Scope, sku: Sku): VariantId[] {
-  const ids = pluck(document.contents().lines, 'variant')
-  return unique(ids).filter((id) => variants.getLabel(id).sku === sku)
+  const ids = document.contents().lines.map((line) => line.variant)
+  return [...new Set(ids)].filter((id) => variants.getLabel(id).sku === sku)
 }
 
 /**
@@ -87,7 +86,7 @@ function findLine(scope: Scope, item: string, isRemoval: boolean): LineKey {
 
 /** Returns every variant that the SKU may have referred to when a retried request was first sent. */
 function listEarlierMeanings(scope: Scope, sku: Sku): VariantId[] {
-  const current = pluck(scope.variants.findBySku(sku, candidatesMax), 'id')
+  const current = scope.variants.findBySku(sku, candidatesMax).map((variant) => variant.id)
   return [...findLines(scope, sku), ...current, ...scope.variants.findByFormerSku(sku, candidatesMax)]
 }
 

@@ -1,7 +1,6 @@
 import type { Unsubscribe, UserEvent } from '#node/core/cluster/user-events.ts'
 import { ignoreExpected, isSoukError } from '#util/errors.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { every } from '#util/timing.ts'
 import { cartEvent, type CartView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
@@ -30,7 +29,7 @@ type Subscription = {
 
 /** Returns a string that changes whenever the cart that the shopper sees changes. */
 function fingerprint({ hash, complete, ordering }: CartView): string {
-  return [hash, complete, ...pluck(ordering, 'order')].join(' ')
+  return [hash, complete, ...ordering.map(({ order }) => order)].join(' ')
 }
 
 /** Subscribes to carts at their home servers, to push live updates to the shoppers connected to this node. */

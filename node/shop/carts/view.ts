@@ -1,9 +1,9 @@
 import type { CartDocument } from '#crdt/cart.ts'
 import { sumByVariant, withMetadata } from '#crdt/lines.ts'
 import type { CartContents, CartLine } from '#crdt/types.ts'
+import { descending } from '#util/comparators.ts'
 import { initialCurrency } from '#util/currencies.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
-import { descending, indexBy } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import type { CartItemView, CartView, CartLineView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
@@ -58,7 +58,7 @@ function priceLine({ shop }: CartContext, { variant, quantity }: CartLine): Cart
 /** Returns as much of the merged lines as is still in the cart, and was neither removed nor ordered since. */
 function limitToCart(merged: readonly CartLine[], lines: readonly CartLine[]): readonly CartLine[] {
   if (merged.length === 0) return merged
-  const inCart = indexBy(sumByVariant(lines), 'variant')
+  const inCart = new Map(sumByVariant(lines).map((line) => [line.variant, line]))
   return merged
     .map((line) => ({ ...line, quantity: Math.min(line.quantity, inCart.get(line.variant)?.quantity ?? 0) }))
     .filter(({ quantity }) => quantity > 0)

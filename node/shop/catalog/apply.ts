@@ -6,7 +6,6 @@ import { fieldChangesMax } from '#util/audit.ts'
 import { RunningDigest } from '#util/digest.ts'
 import type { CatalogVersion, Handle, LogIndex, NodeName, VariantId } from '#util/ids.ts'
 import { findMissingField } from '#util/json.ts'
-import { indexBy, pluck } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { describeUnknownField } from '#util/stored.ts'
 import {
@@ -210,7 +209,7 @@ function createVariantId(batch: Batch, owned: Set<VariantId>): VariantId {
 function describeSurprises(before: Product | null, { variants }: Product): Partial<ProductOutcome> {
   const notable = variants.filter((variant) => !variant.taxable || exceedsPriorPrice(variant))
   if (notable.length === 0) return {}
-  const earlier = indexBy(before?.variants ?? [], 'id')
+  const earlier = new Map((before?.variants ?? []).map((variant) => [variant.id, variant]))
   const isRepriced = ({ id, price, compareAtPrice }: Variant): boolean =>
     price.amount !== earlier.get(id)?.price.amount ||
     compareAtPrice?.amount !== earlier.get(id)?.compareAtPrice?.amount
@@ -222,8 +221,8 @@ function describeSurprises(before: Product | null, { variants }: Product): Parti
 }
 
 function reportAddedVariants({ tables, index }: Batch, before: Product | undefined, after: Product): void {
-  const earlier = new Set(pluck(before?.variants ?? [], 'id'))
-  const added = pluck(after.variants, 'id').filter((id) => !earlier.has(id))
+  const earlier = new Set((before?.variants ?? []).map((variant) => variant.id))
+  const added = after.variants.map((variant) => variant.id).filter((id) => !earlier.has(id))
   if (added.length > 0) tables.variants.addedByCommand.emit(added, [...earlier], index)
 }
 
@@ -326,7 +325,7 @@ function notify(
   return outcomes.map((outcome, position) => {
     const named = body.onAccepted && accepted.get(body.changes[position]!)
     if (named === undefined) return outcome
-    const ids = pluck(named, 'id')
+    const ids = named.map(({ id }) => id)
     return { ...outcome, ...body.onAccepted?.(position, ids) }
   })
 }

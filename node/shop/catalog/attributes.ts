@@ -4,7 +4,6 @@
 
 import { z } from 'zod'
 import { text } from '#util/id-schemas.ts'
-import { unique } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { truncate } from '#util/unicode.ts'
 
@@ -85,7 +84,7 @@ export function setAttributes(before: readonly Attribute[], changes: readonly At
   const filled = changes.filter(({ values }) => values.length > 0)
   for (const { name } of omitNamed(changes, filled)) byKey.delete(toNameKey(name))
   for (const [key, group] of Map.groupBy(filled, ({ name }) => toNameKey(name)))
-    byKey.set(key, { name: group[0]!.name, values: unique(group.flatMap(({ values }) => values)) })
+    byKey.set(key, { name: group[0]!.name, values: [...new Set(group.flatMap(({ values }) => values))] })
   return [...byKey.values()]
 }
 

@@ -4,8 +4,6 @@
  */
 
 import { z } from 'zod'
-import { isIdenticalJson } from '#util/json.ts'
-import { fromKeys } from '#util/objects.ts'
 import { selectFields, type FieldValues } from './fields.ts'
 import {
   productDefaults,
@@ -56,7 +54,7 @@ function createEncoder(schema: z.core.$ZodType): (value: unknown) => unknown {
     for (const { name, encode, omitted } of fields) {
       const value = (object as FieldValues)[name]
       // Compare a default such as `[]` by its content.
-      const isOmitted = value === omitted || (omitted && isIdenticalJson(value, omitted))
+      const isOmitted = value === omitted || (omitted && JSON.stringify(value) === JSON.stringify(omitted))
       if (!isOmitted) copy[name] = encode(value)
     }
     return copy
@@ -78,7 +76,9 @@ function canonicalOptions(
   const byPosition = (a: string, b: string): number => position(a) - position(b) || (a < b ? -1 : 1)
   const names = Object.keys(options)
   const sorted = names.toSorted(byPosition)
-  return sorted.every((name, at) => name === names[at]) ? options : fromKeys(sorted, (name) => options[name]!)
+  return sorted.every((name, at) => name === names[at])
+    ? options
+    : Object.fromEntries(sorted.map((name) => [name, options[name]!]))
 }
 
 /**

@@ -7,7 +7,7 @@ import { limitChanges } from '#util/audit.ts'
 import type { Currency } from '#util/currencies.ts'
 import { SoukError, rethrowUnless } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { boundedText, createPageSchema, handleSchema, omitUndefined, positiveInt } from '#util/id-schemas.ts'
+import { createPageSchema, handleSchema, omitUndefined, text } from '#util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
@@ -52,8 +52,8 @@ const historyQuery = query('catalog-history', {
   level: 1,
   request: z.object({
     handle: handleSchema.optional(),
-    limit: positiveInt.max(200),
-    cursor: boundedText(500).optional(),
+    limit: z.int().min(1).max(200),
+    cursor: text().max(500).optional(),
   }),
   response: createPageSchema(catalogHistoryEntrySchema),
 })

@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
-import { boundedText, nodeNameSchema, optionalTrue } from '#util/id-schemas.ts'
-import { times } from '#util/lists.ts'
+import { nodeNameSchema, text } from '#util/id-schemas.ts'
 import { applyCatalogChange } from './apply.ts'
 import { watchProducts } from './audit.ts'
 import {
@@ -31,8 +30,8 @@ function encodeRuns(outcomes: readonly ProductOutcome[]): Run[] {
 
 /** The fields of `catalog.write` besides its changes. */
 export const catalogOptionsShape = {
-  copiesImages: optionalTrue,
-  by: boundedText(100),
+  copiesImages: z.literal(true).optional(),
+  by: text().max(100),
   /** The node that received the request. It is shown in the catalog's change history. */
   node: nodeNameSchema.optional(),
 }
@@ -49,7 +48,7 @@ export function restoreResult(
   { version, runs }: StoredResult,
   changes: readonly { handle: string }[],
 ): CatalogChangeResult {
-  const outcomes = runs.flatMap(([count, outcome]) => times(count, () => outcome))
+  const outcomes = runs.flatMap(([count, outcome]) => Array.from({ length: count }, () => outcome))
   return {
     version,
     outcomes: outcomes.map((outcome, index) => ({ handle: changes[index]?.handle ?? '', ...outcome })),

@@ -1,7 +1,5 @@
 import { fieldChange, limitChanges, fieldChangesMax, type FieldChange } from '#util/audit.ts'
 import type { VariantId } from '#util/ids.ts'
-import { isIdenticalJson } from '#util/json.ts'
-import { indexBy } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { isMoney } from '#util/money.ts'
 import { productRules, variantRules, type FieldRules, type FieldValues } from './fields.ts'
@@ -80,8 +78,8 @@ function nameVariants(variants: ReadonlyMap<VariantId, Variant>): (id: VariantId
 }
 
 function* variantChanges(before: ProductFields, after: ProductFields): Generator<FieldChange> {
-  const old = indexBy(before.variants, 'id')
-  const now = indexBy(after.variants, 'id')
+  const old = new Map(before.variants.map((variant) => [variant.id, variant]))
+  const now = new Map(after.variants.map((variant) => [variant.id, variant]))
   const getName = nameVariants(new Map([...old, ...now]))
   for (const [id, variant] of old)
     if (!now.has(id)) yield fieldChange(`variants.${getName(id)}`, formatVariant(variant), null)
@@ -93,7 +91,7 @@ function* variantChanges(before: ProductFields, after: ProductFields): Generator
   const orderBefore = [...old.keys()].filter((id) => now.has(id))
   const orderAfter = [...now.keys()].filter((id) => old.has(id))
   const formatOrder = (ids: readonly VariantId[]): string => JSON.stringify(ids.map(getName))
-  if (!isIdenticalJson(orderBefore, orderAfter))
+  if (JSON.stringify(orderBefore) !== JSON.stringify(orderAfter))
     yield fieldChange('variants', formatOrder(orderBefore), formatOrder(orderAfter))
 }
 

@@ -3,7 +3,6 @@
  * schema does not compile until it is listed here. CONTRIBUTING.md has the recipe for a new field.
  */
 
-import type { ByName } from '#util/objects.ts'
 import type { ProductFields } from './product.ts'
 import type { Variant } from './variant.ts'
 
@@ -83,10 +82,10 @@ export const variantRules: Rules<Variant> = {
 
 /** The rules of a product or a variant, for code that treats all fields alike. */
 export type FieldRules = {
-  readonly [name: string]: 'private' | { readonly translation: TextKind | ByName<TextKind> }
+  readonly [name: string]: 'private' | { readonly translation: TextKind | Readonly<Record<string, TextKind>> }
 }
 /** The values of a product or a variant, for code that treats all fields alike. */
-export type FieldValues = ByName<unknown>
+export type FieldValues = Readonly<Record<string, unknown>>
 
 /**
  * Returns the named fields of `values`, in the order of `names`. A field that `values` lacks is taken from

@@ -2,7 +2,6 @@
 
 import { hash } from 'node:crypto'
 import { findTags, type Attribute } from '#util/html.ts'
-import { findBy, pluck, compact } from '#util/lists.ts'
 import { descriptionLengthMax, imageCopiesMax, type ImageCopy, type ProductFields } from './product.ts'
 
 /** The attributes that can hold an image's URL, in the order in which pages prefer them. */
@@ -19,7 +18,7 @@ function findImageTags(html: string): Attribute[][] {
  */
 function getShownUrl(attributes: readonly Attribute[]): string {
   const urls = sourceNames.map((wanted) => {
-    const value = findBy(attributes, 'name', wanted)?.value.trim() ?? ''
+    const value = attributes.find((attribute) => attribute.name === wanted)?.value.trim() ?? ''
     return wanted === 'srcset' ? (value.split(/,?\s/, 1)[0] ?? '') : value
   })
   return urls.find((url) => /^(https?:\/\/|\/\/|\/pictures\/)/i.test(url)) ?? ''
@@ -48,7 +47,7 @@ export function hasRemoteImages(fields: ProductFields): boolean {
 
 /** Returns the distinct URLs of a product's images at other hosts. */
 export function findRemoteUrls(fields: ProductFields): Set<string> {
-  return new Set(listSources(fields).flatMap((src) => compact([toRemoteUrl(src)])))
+  return new Set(listSources(fields).flatMap((src) => toRemoteUrl(src) ?? []))
 }
 
 /** Returns the key of a remote image: a 96-bit hash of its URL, which is short and reveals no credentials. */
@@ -100,7 +99,7 @@ export function applyImageCopies(
   // Drop an image's remote URL if the product already lists the local copy of that image. Example: an API
   // client adds a URL, and we replace it with the copy's URL. The client then finds its URL missing and adds
   // it again, so the image would appear twice.
-  const present = new Set<string | undefined>(pluck(before.images, 'src'))
+  const present = new Set<string | undefined>(before.images.map((image) => image.src))
   const images = before.images.filter(({ src }) => !present.has(findRemembered(src)))
   const fields = {
     ...before,

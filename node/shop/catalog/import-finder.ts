@@ -1,7 +1,6 @@
 import { askPeers } from '#node/core/ask-peers.ts'
 import type { Core } from '#node/core/core.ts'
 import { SoukError, conflict } from '#util/errors.ts'
-import type { ByName } from '#util/objects.ts'
 import { overloaded } from '#util/timing.ts'
 import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 
@@ -14,7 +13,7 @@ type FindImports = (id: string | null) => readonly object[]
 type PreviewRequest = {
   readonly by: string
   readonly role: string
-  readonly choice?: ByName<string | undefined> | undefined
+  readonly choice?: Readonly<Record<string, string | undefined>> | undefined
 }
 type ImportPreviewed = (id: string, importer: PreviewRequest) => Promise<string | null>
 

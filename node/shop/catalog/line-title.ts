@@ -1,6 +1,5 @@
 /** Translates the title of an order's line, which joins the titles of a product and a variant. */
 
-import { mapValues } from '#util/objects.ts'
 import { toProductContext, toValueContext, type TextContext, type Translate } from '#util/text-contexts.ts'
 import { fullTitle, type Product } from './product.ts'
 import { type Variant, variantTitle } from './variant.ts'
@@ -18,7 +17,10 @@ export function translateVariantTitle(
   productContext: TextContext,
 ): string {
   if (title !== variantTitle(options)) return translate(title, productContext)
-  return variantTitle(mapValues(options, (value, name) => translate(value, toValueContext(name))))
+  const translated = Object.entries(options).map(
+    ([name, value]) => [name, translate(value, toValueContext(name))] as const,
+  )
+  return variantTitle(Object.fromEntries(translated))
 }
 
 /** Returns the translated `fullTitle` of a result of `ProductTable.getForLine`. */

@@ -2,10 +2,8 @@
 
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
-import { indexBy, unique } from '#util/lists.ts'
 import { nested, withValues, type MessageValue } from '#util/message.ts'
 import { mergeMetadata } from '#util/metadata.ts'
-import { hasFields } from '#util/objects.ts'
 import { selectFields } from './fields.ts'
 import { productDefaults, productFieldsSchema, type ProductChange, type ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
@@ -83,7 +81,7 @@ function describeOptions(names: string): MessageValue {
 function checkFits(patch: VariantPatch, match: Variant | undefined, other: Variant): Rejection | null {
   if (patch.options === undefined && match !== undefined) return null
   const name = findVariantName(patch) ?? nested('without a name')
-  if (patch.options === undefined && hasFields(other.options))
+  if (patch.options === undefined && Object.keys(other.options).length > 0)
     return invalid(
       withValues("variant {name} does not identify one of the product's variants; give its option values", {
         name,
@@ -152,7 +150,7 @@ function mergeVariants(
   }
   if (kept === undefined) return { variants: named, named, others }
   // Existing variants keep their positions, and new ones follow.
-  const byId = indexBy([...before, ...named], 'id')
+  const byId = new Map([...before, ...named].map((item) => [item.id, item]))
   const isRepeated = byId.size < others.length + named.length
   return isRepeated
     ? invalid('two variants have the same id')
@@ -185,10 +183,10 @@ export function mergeFields(
   const isGiftCard = (patch.isGiftCard ?? before?.isGiftCard) || undefined
   const fields = {
     ...selectFields<ProductFields>(productNames, patch, base),
-    tags: unique(patch.tags ?? base.tags),
+    tags: [...new Set(patch.tags ?? base.tags)],
     attributes: (patch.attributes ?? base.attributes).map(({ name, values }) => ({
       name,
-      values: unique(values),
+      values: [...new Set(values)],
     })),
     options,
     variants: isGiftCard

@@ -1,18 +1,7 @@
 import { z } from 'zod'
 import { fieldChangeSchema, fieldChangesMax } from '#util/audit.ts'
 import type { ErrorCode } from '#util/errors.ts'
-import {
-  boundedText,
-  digestSchema,
-  handleSchema,
-  nonEmptyText,
-  nonNegativeInt,
-  optionalTrue,
-  positiveInt,
-  text,
-  optionalBoolean,
-  nullableText,
-} from '#util/id-schemas.ts'
+import { digestSchema, handleSchema, text } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
 import { focalPointSchema } from '#util/image.ts'
 import type { Message } from '#util/message.ts'
@@ -57,29 +46,29 @@ export type ProductStatus = z.infer<typeof productStatusSchema>
  */
 export const productFieldsSchema = z.object({
   title: text().trim().min(1).max(500),
-  description: boundedText(descriptionLengthMax),
-  vendor: boundedText(255),
-  category: boundedText(255),
+  description: text().max(descriptionLengthMax),
+  vendor: text().max(255),
+  category: text().max(255),
   tags: z.array(text().trim().min(1).max(255)).max(250),
   images: z
     .array(
-      z.object({ src: boundedText(2_000), alt: boundedText(500), focalPoint: focalPointSchema.optional() }),
+      z.object({ src: text().max(2_000), alt: text().max(500), focalPoint: focalPointSchema.optional() }),
     )
     .max(250),
   status: productStatusSchema,
   options: z
-    .array(z.object({ name: nonEmptyText(255), values: z.array(boundedText(255)).max(variantsMax) }))
+    .array(z.object({ name: text().min(1).max(255), values: z.array(text().max(255)).max(variantsMax) }))
     .max(10),
   variants: z.array(variantSchema).min(1).max(variantsMax),
   /**
    * The page's title and description for search engines. If one is empty, pages derive it from the product.
    */
-  seoTitle: boundedText(500),
-  seoDescription: boundedText(2_000),
+  seoTitle: text().max(500),
+  seoDescription: text().max(2_000),
   metadata: metadataSchema.optional(),
   attributes: z.array(attributeSchema),
   /** Set if the product sells gift cards. A change that does not name it keeps it, and false removes it. */
-  isGiftCard: optionalBoolean,
+  isGiftCard: z.boolean().optional(),
 })
 /** The editable fields of a product. */
 export type ProductFields = z.infer<typeof productFieldsSchema>
@@ -93,7 +82,7 @@ export type Product = ProductFields & {
   updatedAt: string
 }
 
-const imageCopySchema = z.tuple([boundedText(16), boundedText(100)])
+const imageCopySchema = z.tuple([text().max(16), text().max(100)])
 /** The hashed URL of an image at another host, and the URL of its copy in the cluster. */
 export type ImageCopy = z.infer<typeof imageCopySchema>
 
@@ -127,8 +116,8 @@ export const storedProductSchema = productFieldsSchema
      */
     imageCopies: z.array(imageCopySchema).max(imageCopiesMax).optional(),
     handle: handleSchema,
-    catalogVersion: positiveInt,
-    updatedAt: boundedText(40),
+    catalogVersion: z.int().min(1),
+    updatedAt: text().max(40),
   })
 /** A product as it is stored, hashed and broadcast. `encodeProduct` says which fields it omits. */
 export type StoredProduct = z.infer<typeof storedProductSchema>
@@ -145,7 +134,7 @@ export type ProductPatch = z.infer<typeof productPatchSchema>
  * A precondition: the expected `catalogVersion`, `'*'` (the product must exist) or `'none'` (it must not
  * exist).
  */
-const ifMatchSchema = z.union([nonNegativeInt, z.literal('*'), z.literal('none')]).optional()
+const ifMatchSchema = z.union([z.int().min(0), z.literal('*'), z.literal('none')]).optional()
 
 export const productChangeSchema = z.discriminatedUnion('op', [
   /** Omitted fields keep their values. A product that does not exist is created with defaults. */
@@ -161,12 +150,12 @@ export const productChangeSchema = z.discriminatedUnion('op', [
     /**
      * If set, the variants that `fields.variants` does not name stay as they are. Otherwise they are deleted.
      */
-    keepsOtherVariants: optionalTrue,
+    keepsOtherVariants: z.literal(true).optional(),
     /**
      * If set, a new product's compare-at prices are accepted as the prices at which it was last sold. Imports
      * set this, because the product's price history is in the previous shop.
      */
-    trustsCompareAtPrices: optionalTrue,
+    trustsCompareAtPrices: z.literal(true).optional(),
     ifMatch: ifMatchSchema,
   }),
   /** Omitted fields get their defaults. Variants keep their ids. */
@@ -210,11 +199,11 @@ export type ProductOutcome = {
 export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] }
 
 export const catalogHistoryEntrySchema = z.object({
-  version: positiveInt,
+  version: z.int().min(1),
   at: text(),
   /** `by` is the administrator's name, and `node` is the node that received the request. */
   by: text(),
-  node: nullableText,
+  node: text().nullable(),
   handle: handleSchema,
   change: z.enum(['created', 'updated', 'deleted']),
   fields: z.array(fieldChangeSchema).max(fieldChangesMax),
@@ -239,7 +228,7 @@ export function isImageCopy({ by, node }: CatalogHistoryEntry): boolean {
  * same rows.
  */
 export const catalogVersionSchema = z.object({
-  version: positiveInt,
+  version: z.int().min(1),
   previousDigest: digestSchema,
   digest: digestSchema,
   changes: z.array(z.object({ handle: handleSchema, product: storedProductSchema.nullable() })).max(1_000),

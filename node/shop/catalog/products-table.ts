@@ -5,7 +5,6 @@ import { Table } from '#node/core/state/table.ts'
 import type { Clock } from '#util/clock.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
-import { compact, pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { TimeSlice } from '#util/timing.ts'
 import { encodeProduct, parseProduct, isNoGiftCard, needsNoShipping } from './canonical.ts'
@@ -164,7 +163,7 @@ export class ProductTable extends Table {
   /** Prepares `getForLine` for many lines. It reads each product at most once, whatever their order. */
   preload(lines: Lines): void {
     for (const [handle, group] of this.#groupMissing(lines)) {
-      const ids = JSON.stringify(pluck(group, 'variant'))
+      const ids = JSON.stringify(group.map(({ variant }) => variant))
       const text = handle && this.connection.oneValue<string>(linesSql, ids, handle)
       if (!text) continue
       const product = parseProduct(text)
@@ -206,7 +205,7 @@ export class ProductTable extends Table {
       saleEndsAt,
       scheduledSale?.startsAt,
     ])
-    const [dueAt = null] = compact(times).sort()
+    const [dueAt = null] = times.filter((time) => typeof time === 'string').sort()
     this.connection.run(
       `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags,
         sale_ends_at, row_hash, json)

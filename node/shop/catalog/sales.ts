@@ -7,7 +7,6 @@
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { dayMs } from '#util/durations.ts'
 import type { VariantId } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
@@ -136,7 +135,7 @@ export function applySaleRules(
   { nowMs, trustsCompareAtPrices, hasFurtherCurrencies }: SaleOptions,
 ): { readonly variants: Variant[]; readonly histories: PriceHistories } | Rejection {
   const nowSeconds = Math.floor(nowMs / 1_000)
-  const byId = indexBy(earlier?.product.variants ?? [], 'id')
+  const byId = new Map((earlier?.product.variants ?? []).map((variant) => [variant.id, variant]))
   const wasOffered = earlier?.product.status === 'active'
   const result = { variants: [] as Variant[], histories: new Map<VariantId, PriceHistory>() }
   for (const merged of variants) {

@@ -1,4 +1,3 @@
-import { indexBy } from '#util/lists.ts'
 import type { Variant, VariantPatch } from './variant.ts'
 
 /** The rules of `matchVariants`, strongest first. */
@@ -32,7 +31,7 @@ export function matchVariants(
   patches: readonly VariantPatch[],
   variants: readonly Variant[],
 ): (Variant | undefined)[] {
-  const byId = indexBy(variants, 'id')
+  const byId = new Map(variants.map((variant) => [variant.id, variant]))
   const matches = patches.map(({ id }) => (id === undefined ? undefined : byId.get(id)))
   const unmatched = new Set(variants).difference(new Set(matches))
   // Compute a variant's keys only once for all rules, because serializing 2,048 variants' options takes 4 ms.

@@ -1,13 +1,6 @@
 import { z } from 'zod'
 import { isCountry } from '#util/countries.ts'
-import {
-  boundedText,
-  nonEmptyText,
-  nonNegativeInt,
-  skuSchema,
-  text,
-  variantIdSchema,
-} from '#util/id-schemas.ts'
+import { skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { metadataPatchSchema, metadataSchema } from '#util/metadata.ts'
 import { currencySchema, priceAmountSchema, type Money } from '#util/money.ts'
@@ -29,7 +22,7 @@ export const priceHistorySchema = z.array(z.tuple([priceSchema.shape.amount, z.i
  */
 export type PriceHistory = [amount: number, untilSeconds: number][]
 
-export const taxClassSchema = nonEmptyText(60)
+export const taxClassSchema = text().min(1).max(60)
 
 const instantSchema = z.iso.datetime({ precision: 3 })
 
@@ -71,17 +64,17 @@ export const deliveryNames = Object.keys(deliveryFields) as (keyof typeof delive
 export const variantSchema = z.object({
   id: variantIdSchema,
   sku: skuSchema.nullable(),
-  title: boundedText(500),
-  options: z.record(boundedText(255), boundedText(255)),
+  title: text().max(500),
+  options: z.record(text().max(255), text().max(255)),
   price: priceSchema,
   /** The former price. Pages show it only if it is higher than `price`. */
   compareAtPrice: priceSchema.nullable(),
   /** When the sale ends, in UTC. The compare-at price then becomes the price again. */
   saleEndsAt: instantSchema.nullable(),
   /** The URL of the variant's own image. It need not be among the product's images. */
-  image: nonEmptyText(2_000).nullable(),
-  barcode: nonEmptyText(255).nullable(),
-  weightGrams: nonNegativeInt.max(weightGramsMax).nullable(),
+  image: text().min(1).max(2_000).nullable(),
+  barcode: text().min(1).max(255).nullable(),
+  weightGrams: z.int().min(0).max(weightGramsMax).nullable(),
   taxable: z.boolean(),
   requiresShipping: z.boolean(),
   /** Selects among the shop's tax rates. Null for the standard rate. */

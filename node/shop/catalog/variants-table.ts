@@ -2,7 +2,6 @@ import type { Database } from '#node/core/module.ts'
 import { Table } from '#node/core/state/table.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { Handle, LogIndex, Sku, VariantId } from '#util/ids.ts'
-import { unique, pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { fullTitle, type Product } from './product.ts'
 import type { VariantInfo, VariantLabel } from './queries.ts'
@@ -77,7 +76,7 @@ export class VariantTable extends Table {
       this.connection.oneValue<string>('SELECT sku FROM variants WHERE sku >= ? ORDER BY sku LIMIT 1', prefix)
     let prefixes = ['']
     for (const character of sku) {
-      const cases = unique([character, character.toLowerCase(), character.toUpperCase()])
+      const cases = [...new Set([character, character.toLowerCase(), character.toUpperCase()])]
       prefixes = prefixes.flatMap((prefix) => cases.map((one) => prefix + one))
       if (cases.length > 1) prefixes = prefixes.filter((prefix) => findNext(prefix)?.startsWith(prefix))
       if (prefixes.length === 0) break
@@ -127,7 +126,8 @@ export class VariantTable extends Table {
    */
   replace(before: Product | null, after: Product | null): void {
     this.#clearCaches()
-    if (before !== null) this.#deleteOthers(before, new Set(pluck(after?.variants ?? [], 'id')))
+    if (before !== null)
+      this.#deleteOthers(before, new Set((after?.variants ?? []).map((variant) => variant.id)))
     if (after === null) return
     for (const [position, variant] of after.variants.entries())
       this.connection.run(
@@ -149,7 +149,7 @@ export class VariantTable extends Table {
   #deleteOthers({ handle, variants }: Product, remaining: ReadonlySet<VariantId>): void {
     // Matches the handle too, because the variant may have moved to another product in the same version.
     const sql = 'DELETE FROM variants WHERE id IN (SELECT value FROM json_each(?)) AND handle = ?'
-    const ids = pluck(variants, 'id').filter((id) => !remaining.has(id))
+    const ids = variants.map((variant) => variant.id).filter((id) => !remaining.has(id))
     this.connection.run(sql, JSON.stringify(ids), handle)
   }
 }

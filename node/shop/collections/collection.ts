@@ -8,7 +8,7 @@ import { normalize } from '#node/shop/search/text/characters.ts'
 import { lengthsMax, defineImageSchema, trimmed } from '#util/content-fields.ts'
 import { notFound } from '#util/errors.ts'
 import type { FieldError } from '#util/field-errors.ts'
-import { nonEmptyText, nonNegativeInt, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { nested, withValues } from '#util/message.ts'
 import { priceAmountMax } from '#util/money.ts'
 import { getRevision } from '#util/revisions.ts'
@@ -32,7 +32,7 @@ export const collectionSorts = ['manual', 'title', 'price', '-price', 'newest'] 
 function defineSchemas(object: typeof z.object) {
   const image = defineImageSchema(object)
   const names = z.array(trimmed(lengthsMax.name).min(1)).max(filterValuesMax).default([])
-  const price = nonNegativeInt.max(priceAmountMax).nullable().default(null).describe('Minor units')
+  const price = z.int().min(0).max(priceAmountMax).nullable().default(null).describe('Minor units')
   const filter = object({ categories: names, tags: names, vendors: names, minPrice: price, maxPrice: price })
   const collection = object({
     title: trimmed(lengthsMax.title).min(1),
@@ -43,7 +43,7 @@ function defineSchemas(object: typeof z.object) {
       .default(null)
       .describe('A product must have one value of each list that is not empty, and a price in the range'),
     products: z
-      .array(nonEmptyText(lengthsMax.name))
+      .array(text().min(1).max(lengthsMax.name))
       .max(chosenProductsMax)
       .default([])
       .describe('Without a `filter`: the handles of the chosen products, in order'),

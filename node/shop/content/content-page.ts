@@ -3,7 +3,6 @@
 import { z } from 'zod'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { text } from '#util/id-schemas.ts'
-import { pluck } from '#util/lists.ts'
 
 /** The maximum number of content pages. */
 const contentPagesMax = 1_000
@@ -32,7 +31,10 @@ export type ContentPage = z.output<typeof contentPageSchema>
 export const contentPagesSchema = z
   .array(contentPageSchema)
   .max(contentPagesMax)
-  .refine((pages) => new Set(pluck(pages, 'name')).size === pages.length, 'two pages have the same URL')
+  .refine(
+    (pages) => new Set(pages.map((page) => page.name)).size === pages.length,
+    'two pages have the same URL',
+  )
 
 /** A content page without its text. */
 export type ContentPageSummary = Omit<ContentPage, 'text'>

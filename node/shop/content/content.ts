@@ -5,7 +5,6 @@ import type { RecordService } from '#node/shop/records/records.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { eeaCountries } from '#util/european-union.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { pluck, findBy } from '#util/lists.ts'
 import { type ContentPage, pageRecords, type ContentPageSummary } from './content-page.ts'
 import { legalSetting, type LegalPageKind, legalPageKinds, type Legal } from './legal.ts'
 
@@ -101,13 +100,14 @@ export class ContentService {
    */
   async replacePages(pages: readonly ContentPage[], revision: number | null): Promise<number> {
     const written = await this.#records.write((batch) => {
-      const [before, after] = [this.pages, pages].map((all) => new Set(pluck(all, 'name')))
+      const [before, after] = [this.pages, pages].map((all) => new Set(all.map((summary) => summary.name)))
       const added = pages.filter(({ name }) => !before!.has(name))
       const previousNames = new Map<string, string>()
       for (const { name, title } of this.pages.filter((page) => !after!.has(page.name))) {
         const { text: oldText } = this.findPage(name) ?? {}
         const next =
-          findBy(added, 'title', title) ?? added.find(({ text }) => text !== '' && text === oldText)
+          added.find((item) => item.title === title) ??
+          added.find(({ text }) => text !== '' && text === oldText)
         if (next === undefined) continue
         added.splice(added.indexOf(next), 1)
         previousNames.set(next.name, name)

@@ -2,8 +2,7 @@
 
 import { z } from 'zod'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { boundedText, optionalBoolean } from '#util/id-schemas.ts'
-import { fromKeys } from '#util/objects.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The kinds of legal text that the storefront links to, in the order of their links. */
 export const legalPageKinds = ['imprint', 'terms', 'privacy', 'withdrawal', 'shipping', 'guarantee'] as const
@@ -11,10 +10,11 @@ export const legalPageKinds = ['imprint', 'terms', 'privacy', 'withdrawal', 'shi
 export type LegalPageKind = (typeof legalPageKinds)[number]
 
 export const legalSchema = z.object({
-  pages: z.object(fromKeys(legalPageKinds, () => boundedText(200).optional())),
-  showsGuaranteeAtCheckout: optionalBoolean.describe(
-    'Whether the checkout shows the page `guarantee` in full. By default, it only links to it',
-  ),
+  pages: z.object(Object.fromEntries(legalPageKinds.map((key) => [key, text().max(200).optional()]))),
+  showsGuaranteeAtCheckout: z
+    .boolean()
+    .optional()
+    .describe('Whether the checkout shows the page `guarantee` in full. By default, it only links to it'),
   withdrawalFunction: z
     .enum(['auto', 'on', 'off'])
     .describe(

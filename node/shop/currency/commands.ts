@@ -5,7 +5,7 @@ import { watch, type Describe } from '#util/audit.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
 import { findIsoCurrency, getAmountStep, initialCurrency } from '#util/currencies.ts'
 import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
-import { nonNegativeInt, omitUndefined, optionalTrue } from '#util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { atField, withValues } from '#util/message.ts'
 import { currencySchema } from '#util/money.ts'
 import { parseRate, priceRuleSchema, type PriceRule } from './conversion.ts'
@@ -26,7 +26,7 @@ export const currencyChangeSchema = currencyFieldsSchema
 export type CurrencyChange = z.infer<typeof currencyChangeSchema>
 
 /** Precondition: the currency's current revision, or 0 if the currency must be new. */
-const revision = nonNegativeInt.optional()
+const revision = z.int().min(0).optional()
 
 /** Returns whether a rate differs from the `last` one by more than a fifth. */
 function isJump(rate: string, last: string): boolean {
@@ -99,7 +99,7 @@ function watchCurrency({ currency }: CurrencyRows, code: string): Describe {
  */
 export const putCurrency = command('currency.put', {
   level: 4,
-  body: z.object({ change: currencyChangeSchema, revision, isConfirmed: optionalTrue }),
+  body: z.object({ change: currencyChangeSchema, revision, isConfirmed: z.literal(true).optional() }),
   apply(rows: CurrencyRows, { change, revision, isConfirmed }, { index }) {
     const { code } = change
     const before = rows.currency.findFurther(code)

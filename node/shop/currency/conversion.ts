@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import type { Currency } from '#util/currencies.ts'
-import { nonNegativeInt, optionalTrue, positiveInt, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { currencyDigitsSchema, currencySchema } from '#util/money.ts'
 
 const rateDecimals = 8
@@ -22,8 +22,8 @@ export const rateSchema = text().regex(
 /** How a price is converted. With `step` 100 and `less` 1, every price ends in .99. */
 export const priceRuleSchema = z.object({
   rate: rateSchema,
-  step: positiveInt.max(10_000_000),
-  less: nonNegativeInt,
+  step: z.int().min(1).max(10_000_000),
+  less: z.int().min(0),
 })
 /** How a catalog's price becomes a price in another currency. */
 export type PriceRule = z.infer<typeof priceRuleSchema>
@@ -42,7 +42,7 @@ export const sellingCurrencySchema = z.object({
   ...priceRuleSchema.shape,
   ...bookRateSchema.shape,
   /** Set for the shop's own currency, whose rule changes no amount. */
-  isOwn: optionalTrue,
+  isOwn: z.literal(true).optional(),
 })
 /**
  * A currency with its price rule and its book rate. Where one may be undefined, as in an order, that means the

@@ -3,7 +3,6 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { Currency } from '#util/currencies.ts'
 import { requireValid, toFieldErrors } from '#util/field-errors.ts'
-import { pluck } from '#util/lists.ts'
 import { trackReads } from '#util/read-set.ts'
 import { currencyChangeSchema, deleteCurrency, putCurrency, type CurrencyChange } from './commands.ts'
 import { convertPrice, toIdentity, type SellingCurrency } from './conversion.ts'
@@ -31,7 +30,7 @@ export function createCurrencyService(
   const resolveFurther = track((code: string) => shop.currency.resolve(code))
   const resolve = (code: string) => (code === get().code ? own() : resolveFurther(code))
   const findFurther = track((code: string) => shop.currency.findFurther(code))
-  const listOffered = track(() => pluck([get(), ...listEnabled()], 'code'))
+  const listOffered = track(() => [get(), ...listEnabled()].map((currency) => currency.code))
   return {
     /**
      * Returns the shop's own currency. Until this node is in a cluster, returns the currency from its

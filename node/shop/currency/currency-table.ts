@@ -3,7 +3,6 @@ import type { Meta } from '#node/core/sqlite/meta.ts'
 import type { SettingRows, SettingsTable } from '#node/shop/settings/settings-table.ts'
 import { initialCurrency, type Currency } from '#util/currencies.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { findBy } from '#util/lists.ts'
 import type { Message } from '#util/message.ts'
 import { toIdentity, type SellingCurrency } from './conversion.ts'
 import type { FurtherCurrency } from './further.ts'
@@ -70,7 +69,7 @@ export class CurrencyTable {
   }
 
   findFurther(code: string): FurtherCurrency | null {
-    return findBy(this.listFurther(), 'code', code) ?? null
+    return this.listFurther().find((currency) => currency.code === code) ?? null
   }
 
   setFurther(list: readonly FurtherCurrency[], index: LogIndex): void {

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { bankAccountSchema } from '#util/bank-account.ts'
 import type { Currency } from '#util/currencies.ts'
-import { boundedText } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { priceRuleSchema, rateSchema, type PriceRule } from './conversion.ts'
 
 /** The most further currencies, including those that are switched off. */
@@ -17,7 +17,7 @@ export const currencyFieldsSchema = priceRuleSchema.extend({
   /** A currency that is switched off takes no new orders. Its orders can still be paid and changed. */
   isEnabled: z.boolean(),
   /** The locales of the languages whose shoppers see this currency until they choose another. */
-  languages: z.array(boundedText(35)).max(100),
+  languages: z.array(text().max(35)).max(100),
   /** The account for bank transfers in this currency. */
   account: bankAccountSchema.optional(),
 })

@@ -5,7 +5,6 @@ import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { collectionRecords } from '#node/shop/collections/collection.ts'
 import { writeRecords, type RecordsWrite } from '#node/shop/records/commands.ts'
 import { watch, type Describe } from '#util/audit.ts'
-import { nonNegativeInt } from '#util/id-schemas.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { describeUnknownField, findUnknownField } from '#util/stored.ts'
 import {
@@ -20,7 +19,7 @@ import {
 import type { DiscountRows } from './discounts-table.ts'
 
 /** Precondition: the discount's current revision, or 0 if the code must be new. */
-const revisionSchema = nonNegativeInt.optional()
+const revisionSchema = z.int().min(0).optional()
 
 function checkRevision(before: Discount | null, revision: number | undefined): ApplyOutcome<never> | null {
   if (revision === undefined || revision === (before?.revision ?? 0)) return null

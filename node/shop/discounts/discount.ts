@@ -6,23 +6,14 @@ import {
   type SellingCurrency,
 } from '#node/shop/currency/conversion.ts'
 import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
-import {
-  nonEmptyText,
-  omitUndefined,
-  optionalTrue,
-  positiveInt,
-  text,
-  variantIdSchema,
-  optionalInt,
-  optionalText,
-} from '#util/id-schemas.ts'
+import { omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
 import { percentSchema, priceAmountSchema } from '#util/money.ts'
 import { normalizeUnicode } from '#util/unicode.ts'
 
 /** Longest discount code, in characters. */
 export const discountCodeLengthMax = 40
 /** A discount code, as `normalizeCode` returns it. */
-export const discountCodeSchema = nonEmptyText(discountCodeLengthMax)
+export const discountCodeSchema = text().min(1).max(discountCodeLengthMax)
 
 /** Returns a typed code as it is stored: in capitals, without white space or invisible characters. */
 export function normalizeCode(typed: string): string {
@@ -41,7 +32,7 @@ export const freeShippingMethodsMax = 200
 const freeShippingSchema = z.object({
   type: z.literal('free-shipping'),
   /** The names of the shipping methods that the code makes free, to any country. */
-  methods: z.array(nonEmptyText(80)).min(1).max(freeShippingMethodsMax).optional(),
+  methods: z.array(text().min(1).max(80)).min(1).max(freeShippingMethodsMax).optional(),
   /**
    * The highest shipping price that the code covers, in minor units. For example, with a limit of $5, a $4
    * method is free, but the shopper pays all of a $6 method.
@@ -65,7 +56,7 @@ const codeValueSchema = z.discriminatedUnion('type', [
 export const promotionUnitsMax = 1_000_000
 /** Longest title of a promotion, in characters. */
 export const promotionTitleLengthMax = 100
-const unitsSchema = positiveInt.max(promotionUnitsMax)
+const unitsSchema = z.int().min(1).max(promotionUnitsMax)
 
 /**
  * The value of any discount. Only a promotion can be a multi-buy, such as "3 for 2" with `buy` 3 and `pay` 2,
@@ -105,23 +96,23 @@ export const discountFieldsSchema = z.object({
   /** The code is valid from `startsAt` until just before `endsAt`. */
   startsAt: instantSchema.nullable(),
   endsAt: instantSchema.nullable(),
-  usesMax: positiveInt.nullable(),
+  usesMax: z.int().min(1).nullable(),
   /**
    * Whether each customer may use the code only once. Customers are recognized by their account, guest
    * session or e-mail address.
    */
   isOncePerCustomer: z.boolean(),
   /** The handles of the collections whose products it covers. Absent for all products. */
-  collections: z.array(nonEmptyText(255)).min(1).max(discountCollectionsMax).optional(),
+  collections: z.array(text().min(1).max(255)).min(1).max(discountCollectionsMax).optional(),
   /** Set if the discount does not apply to items that already cost less than their regular price. */
-  excludesReduced: optionalTrue,
+  excludesReduced: z.literal(true).optional(),
   /**
    * Set for a promotion, which applies without the shopper entering a code. Its uses are unlimited, and its
    * `code` only identifies the promotion for staff.
    */
-  isAutomatic: optionalTrue,
+  isAutomatic: z.literal(true).optional(),
   /** What shoppers read as the promotion's name. */
-  title: nonEmptyText(promotionTitleLengthMax).optional(),
+  title: text().min(1).max(promotionTitleLengthMax).optional(),
   /** The fewest units that the promotion must cover in the cart. */
   quantityMin: unitsSchema.optional(),
 })
@@ -251,8 +242,8 @@ export const discountRefusalSchema = z.object({
     'no-eligible-items',
     'automatic',
   ]),
-  subtotalMin: optionalInt,
-  startsAt: optionalText,
+  subtotalMin: z.int().optional(),
+  startsAt: text().optional(),
 })
 /** Why a code does not apply. */
 export type DiscountRefusal = z.infer<typeof discountRefusalSchema>

@@ -5,10 +5,9 @@ import type { AccountRows } from '#node/shop/accounts/accounts-table.ts'
 import type { SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { PublishingTable, type AppendEvent } from '#node/shop/events/events-table.ts'
 import type { SettingRows } from '#node/shop/settings/settings-table.ts'
+import { ascending } from '#util/comparators.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
-import { isIdenticalJson } from '#util/json.ts'
-import { ascending } from '#util/lists.ts'
 import {
   automaticDiscountsMax,
   checkConditions,
@@ -91,7 +90,8 @@ export class DiscountTable extends PublishingTable<typeof discountEventTypes> {
     const changedAt = formatInstant(this.#rows.calendarMs())
     if (discount?.isAutomatic) after.push({ ...discount, uses: 0, changedAt })
     after.sort(ascending(({ code }) => code))
-    if (!isIdenticalJson(after, before)) this.#rows.settings.put(automaticSetting, after, index)
+    if (JSON.stringify(after) !== JSON.stringify(before))
+      this.#rows.settings.put(automaticSetting, after, index)
     // Clear the cache explicitly. It is keyed by log index, which stays the same if one log entry changes
     // several codes.
     this.#automatic = null

@@ -5,7 +5,7 @@ import { query } from '#node/core/module.ts'
 import { isFurther, sellingCurrencySchema, type SellingCurrency } from '#node/shop/currency/conversion.ts'
 import { notFound } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
-import { boundedText, positiveInt, userIdSchema } from '#util/id-schemas.ts'
+import { text, userIdSchema } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
 import { deleteDiscount, putDiscount } from './commands.ts'
 import {
@@ -29,12 +29,12 @@ const getQuery = query('discount', {
 })
 const listQuery = query('discounts', {
   level: 1,
-  request: z.object({ after: boundedText(discountCodeLengthMax), limit: positiveInt.max(201) }),
+  request: z.object({ after: text().max(discountCodeLengthMax), limit: z.int().min(1).max(201) }),
   response: z.array(discountSchema),
 })
 const namingQuery = query('discounts-of-collection', {
   level: 4,
-  request: z.object({ collection: boundedText(255) }),
+  request: z.object({ collection: text().max(255) }),
   response: z.array(discountCodeSchema),
 })
 const checkQuery = query('discount-check', {

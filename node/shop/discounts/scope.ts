@@ -16,7 +16,6 @@ import { toProductId } from '#node/shop/records/product-ids.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
 import { normalize } from '#node/shop/search/text/characters.ts'
 import type { VariantId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 import type { AppliedDiscount } from './discount.ts'
 
 /** The tables that decide what a discount covers. Every node has them. */
@@ -154,7 +153,7 @@ export function createScope<Line extends ScopeLine>(
   }
   const listUncovered = (limits: Limits): VariantId[] => {
     const covered = new Set(listCovered(limits))
-    return unique(lines.filter((line) => !covered.has(line)).map(({ variant }) => variant))
+    return [...new Set(lines.filter((line) => !covered.has(line)).map(({ variant }) => variant))]
   }
   const apply = (discount: AppliedDiscount): AppliedDiscount | null => {
     const excluded = new Set(listUncovered(discount))

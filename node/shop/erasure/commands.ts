@@ -11,9 +11,8 @@ import type { OrderRows, OrderHead } from '#node/shop/orders/orders-table.ts'
 import { personalPageLength } from '#node/shop/records/messages.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
 import { named } from '#util/audit.ts'
-import { boundedText, nonNegativeInt, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { isGuest, type LogIndex, type OrderId, type UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { buyersPerCommandMax, emailChangesSchema, ordersPerCommandMax } from './erasure.ts'
 
 function eraseOrder(tables: OrderRows, order: OrderHead): void {
@@ -62,7 +61,7 @@ function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
 export const eraseAccount = command('account.erase', {
   level: 1,
   /** `previousHash` is the hash that the owner's password was verified against. Staff omit it. */
-  body: z.object({ user: userIdSchema, previousHash: boundedText(300).optional() }),
+  body: z.object({ user: userIdSchema, previousHash: text().max(300).optional() }),
   result: revocationResultSchema,
   apply(tables: OrderRows, { user, previousHash }, { index }) {
     const hash = previousHash ?? tables.accounts.get(user)?.passwordHash ?? ''
@@ -98,9 +97,9 @@ export const eraseOrders = command('orders.erase', {
   apply(tables: OrderRows, { orders: ids }, { index }) {
     const orders = ids.flatMap((id) => tables.orders.getHead(id) ?? [])
     for (const order of orders) eraseOrder(tables, order)
-    const users = new Set(pluck(orders, 'user'))
+    const users = new Set(orders.map((order) => order.user))
     const guests = [...users].filter((user) => isGuest(tables.addresses.findOwner(user)))
-    tables.erasures.append({ index, guests, orders: pluck(orders, 'id') })
+    tables.erasures.append({ index, guests, orders: orders.map((order) => order.id) })
     return succeeded(null)
   },
   audit: (_, { orders }) => (orders.length === 0 ? () => [] : named('customer.erased', 'orders')),
@@ -148,7 +147,7 @@ export const eraseRecords = command('records.erase', {
  */
 export const expireBuyers = command('invoice-buyers.expire', {
   level: 1,
-  body: z.object({ issuedBefore: boundedText(40), revision: nonNegativeInt }),
+  body: z.object({ issuedBefore: text().max(40), revision: z.int().min(0) }),
   apply({ invoices, pricing, erasures }: OrderRows, { issuedBefore, revision }, { index }) {
     if (revision !== pricing.settings().revision || !invoices.hasExpiredBuyers(issuedBefore))
       return succeeded(false)

@@ -6,7 +6,6 @@ import {
   selectContactKey,
 } from '#node/shop/orders/reads/contact-key.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 
 type Request = { order: OrderId; afterIndex: LogIndex; limit: number }
 type Page = { ids: OrderId[]; next: LogIndex | null }
@@ -24,7 +23,7 @@ export const contactOrdersReport: Report<Request, Page> = {
     const sql = `SELECT id, log_index AS at FROM ${byContactKey} CROSS JOIN orders USING (log_index)
       WHERE ${lacksEmail} AND ${contactKey} = ? AND log_index > ? AND id != ? ORDER BY log_index LIMIT ?`
     const rows = reader.all<{ id: OrderId; at: LogIndex }>(sql, key, afterIndex, order, limit)
-    const ids = pluck(rows, 'id')
+    const ids = rows.map((row) => row.id)
     return rows.length === limit ? { ids, next: rows.at(-1)!.at } : { ids: [...ids, order], next: null }
   },
 }

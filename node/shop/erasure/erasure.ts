@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { optionalTrue, orderIdSchema, text, userIdSchema, nullableText } from '#util/id-schemas.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { UserId } from '#util/ids.ts'
 
 /**
@@ -22,10 +22,10 @@ export const emailChangesSchema = z
 /** An order that contains personal data of the person being erased. */
 export const foundOrderSchema = z.object({
   id: orderIdSchema,
-  number: nullableText,
+  number: text().nullable(),
   isClosed: z.boolean(),
   /** Set if the customer still owes money for the order. */
-  isUnpaid: optionalTrue,
+  isUnpaid: z.literal(true).optional(),
   /** The number of its invoices and credit notes, and when the last was issued. Absent if it has none. */
   invoices: z.object({ count: z.int(), issuedAt: text() }).optional(),
 })

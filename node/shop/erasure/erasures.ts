@@ -12,9 +12,8 @@ import type { RecordService } from '#node/shop/records/records.ts'
 import { dayMs } from '#util/durations.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
 import { ignoreNotFound, rethrowAfterSideEffect, rethrowUnexpected } from '#util/errors.ts'
-import { boundedText, nonNegativeInt, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import type { OrderId, UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { repeatingTask } from '#util/timing.ts'
 import {
   eraseOrders,
@@ -40,16 +39,16 @@ const continueIntervalMs = 2_000
 const ordersOfPerson = query('orders-of-person', {
   level: 1,
   request: z.object({
-    email: boundedText(254),
+    email: text().max(254),
     account: userIdSchema.nullable(),
-    afterIndex: nonNegativeInt,
+    afterIndex: z.int().min(0),
   }),
   response: foundPageSchema,
 })
 /** Finds a page of the orders of a customer who has no e-mail address, by one of those orders. */
 const ordersOfContact = query('orders-of-contact', {
   level: 4,
-  request: z.object({ order: orderIdSchema, afterIndex: nonNegativeInt }),
+  request: z.object({ order: orderIdSchema, afterIndex: z.int().min(0) }),
   response: foundPageSchema,
 })
 /**
@@ -68,7 +67,7 @@ const lostContact = query('lost-contact', {
 })
 const changesFromEmail = query('changes-from-email', {
   level: 1,
-  request: z.object({ email: boundedText(254) }),
+  request: z.object({ email: text().max(254) }),
   response: emailChangesSchema,
 })
 type OrdersReport = Omit<ErasureReport, 'rowsByModule' | 'records'>
@@ -222,7 +221,7 @@ export class ErasureService {
       const { items, needsPurge } = await this.#records.listPersonal(email, afterId)
       // Also call `visit` with an empty page if deleted records have not been purged from the files yet. One
       // of those records may have belonged to this person.
-      if (items.length > 0 || needsPurge) await visit?.(pluck(items, 'id'))
+      if (items.length > 0 || needsPurge) await visit?.(items.map(({ id }) => id))
       if (items.length === 0) return count
       count += items.length
       afterId = items.at(-1)!.id
@@ -273,7 +272,7 @@ export class ErasureService {
     const { log, shop } = this.#context
     const stored = toStoredEmail(email)
     const account = (await log.query(accountByEmail, { email: isEmail(stored) ? stored : email }))?.id ?? null
-    const former = new Set(pluck(await this.#findEmailChanges(email), 'account'))
+    const former = new Set((await this.#findEmailChanges(email)).map((change) => change.account))
     const read = (afterIndex: number) => log.query(ordersOfPerson, { email, account, afterIndex }, asReport)
     const orders = await visitOrders(shop, read, visit)
     return { ...orders, account, formerAccounts: [...former].filter((id) => id !== account) }

@@ -6,13 +6,11 @@ import { getRetainedUntil } from '#node/shop/invoices/retention.ts'
 import { isErasable } from '#node/shop/orders/changes/pending-erasure.ts'
 import { isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
-import { nullableInt } from '#util/id-schemas.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { foundOrderSchema, openOrdersListedMax, type ErasureReport } from './erasure.ts'
 
 /** A page of a person's orders. A page may be empty and still have a `next`. */
-export const foundPageSchema = z.object({ orders: z.array(foundOrderSchema), next: nullableInt })
+export const foundPageSchema = z.object({ orders: z.array(foundOrderSchema), next: z.int().nullable() })
 type Page = z.infer<typeof foundPageSchema>
 
 /** Gets each page of ids that was found, for example to erase them. */
@@ -52,7 +50,7 @@ export async function visitOrders(
   let lastIssuedAt = ''
   for (let afterIndex: LogIndex | null = 0; afterIndex !== null;) {
     const { orders, next }: Page = await read(afterIndex)
-    if (orders.length > 0) await visit?.(pluck(orders, 'id'))
+    if (orders.length > 0) await visit?.(orders.map((order) => order.id))
     for (const { id, number, isClosed, invoices, ...order } of orders) {
       report[isClosed ? 'closedOrders' : 'openOrders'] += 1
       const list = isClosed ? order.isUnpaid && unpaid : pending

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { boundedText, positiveInt, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The fields that every event has. The module that declares its type adds others. */
 export const feedEventSchema = z.object({
@@ -7,8 +7,8 @@ export const feedEventSchema = z.object({
    * The event's increasing number. A restore or recovery skips ahead, so no number is reused for another
    * event.
    */
-  number: positiveInt,
-  type: boundedText(60),
+  number: z.int().min(1),
+  type: text().max(60),
   at: text(),
   /** The id of what the event is about, such as an order id or a product handle. */
   subject: text(),

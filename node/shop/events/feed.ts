@@ -4,7 +4,7 @@ import { formatInstant } from '#node/core/log/outcome.ts'
 import { query, type Events } from '#node/core/module.ts'
 import type { CancelTimer } from '#util/clock.ts'
 import { SoukError, assert } from '#util/errors.ts'
-import { boundedText, nonNegativeInt, positiveInt, nullableInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { feedEventSchema, matchesTypeFilter, type FeedEvent, type FeedPage, type FeedQuery } from './event.ts'
 import type { EventRow, FeedRows } from './events-table.ts'
@@ -26,9 +26,9 @@ const pageSizeBytesMax = 256 * 1024
 const pollIntervalMs = 1_000
 
 const requestSchema = z.object({
-  after: z.union([nonNegativeInt, z.literal('latest')]).nullable(),
-  types: z.array(boundedText(60)).max(100),
-  limit: positiveInt.max(rowsMax),
+  after: z.union([z.int().min(0), z.literal('latest')]).nullable(),
+  types: z.array(text().max(60)).max(100),
+  limit: z.int().min(1).max(rowsMax),
   isLinearizable: z.boolean(),
 })
 /**
@@ -42,7 +42,7 @@ const problemSchema = z.object({
    * For `other-timeline` (the cursor's event was lost in a restore): the number of the last event that
    * survived the restore, or null if unknown.
    */
-  fork: nullableInt.optional(),
+  fork: z.int().nullable().optional(),
 })
 
 function createEventSchema(declarations: readonly Events[]): z.ZodType<FeedEvent> {

@@ -1,6 +1,5 @@
+import { z } from 'zod'
 import { defineModule } from '#node/core/module.ts'
-import { positiveInt } from '#util/id-schemas.ts'
-import { findBy } from '#util/lists.ts'
 import { EventTable } from './events-table.ts'
 import { EventFeed } from './feed.ts'
 import type { ShopTimeline } from './timeline.ts'
@@ -43,10 +42,11 @@ export const eventsModule = defineModule({
     types: ['shop.opened', 'shop.restored'],
     payload: {
       /** For `shop.restored`: the number of the last event that the restored data contains, if any. */
-      fork: positiveInt,
+      fork: z.int().min(1),
     },
     load: ({ timelines }, { number }) => ({
-      fork: findBy(timelines.all<ShopTimeline>(), 'firstEvent', number)?.forkEvent || null,
+      fork:
+        timelines.all<ShopTimeline>().find((timeline) => timeline.firstEvent === number)?.forkEvent || null,
     }),
   },
   counters: {

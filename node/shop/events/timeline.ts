@@ -1,5 +1,5 @@
+import { sumBy } from 'es-toolkit/math'
 import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
-import { sumBy } from '#util/lists.ts'
 
 /**
  * A timeline (the life of one cluster id) that a restore or recovery began, with the order and event numbers

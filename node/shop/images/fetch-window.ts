@@ -2,8 +2,6 @@
  * Flow control for image replication: adapts the number of concurrent requests to the disk and the network.
  */
 
-import { pluck } from '#util/lists.ts'
-
 const windowMax = 16
 /**
  * Target for the queueing delay that one batch of concurrent image fetches may cause. Low, because Raft uses
@@ -24,9 +22,9 @@ export type Transfer = { readonly sizeBytes: number; readonly durationMs: number
  * grows, which indicates queueing. High latency alone does not shrink it (as in TCP Vegas).
  */
 export function nextWindow(transfers: readonly Transfer[]): number {
-  const durationsMs = pluck(transfers, 'durationMs')
+  const durationsMs = transfers.map((transfer) => transfer.durationMs)
   const queueingMs = Math.max(1, Math.max(...durationsMs) - Math.min(...durationsMs))
   const byTime = transfers.length * Math.min(2, queueingMsMax / queueingMs)
-  const bySize = roundSizeBytesMax / Math.max(1, ...pluck(transfers, 'sizeBytes'))
+  const bySize = roundSizeBytesMax / Math.max(1, ...transfers.map((transfer) => transfer.sizeBytes))
   return Math.max(1, Math.min(windowMax, Math.round(byTime), Math.floor(bySize)))
 }

@@ -5,11 +5,11 @@
  */
 
 import { hash } from 'node:crypto'
+import { sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
-import { positiveInt, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { imageSizeBytesMax, type ImageName, type ImageSize } from '#util/image.ts'
 import { tryParseJson } from '#util/json.ts'
-import { pluck, sumOf } from '#util/lists.ts'
 
 const lengthSizeBytes = 4
 /** Maximum size of an image file's JSON header, which takes about 90 bytes per resolution. */
@@ -27,7 +27,12 @@ const firstReadSizeBytesMax = 128 * 1024
 
 const headerSchema = z
   .array(
-    z.object({ width: positiveInt, height: positiveInt, sizeBytes: positiveInt, hash: text().length(64) }),
+    z.object({
+      width: z.int().min(1),
+      height: z.int().min(1),
+      sizeBytes: z.int().min(1),
+      hash: text().length(64),
+    }),
   )
   .min(1)
 type Header = z.infer<typeof headerSchema>
@@ -62,7 +67,7 @@ export function encodeImageFile(sizes: readonly ImageSize[]): { name: ImageName;
   const header = Buffer.from(JSON.stringify(parts))
   const length = Buffer.alloc(lengthSizeBytes)
   length.writeUInt32BE(header.byteLength)
-  const file = Buffer.concat([length, header, ...pluck(sizes, 'bytes')])
+  const file = Buffer.concat([length, header, ...sizes.map((size) => size.bytes)])
   return { name: hashHeader(header), file }
 }
 
@@ -91,7 +96,7 @@ export async function readSize(name: ImageName, width: number, read: ReadRange):
   const wide = head.findIndex((part) => part.width >= width)
   const index = wide === -1 ? head.length - 1 : wide
   const part = head[index]!
-  const from = endsAt + sumOf(head.slice(0, index), 'sizeBytes')
+  const from = endsAt + sumBy(head.slice(0, index), ({ sizeBytes }) => sizeBytes)
   const to = from + part.sizeBytes
   const bytes = to <= start.byteLength ? start.subarray(from, to) : await read(from, part.sizeBytes)
   return bytes === null || sha256Hex(bytes) !== part.hash ? null : { ...part, bytes }

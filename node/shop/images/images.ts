@@ -1,7 +1,7 @@
+import { ascending } from '#util/comparators.ts'
 import { SoukError, requireFound, rethrowUnexpected } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import { imageSizeBytesMax, type ImageName, type ImageSize } from '#util/image.ts'
-import { ascending } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { noPrimary, overloaded } from '#util/timing.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'

@@ -1,7 +1,7 @@
+import { sumBy } from 'es-toolkit/math'
 import { hasErrorCode } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
 import { imageSizeBytesMax, type ImageName } from '#util/image.ts'
-import { sumOf } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { isValidImageFile } from './file.ts'
 import type { ImageContext } from './inventory.ts'
@@ -46,7 +46,7 @@ export function createImageTransfers(
   async function download(member: MemberId, name: ImageName): Promise<Uint8Array | 'absent' | 'failed'> {
     const chunks = partialFiles.get(name) ?? []
     const isResumed = chunks.length > 0
-    let offset = sumOf(chunks, 'length')
+    let offset = sumBy(chunks, (chunk) => chunk.length)
     while (offset <= imageSizeBytesMax) {
       const sizeBytesMax = chunkSizes.get(member) ?? chunkSizeBytesMin
       const sentAtMs = clock.monotonicMs()

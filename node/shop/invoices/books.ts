@@ -1,9 +1,9 @@
 /** Converts the taxes of an order or a document in a further currency to the shop's own currency. */
 
+import { sumBy } from 'es-toolkit/math'
 import { toBookAmount, type BookRate } from '#node/shop/currency/conversion.ts'
 import type { TaxLine } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { pluck, sumBy, sumOf } from '#util/lists.ts'
 import type { Invoice } from './invoice.ts'
 
 /** Converts the net amount and the tax at each rate. Each named tax, such as GST, is rounded by itself. */
@@ -11,7 +11,7 @@ export function toBookTaxes(taxes: readonly TaxLine[], at: BookRate | undefined)
   if (at === undefined) return taxes
   return taxes.map(({ rate, net, tax, parts: named }) => {
     const parts = named?.map((part) => ({ ...part, tax: toBookAmount(part.tax, at) }))
-    const bookTax = parts ? sumOf(parts, 'tax') : toBookAmount(tax, at)
+    const bookTax = parts ? sumBy(parts, (part) => part.tax) : toBookAmount(tax, at)
     return { rate, net: toBookAmount(net, at), tax: bookTax, ...omitUndefined({ parts }) }
   })
 }
@@ -26,8 +26,8 @@ export function addTaxes(taxes: readonly TaxLine[], sign: 1 | -1, others: readon
     }))
     return {
       rate,
-      net: net + sign * sumOf(same, 'net'),
-      tax: tax + sign * sumOf(same, 'tax'),
+      net: net + sign * sumBy(same, ({ net }) => net),
+      tax: tax + sign * sumBy(same, ({ tax }) => tax),
       ...omitUndefined({ parts }),
     }
   })
@@ -40,7 +40,7 @@ export function addTaxes(taxes: readonly TaxLine[], sign: 1 | -1, others: readon
  * @param earlier For a credit note, its invoice and then that invoice's earlier credit notes. Otherwise none.
  */
 export function bookTaxes(taxes: readonly TaxLine[], earlier: readonly Invoice[], at: BookRate): TaxLine[] {
-  const [invoiced = [], ...credited] = pluck(earlier, 'taxes')
+  const [invoiced = [], ...credited] = earlier.map(({ taxes }) => taxes)
   // Both remainders are negated here, which the rounding allows because it is symmetric.
   const after = addTaxes(addTaxes(taxes, 1, credited.flat()), -1, invoiced)
   const before = addTaxes(after, -1, taxes)

@@ -2,8 +2,6 @@ import { z } from 'zod'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { watch } from '#util/audit.ts'
 import type { FieldError } from '#util/field-errors.ts'
-import { nonNegativeInt } from '#util/id-schemas.ts'
-import { isIdenticalJson } from '#util/json.ts'
 import { withValues } from '#util/message.ts'
 import type { InvoiceRows, InvoiceTable } from './invoices-table.ts'
 import { formatNumber, numberingSchema, type Numbering } from './numbering.ts'
@@ -42,10 +40,11 @@ function findError(invoices: InvoiceTable, before: Numbering, after: Numbering):
  */
 export const setNumbering = command('invoices.set-numbering', {
   level: 1,
-  body: z.object({ numbering: numberingSchema, revision: nonNegativeInt.optional() }),
+  body: z.object({ numbering: numberingSchema, revision: z.int().min(0).optional() }),
   apply({ invoices }: InvoiceRows, { numbering, revision }, { index }) {
     const before = invoices.numbering()
-    if (isIdenticalJson(numbering, before.value)) return succeeded(invoices.numberingState())
+    if (JSON.stringify(numbering) === JSON.stringify(before.value))
+      return succeeded(invoices.numberingState())
     if (revision !== undefined && before.revision !== revision) return staleRevision(before.revision)
     const error = findError(invoices, before.value, numbering)
     if (error !== null) return failed('conflict', error.message, { errors: [error] })

@@ -3,10 +3,10 @@
  * reads it.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { getReason } from '#node/shop/quotes/exemption.ts'
 import { computeTaxes, type TaxLine } from '#node/shop/quotes/totals.ts'
-import { sumBy } from '#util/lists.ts'
 import { toBookTaxes } from './books.ts'
 import type { Invoice } from './invoice.ts'
 import { toPeriod } from './periods.ts'

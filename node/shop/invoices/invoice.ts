@@ -5,17 +5,7 @@ import { omittedText } from '#node/shop/quotes/offer.ts'
 import { sellerSchema } from '#node/shop/quotes/seller.ts'
 import { taxLineSchema } from '#node/shop/quotes/totals.ts'
 import { bankAccountSchema } from '#util/bank-account.ts'
-import {
-  boundedText,
-  optionalTrue,
-  orderIdSchema,
-  positiveInt,
-  text,
-  optionalInt,
-  optionalBoolean,
-  optionalText,
-  nullableText,
-} from '#util/id-schemas.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
 import { currencySchema } from '#util/money.ts'
 import { addressSchema, billingAddressSchema } from '#util/postal-address.ts'
 
@@ -36,37 +26,37 @@ export const invoiceSchema = z.object({
    */
   formatVersion: z.literal(2).optional(),
   /** Set from feature level 4 on. The e-invoice may then state a price for a base quantity. */
-  hasExactPrices: optionalTrue,
+  hasExactPrices: z.literal(true).optional(),
   kind: invoiceKindSchema,
   /** For a credit note: the number of the invoice that it corrects. */
-  corrects: nullableText,
+  corrects: text().nullable(),
   /**
    * Set on a reversal: the credit note that cancels what is left of an invoice, so that a new invoice can
    * replace it.
    */
-  isReversal: optionalTrue,
+  isReversal: z.literal(true).optional(),
   /**
    * Set on a credit note that was issued again because its invoice was replaced. It has the same content as a
    * credit note of the withdrawn invoice, but corrects the new invoice.
    */
-  isRepeat: optionalTrue,
+  isRepeat: z.literal(true).optional(),
   /** For a replacement invoice: the number of the withdrawn invoice. */
-  replaces: optionalText,
+  replaces: text().optional(),
   /** When the order's invoice was issued. */
   invoicedAt: text(),
   order: orderIdSchema,
   orderNumber: text(),
   orderedAt: text(),
-  shippedAt: nullableText,
+  shippedAt: text().nullable(),
   /** Set if the order has nothing to ship. */
   requiresShipping: z.literal(false).optional(),
   /** When the order was fully paid. Like `shippedAt` and `amountDue`, it is as of `issuedAt`. */
-  paidAt: nullableText,
+  paidAt: text().nullable(),
   amountDue: z.int(),
   /** For an invoice: the amount paid so far. Set only if it is neither 0 nor exactly the total. */
-  amountPaid: optionalInt,
+  amountPaid: z.int().optional(),
   /** For an invoice: the part of the payments that gift cards have made. It needs feature level 4. */
-  paidByGiftCard: optionalInt,
+  paidByGiftCard: z.int().optional(),
   /** For an invoice with an amount due: payment is due `days` calendar days after the instant `from`. */
   due: z.object({ from: text(), days: z.int() }).optional(),
   /**
@@ -83,24 +73,24 @@ export const invoiceSchema = z.object({
   locale: text(),
   texts: z.record(text(), text()),
   /** The order's `locale`. The document's e-mail is in that language, even if the document is not. */
-  orderLocale: optionalText,
+  orderLocale: text().optional(),
   /**
    * For a translated document: pairs of a tax's name and its translation. `taxes` keeps the original names,
    * because reports add up the taxes of all documents by name.
    */
   taxNames: z.array(z.tuple([text(), text()])).optional(),
   /** The key, in the table `invoice_logos`, of the logo that the shop had at `issuedAt`. */
-  logoHash: optionalText,
+  logoHash: text().optional(),
   seller: sellerSchema,
   /** The shop's country. The address of a buyer in it is printed without a country. */
-  sellerCountry: nullableText,
+  sellerCountry: text().nullable(),
   /**
    * The country to which the goods went. For a pickup, or an order without an address, it is the shop's
    * country.
    */
-  destinationCountry: nullableText,
+  destinationCountry: text().nullable(),
   /** The country whose tax was charged. It is the shop's own if the shop charges its home rate in the EU. */
-  taxCountry: nullableText,
+  taxCountry: text().nullable(),
   /** Why the order has no tax. */
   exemption: orderExemptionSchema.optional(),
   /**
@@ -126,20 +116,20 @@ export const invoiceSchema = z.object({
   lines: z.array(
     z.object({
       title: text(),
-      sku: nullableText,
+      sku: text().nullable(),
       quantity: z.int(),
       unitPrice: z.int(),
       amount: z.int(),
       rate: text(),
     }),
   ),
-  discountCode: nullableText,
+  discountCode: text().nullable(),
   /** `shares` divides `amount` among the tax rates. */
   shipping: z
     .object({ name: text(), amount: z.int(), shares: z.array(z.object({ rate: text(), amount: z.int() })) })
     .nullable(),
   /** The restocking fee that a credit note deducts. */
-  fee: optionalInt,
+  fee: z.int().optional(),
   /**
    * The amount that belongs to no line and is not shipping.
    *
@@ -180,17 +170,17 @@ export type InvoiceHead = z.infer<typeof invoiceHeadSchema>
 /** A query for documents, newest first. Filters are combined with AND. */
 export const invoiceQuerySchema = z.object({
   kind: invoiceKindSchema.optional(),
-  number: boundedText(invoiceNumberLengthMax).optional(),
+  number: text().max(invoiceNumberLengthMax).optional(),
   order: orderIdSchema.optional(),
   /** Words that the buyer's name or company must contain. A short or empty page may then have a `next`. */
-  buyer: boundedText(200).optional(),
+  buyer: text().max(200).optional(),
   /** Bounds on `issuedAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
-  from: boundedText(40).optional(),
-  to: boundedText(40).optional(),
-  oldest: optionalBoolean,
-  limit: positiveInt.max(200),
+  from: text().max(40).optional(),
+  to: text().max(40).optional(),
+  oldest: z.boolean().optional(),
+  limit: z.int().min(1).max(200),
   /** The number of the last document of the previous page. */
-  cursor: boundedText(invoiceNumberLengthMax).optional(),
+  cursor: text().max(invoiceNumberLengthMax).optional(),
 })
 /** A query for a page of documents. */
 export type InvoiceQuery = z.infer<typeof invoiceQuerySchema>

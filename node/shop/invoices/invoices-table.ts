@@ -6,7 +6,6 @@ import type { QuoteRows } from '#node/shop/quotes/pricing-table.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { bookTaxes } from './books.ts'
 import { addToTotals } from './invoice-totals.ts'
 import {
@@ -165,7 +164,7 @@ export class InvoiceTable extends PublishingTable<typeof invoiceEventTypes> {
 
   /** Returns the numbers of an order's invoice and credit notes, in the order of issue. */
   listNumbers(order: OrderId): string[] {
-    return pluck(this.listHeads(order), 'number')
+    return this.listHeads(order).map((head) => head.number)
   }
 
   /** Returns an order's invoice and credit notes, in the order of issue. */

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import { query } from '#node/core/module.ts'
 import { requireFound } from '#util/errors.ts'
-import { boundedText, createPageSchema, emptySchema, orderIdSchema, text } from '#util/id-schemas.ts'
+import { createPageSchema, orderIdSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { setNumbering } from './commands.ts'
 import {
@@ -25,7 +25,7 @@ import { buyerReport } from './scan.ts'
 
 const getQuery = query('invoice', {
   level: 1,
-  request: z.object({ number: boundedText(invoiceNumberLengthMax) }),
+  request: z.object({ number: text().max(invoiceNumberLengthMax) }),
   response: invoiceSchema.nullable(),
 })
 const pageQuery = query('invoices', {
@@ -45,12 +45,12 @@ const headsQuery = query('invoices-of-order', {
 })
 const logoQuery = query('invoice-logo', {
   level: 1,
-  request: z.object({ hash: boundedText(64) }),
+  request: z.object({ hash: text().max(64) }),
   response: logoSchema.nullable(),
 })
 const numberingQuery = query('invoice-numbering', {
   level: 1,
-  request: emptySchema,
+  request: z.object({}),
   response: numberingStateSchema,
 })
 const monthQuery = query('invoice-month', {

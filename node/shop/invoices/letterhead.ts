@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import type { SettingsTable } from '#node/shop/settings/settings-table.ts'
-import { boundedText, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 import { logoSchema, type Invoice, type Logo } from './invoice.ts'
 
@@ -18,7 +18,7 @@ export type Letterhead = Pick<Invoice, 'locale' | 'texts'> & {
 
 const brandSchema = z
   .object({
-    locale: boundedText(35),
+    locale: text().max(35),
     texts: z.record(text(), text()),
     logo: logoSchema,
     footer: z.object({ text: text().default('') }),

@@ -5,7 +5,7 @@
 
 import { z } from 'zod'
 import { euSaleSchema, reasonSchema } from '#node/shop/quotes/exemption.ts'
-import { text, optionalInt, optionalText, nullableText } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** Matches a month, such as `2026-12`. */
 export const monthPattern = /^2\d{3}-(?:0[1-9]|1[0-2])$/
@@ -26,7 +26,7 @@ export function addMonths(month: string, count: number): string {
 }
 
 const rateShape = {
-  taxCountry: nullableText,
+  taxCountry: text().nullable(),
   rate: text(),
   /** Why the rate is 0, if the documents say so. */
   exemption: reasonSchema.nullable(),
@@ -56,7 +56,7 @@ export type MonthAmounts = z.infer<typeof amountsSchema>
 
 const currencySumsSchema = amountsSchema
   .pick({ net: true, tax: true, gross: true })
-  .extend({ currency: nullableText, bookNet: z.int(), bookTax: z.int(), bookGross: z.int() })
+  .extend({ currency: text().nullable(), bookNet: z.int(), bookTax: z.int(), bookGross: z.int() })
 /** The sums of the documents in one currency, as printed and as booked. `currency` is null for the shop's own. */
 export type CurrencySums = z.infer<typeof currencySumsSchema>
 
@@ -64,25 +64,25 @@ export const monthSummarySchema = z.object({
   /** The month (`YYYY-MM`). For the sums of a year, it is December of that year. */
   month: text(),
   /** Set if the sums are those of this whole year. */
-  year: optionalText,
+  year: text().optional(),
   /**
    * The numbers of documents that count as `sales`, `refunds` and `reissues`. Those about the sale of `giftCards`
    * count as none of them.
    */
-  documents: z.object({ sales: z.int(), refunds: z.int(), reissues: z.int(), giftCards: optionalInt }),
+  documents: z.object({ sales: z.int(), refunds: z.int(), reissues: z.int(), giftCards: z.int().optional() }),
   total: amountsSchema,
   /** By destination, tax country and combined rate. */
-  rows: z.array(amountsSchema.extend({ destinationCountry: nullableText, ...rateShape })),
+  rows: z.array(amountsSchema.extend({ destinationCountry: text().nullable(), ...rateShape })),
   /**
    * Grouped by tax country and tax. If several named taxes apply to the same sale, such as GST and PST, each
    * of their rows includes its whole `net`.
    */
-  taxes: z.array(z.object({ ...rateShape, name: nullableText, net: z.int(), tax: z.int() })),
+  taxes: z.array(z.object({ ...rateShape, name: text().nullable(), net: z.int(), tax: z.int() })),
   /**
    * The tax-free sales to companies in other member states, by VAT ID and reason. `vatId` is null if the
    * buyer was erased and the invoice no longer retains the buyer's details.
    */
-  euSales: z.array(z.object({ vatId: nullableText, reason: euSaleSchema, net: z.int() })),
+  euSales: z.array(z.object({ vatId: text().nullable(), reason: euSaleSchema, net: z.int() })),
   /** Set if a document is in a further currency. */
   currencies: z.array(currencySumsSchema).optional(),
   /** The twelve months through this one, oldest first. */

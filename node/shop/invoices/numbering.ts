@@ -1,7 +1,7 @@
 /** How documents are numbered: `PREFIX-000123`, or `PREFIX-TIMELINE-000123` after a restore or recovery. */
 
 import { z } from 'zod'
-import { boundedText, positiveInt, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /**
  * The maximum length of a prefix. Together with a timeline's id and ten digits, a document's number then fits
@@ -16,12 +16,14 @@ const sequenceDigits = 6
  * The prefix of a document's number. It is safe in URLs and in file names, even on file systems that ignore
  * case.
  */
-export const prefixSchema = boundedText(prefixLengthMax).regex(
-  /^[A-Z0-9]+(?:-[A-Z0-9]+)*$/,
-  'must be letters from A to Z and digits, with single hyphens between them',
-)
+export const prefixSchema = text()
+  .max(prefixLengthMax)
+  .regex(
+    /^[A-Z0-9]+(?:-[A-Z0-9]+)*$/,
+    'must be letters from A to Z and digits, with single hyphens between them',
+  )
 
-const seriesSchema = z.object({ prefix: prefixSchema, firstNumber: positiveInt.max(firstNumberMax) })
+const seriesSchema = z.object({ prefix: prefixSchema, firstNumber: z.int().min(1).max(firstNumberMax) })
 
 /** The number series of invoices and of credit notes. If both have the same prefix, they share one series. */
 export const numberingSchema = z.object({ invoices: seriesSchema, creditNotes: seriesSchema })

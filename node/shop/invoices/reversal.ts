@@ -3,8 +3,8 @@
  * replace it. The amounts come from the stored documents alone, because the order may already have changed.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import { sumGross } from '#node/shop/quotes/totals.ts'
-import { sumOf } from '#util/lists.ts'
 import { addTaxes } from './books.ts'
 import type { Invoice } from './invoice.ts'
 
@@ -19,6 +19,6 @@ export function computeReversal(
 ): Pick<Invoice, 'taxes' | 'adjustment' | 'total'> {
   const credited = creditNotes.flatMap(({ taxes }) => taxes)
   const taxes = addTaxes(invoice.taxes, -1, credited)
-  const deducted = invoice.pricesIncludeTax ? sumGross(credited) : sumOf(credited, 'net')
+  const deducted = invoice.pricesIncludeTax ? sumGross(credited) : sumBy(credited, ({ net }) => net)
   return { taxes, adjustment: invoice.adjustment - deducted, total: sumGross(taxes) }
 }

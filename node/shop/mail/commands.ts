@@ -6,7 +6,7 @@ import { createCheckpointSchema } from '#node/shop/events/delivery/delivery.ts'
 import type { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
 import type { AppendEvent } from '#node/shop/events/events-table.ts'
 import type { RecordRows } from '#node/shop/records/records-table.ts'
-import { emptySchema, nonEmptyText } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import {
   listExpiredMails,
   queuedCountsMax,
@@ -39,7 +39,7 @@ type Rows = RecordRows &
  */
 export const queueMail = command('mail.queue', {
   level: 1,
-  body: z.object({ id: nonEmptyText(64), owner: nonEmptyText(1_000), mail: queuedMailSchema }),
+  body: z.object({ id: text().min(1).max(64), owner: text().min(1).max(1_000), mail: queuedMailSchema }),
   apply(rows: Rows, { id, owner, mail }, position) {
     const { records, appendMailEvent } = rows
     if (records.getHead(queuedKind, id) !== null) return succeeded(null)
@@ -57,7 +57,7 @@ export const queueMail = command('mail.queue', {
 /** Deletes the next expired e-mails, and returns whether there were any. */
 export const expireMails = command('mail.expire', {
   level: 1,
-  body: emptySchema,
+  body: z.object({}),
   result: z.boolean(),
   apply(rows: Rows, _body, { index }) {
     const { records } = rows

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { runSchema, type Run } from '#node/shop/events/delivery/delivery.ts'
 import type { FeedEvent } from '#node/shop/events/event.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { boundedText, positiveInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /**
  * Who an e-mail is for. Each audience reads the event feed separately, so retrying the merchant's e-mail
@@ -63,13 +63,13 @@ const mailAddressLengthMax = 254
 export const defaultMailLimits = { unverifiedPerAddressMax: 10, unverifiedPerHourMax: 100 } as const
 /** The highest value that the merchant may set for those limits. It bounds the limiter's memory. */
 export const mailLimitMax = 100_000
-const limitSchema = positiveInt.max(mailLimitMax).optional()
+const limitSchema = z.int().min(1).max(mailLimitMax).optional()
 
 const mailSettingsSchema = z.object({
   /** The address that e-mails are sent from. Until it is set, e-mails wait. */
-  senderAddress: boundedText(mailAddressLengthMax).nullable(),
+  senderAddress: text().max(mailAddressLengthMax).nullable(),
   /** The address that gets the merchant's copies, or null for no copies. */
-  merchantAddress: boundedText(mailAddressLengthMax).nullable(),
+  merchantAddress: text().max(mailAddressLengthMax).nullable(),
   unverifiedPerAddressMax: limitSchema,
   unverifiedPerHourMax: limitSchema,
 })

@@ -5,10 +5,10 @@ import type { Run } from '#node/shop/events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '#node/shop/events/delivery/dispatcher.ts'
 import type { PatiencePort } from '#node/shop/events/delivery/failing.ts'
 import { collectReports, mergeDeliveries } from '#node/shop/events/delivery/history.ts'
+import { ascending } from '#util/comparators.ts'
 import { hourMs } from '#util/durations.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { ignoreExpected, conflict } from '#util/errors.ts'
-import { ascending, pluck } from '#util/lists.ts'
 import { every, noPrimary, repeatingTask } from '#util/timing.ts'
 import { MailChannel, type MailContext } from './channel.ts'
 import { expireMails, queueMail } from './commands.ts'
@@ -145,7 +145,7 @@ function createStatus(context: MailContext, channel: MailChannel, dispatcher: Di
       hasSmtp: smtp() !== null,
       queues: Array.from(states, ([audience, own]) => ({
         audience,
-        state: pluck(own, 'state').reduce(mergeStates),
+        state: own.map(({ state }) => state).reduce(mergeStates),
       })),
       deliveries: audiences.flatMap((audience) => channel.history.list(audience)),
     }

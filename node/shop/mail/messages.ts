@@ -4,7 +4,7 @@ import { rpc } from '#node/core/network/messages.ts'
 import { readerStateSchema, recentDeliveriesMax } from '#node/shop/events/delivery/delivery.ts'
 import { defineSenderRpcs } from '#node/shop/events/delivery/senders.ts'
 import type { FeedEvent } from '#node/shop/events/event.ts'
-import { boundedText, emptySchema, nonNegativeInt, positiveInt, nullableInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { audiences } from './mail.ts'
 import { mailDeliverySchema, mailResultSchema } from './status.ts'
 
@@ -13,9 +13,9 @@ import { mailDeliverySchema, mailResultSchema } from './status.ts'
  * attempts.
  */
 export const mailReportRpc = rpc('mail-report', {
-  request: emptySchema,
+  request: z.object({}),
   response: z.object({
-    node: boundedText(100),
+    node: text().max(100),
     hasSmtp: z.boolean(),
     queues: z
       .array(z.object({ audience: z.enum(audiences), state: readerStateSchema }))
@@ -29,12 +29,12 @@ export const mailSenderRpcs = defineSenderRpcs('mail', mailResultSchema)
 
 /** Asks the primary to queue an e-mail again. */
 export const resendMailRpc = rpc('mail-resend', {
-  request: z.object({ event: positiveInt, audience: z.enum(audiences) }),
-  response: emptySchema,
+  request: z.object({ event: z.int().min(1), audience: z.enum(audiences) }),
+  response: z.object({}),
 })
 
 /** Tells the primary that a member has a new SMTP client, so that it ends every backoff. */
-export const retryMailRpc = rpc('mail-retry', { request: emptySchema, response: emptySchema })
+export const retryMailRpc = rpc('mail-retry', { request: z.object({}), response: z.object({}) })
 
 /**
  * The most events in one response to the query `mail-events`, so that large orders fit in a network frame.
@@ -48,7 +48,7 @@ export const eventsPerQuery = 10
 export function defineMailEventsQuery(event: z.ZodType<FeedEvent>) {
   return query('mail-events', {
     level: 1,
-    request: z.object({ before: nonNegativeInt, limit: positiveInt.max(eventsPerQuery) }),
-    response: z.object({ events: z.array(event).max(eventsPerQuery), next: nullableInt }),
+    request: z.object({ before: z.int().min(0), limit: z.int().min(1).max(eventsPerQuery) }),
+    response: z.object({ events: z.array(event).max(eventsPerQuery), next: z.int().nullable() }),
   })
 }

@@ -1,6 +1,5 @@
 import { matchesTypeFilter, type FeedEvent } from '#node/shop/events/event.ts'
 import { isSoukError, notFound } from '#util/errors.ts'
-import { compact } from '#util/lists.ts'
 import { yieldToEventLoop } from '#util/timing.ts'
 import type { MailContext } from './channel.ts'
 import { redactAddresses } from './classify.ts'
@@ -77,7 +76,7 @@ export function createMailPreviews(context: MailContext) {
         const page: EventPage = await log.query(eventsQuery, { before: next, limit: eventsPerQuery })
         for (const event of page.events) {
           const previews = await Promise.all(audiences.map((audience) => tryRender(event, audience)))
-          items.push(...compact(previews))
+          items.push(...previews.filter((preview) => preview !== null))
           await yieldToEventLoop(clock)
         }
         await yieldToEventLoop(clock)

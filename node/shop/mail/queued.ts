@@ -7,8 +7,7 @@
 import { z } from 'zod'
 import type { RecordsTable } from '#node/shop/records/records-table.ts'
 import { dayMs } from '#util/durations.ts'
-import { boundedText, nonEmptyText, requestLocaleSchema } from '#util/id-schemas.ts'
-import { pluck } from '#util/lists.ts'
+import { requestLocaleSchema, text } from '#util/id-schemas.ts'
 
 /**
  * The record kind of queued e-mails. `records.write` rejects kinds with a dot, so only this module's commands
@@ -35,17 +34,17 @@ export const queuedEventTypes = ['mail.queued'] as const
 
 /** An e-mail without the shop's header and footer. */
 export const queuedMailSchema = z.object({
-  to: boundedText(254),
-  subject: nonEmptyText(200),
-  text: nonEmptyText(10_000),
-  links: z.array(z.object({ label: nonEmptyText(600), url: boundedText(2_500) })).max(50),
+  to: text().max(254),
+  subject: text().min(1).max(200),
+  text: text().min(1).max(10_000),
+  links: z.array(z.object({ label: text().min(1).max(600), url: text().max(2_500) })).max(50),
   /**
    * What caused the e-mail. Only e-mails about a `purchase` are exempt from the rate limits for unverified
    * addresses.
    */
   cause: z.enum(['visitor', 'shop', 'purchase']),
   /** For a `visitor`: a keyed hash of the IP address. */
-  client: boundedText(100).optional(),
+  client: text().max(100).optional(),
   /** The language of the e-mail's header and footer. */
   locale: requestLocaleSchema,
 })
@@ -65,5 +64,8 @@ export function findQueuedMail(records: RecordsTable, subject: string): QueuedMa
 export function listExpiredMails(records: RecordsTable, nowMs: number, limit: number): string[] {
   const isExpired = (id: string): boolean =>
     (JSON.parse(records.getJson(queuedKind, id)!) as StoredMail).queuedAtMs + queuedLifetimeMs <= nowMs
-  return pluck(records.list(queuedKind, limit), 'id').filter(isExpired)
+  return records
+    .list(queuedKind, limit)
+    .map(({ id }) => id)
+    .filter(isExpired)
 }

@@ -5,7 +5,6 @@
  */
 
 import type { ReaderState } from '#node/shop/events/delivery/delivery.ts'
-import { compact } from '#util/lists.ts'
 import { audiences, type Audience } from './mail.ts'
 
 /** The names of the readers. */
@@ -28,7 +27,7 @@ export function toAudience(reader: string): Audience {
 /** Combines the delivery states of two readers into one, for display as a single queue. */
 export function mergeStates(one: ReaderState, other: ReaderState): ReaderState {
   const earliest = (field: 'oldestAt' | 'failingSince'): string | null =>
-    compact([one[field], other[field]]).toSorted()[0] ?? null
+    [one[field], other[field]].filter((at) => at !== null).toSorted()[0] ?? null
   return {
     waiting: one.waiting + other.waiting,
     deferred: one.deferred + other.deferred,

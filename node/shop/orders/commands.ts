@@ -4,14 +4,7 @@ import type { OrderIntent } from '#crdt/types.ts'
 import { command } from '#node/core/log/commands.ts'
 import { invoiceNumberLengthMax } from '#node/shop/invoices/invoice.ts'
 import { named } from '#util/audit.ts'
-import {
-  boundedText,
-  emptySchema,
-  nonEmptyText,
-  optionalTrue,
-  orderIdSchema,
-  tagSchema,
-} from '#util/id-schemas.ts'
+import { orderIdSchema, tagSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { commandDayField } from '#util/release-date.ts'
 import { auditOrder, watchTransition } from './audit.ts'
@@ -81,7 +74,7 @@ export const placeOrder = command('order.place', {
  */
 export const refuseOrder = command('order.refuse', {
   level: 1,
-  body: placeBody.extend({ hasFailed: optionalTrue }),
+  body: placeBody.extend({ hasFailed: z.literal(true).optional() }),
   result: placeResult.nullable(),
   apply: (rows: OrderRows, { intent, hasFailed }, position) =>
     applyOrderRefuse(rows, intent, position, hasFailed),
@@ -189,7 +182,7 @@ export const expireOrder = command('order.expire', {
  */
 export const invoiceOrder = command('order.invoice', {
   level: 1,
-  body: z.object({ order: orderIdSchema, shopName: nonEmptyText(200) }),
+  body: z.object({ order: orderIdSchema, shopName: text().min(1).max(200) }),
   apply: applyInvoice,
   audit: auditOrder('invoiced'),
 })
@@ -200,7 +193,7 @@ export const invoiceOrder = command('order.invoice', {
  */
 export const reissueOrderInvoice = command('order.reissue-invoice', {
   level: 1,
-  body: z.object({ order: orderIdSchema, invoice: boundedText(invoiceNumberLengthMax) }),
+  body: z.object({ order: orderIdSchema, invoice: text().max(invoiceNumberLengthMax) }),
   apply: applyReissue,
   audit: auditOrder('invoiced'),
 })
@@ -217,7 +210,7 @@ export const releaseOrder = command('order.release', {
 /** Ends the review of orders after a restore or recovery, if no order is left to review. */
 export const endReview = command('review.end', {
   level: 1,
-  body: emptySchema,
+  body: z.object({}),
   apply: applyReviewEnd,
   audit: () => named('review.ended'),
 })

@@ -7,25 +7,17 @@ import { cartViewSchema, shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import { keySchema } from '#node/shop/carts/messages.ts'
 import { giftsSchema } from '#node/shop/discounts/discount.ts'
 import { offerSchema } from '#node/shop/quotes/offer.ts'
-import {
-  boundedText,
-  clientIdSchema,
-  nonNegativeInt,
-  optionalTrue,
-  positiveInt,
-  requestLocaleSchema,
-  userIdSchema,
-} from '#util/id-schemas.ts'
+import { clientIdSchema, requestLocaleSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { currencySchema } from '#util/money.ts'
 import { orderRecordSchema, orderUpdateSchema, refusalReasonSchema, type OrderRecord } from './order.ts'
 import { cardPaymentsSchema, choiceFields } from './placing/intent.ts'
 
-const index = nonNegativeInt
+const index = z.int().min(0)
 
 const orderRequestSchema = z.object({
   key: keySchema,
   /** The `hash` of the cart or quote that the shopper agreed to, or `*` for any cart and total. */
-  hash: boundedText(shownCartLengthMax),
+  hash: text().max(shownCartLengthMax),
   ...orderDetailsSchema.shape,
   ...choiceFields,
   /**
@@ -67,14 +59,14 @@ const orderRequestSchema = z.object({
    * The hash (`hashContents`) of the cart lines that extensions have checked. If the cart has other lines by
    * now, the order is refused as `cart-changed`.
    */
-  checkedLines: boundedText(64).optional(),
+  checkedLines: text().max(64).optional(),
   /**
    * See `OrderTerms`. The node that received the shopper's request sets it, so a delayed copy of this RPC
    * still has the value from when the attempt began.
    */
   availabilityIndex: index,
   /** Set if the voters have just confirmed that no variant is sold out. */
-  isStockConfirmed: optionalTrue,
+  isStockConfirmed: z.literal(true).optional(),
 })
 /**
  * A checkout request as it is sent to the user's home server, which is the node that serves the user's cart.
@@ -93,7 +85,7 @@ export const orderPlaceRpc = rpc('order-place', {
     order: sentOrderSchema,
     cart: cartViewSchema.optional(),
     /** Stands for the reason `gift-card-changed`. */
-    isCardChanged: optionalTrue,
+    isCardChanged: z.literal(true).optional(),
   }),
 })
 
@@ -108,7 +100,7 @@ export const pendingOrdersRpc = rpc('pending-orders', {
 
 /** Returns the latest status of the orders that changed after log index `afterIndex`, in log order. */
 export const orderOutcomesRpc = rpc('order-outcome-changes', {
-  request: z.object({ afterIndex: index, limit: positiveInt.max(1_000) }),
+  request: z.object({ afterIndex: index, limit: z.int().min(1).max(1_000) }),
   response: z.object({ items: z.array(orderUpdateSchema), throughIndex: index }),
 })
 

@@ -6,7 +6,7 @@
 
 import { z } from 'zod'
 import { withMetadata } from '#crdt/lines.ts'
-import { boundedText } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { mergeMetadata, metadataKeyLengthMax, metadataKeysMax, type Metadata } from '#util/metadata.ts'
 import type { OrderRecord, OrderLine } from './order.ts'
 
@@ -14,7 +14,7 @@ import type { OrderRecord, OrderLine } from './order.ts'
  * The metadata keys that are custom fields declared by an extension, and so hold personal data. The command
  * lists them, because the primary may not run that extension.
  */
-export const personalKeysSchema = z.array(boundedText(metadataKeyLengthMax)).max(metadataKeysMax).optional()
+export const personalKeysSchema = z.array(text().max(metadataKeyLengthMax)).max(metadataKeysMax).optional()
 
 /** Returns an order's metadata as staff see it. */
 export function getStaffMetadata({

@@ -7,20 +7,7 @@ import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
 import { creditSchema } from '#node/shop/quotes/credits.ts'
 import { quoteSchema } from '#node/shop/quotes/quote.ts'
 import { shortageSchema } from '#node/shop/stock/stock.ts'
-import {
-  nonNegativeInt,
-  optionalTrue,
-  orderIdSchema,
-  requestLocaleSchema,
-  tagSchema,
-  text,
-  userIdSchema,
-  optionalInt,
-  nullableInt,
-  optionalBoolean,
-  optionalText,
-  nullableText,
-} from '#util/id-schemas.ts'
+import { orderIdSchema, requestLocaleSchema, tagSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema } from '#util/money.ts'
 import { paymentMethodSchema } from './payment-methods.ts'
@@ -125,13 +112,13 @@ export const itemsSchema = z.object({
       /** Set to false for a line that needs no shipping, such as a download. */
       requiresShipping: z.literal(false).optional(),
       /** The units that were not in stock when the order took them. Absent if there were none. */
-      backordered: optionalInt,
+      backordered: z.int().optional(),
       /** Set for the one free unit that a promotion has added. */
-      isGift: optionalTrue,
+      isGift: z.literal(true).optional(),
       /** For a gift: its price when it was ordered, in the shop's own currency. It needs feature level 4. */
-      catalogPrice: optionalInt,
+      catalogPrice: z.int().optional(),
       /** For a pre-order: the release date that was promised. It needs feature level 4. */
-      releaseDate: optionalText,
+      releaseDate: text().optional(),
     }),
   ),
   /**
@@ -164,10 +151,10 @@ export const cardPaymentsMax = 5
 export const cardShareSchema = z.object({
   id: orderIdSchema,
   /** The last characters of the card's code. New store credit has no code yet. */
-  last4: optionalText,
+  last4: text().optional(),
   amount: z.int(),
   /** Set if the refund issues this card, instead of paying money back. */
-  isStoreCredit: optionalTrue,
+  isStoreCredit: z.literal(true).optional(),
   /** The closed card whose share this store credit is. */
   replaces: orderIdSchema.optional(),
 })
@@ -206,10 +193,10 @@ const historyEntrySchema = z.object({
   at: text(),
   by: z.enum(['system', 'user', 'admin']),
   /** The name of the administrator or API key. */
-  name: optionalText,
-  reference: optionalText,
+  name: text().optional(),
+  reference: text().optional(),
   /** The money that was paid, refunded, voided or written off. */
-  amount: optionalInt,
+  amount: z.int().optional(),
   /** For `paid` and `refunded`: the gift cards' shares of `amount`. It needs feature level 4. */
   giftCards: z.array(cardShareSchema).optional(),
   /**
@@ -221,18 +208,18 @@ const historyEntrySchema = z.object({
    * Whether the units that the entry credits or receives went back into stock. If absent, only unshipped
    * units did.
    */
-  restock: optionalBoolean,
+  restock: z.boolean().optional(),
   /**
    * Set if the credited units come back from a shipment. Otherwise those that have yet to ship are credited
    * first.
    */
-  isReturn: optionalTrue,
+  isReturn: z.literal(true).optional(),
   /** The credited units that the customer has yet to send back. They are not in stock until they arrive. */
   awaited: unitsSchema.optional(),
   /** For `return-received` and `return-waived`: the units that are no longer awaited. */
   returned: unitsSchema.optional(),
   /** With `returned`: the index of the entry that has those units as `awaited`. */
-  returnOf: optionalInt,
+  returnOf: z.int().optional(),
   /** The units in a shipment. No other entry has them. */
   lines: unitsSchema.optional(),
   /**
@@ -241,39 +228,39 @@ const historyEntrySchema = z.object({
    */
   overshipped: unitsSchema.optional(),
   /** The number of the shipment that the entry cancels, or whose tracking it has `changed`. */
-  shipment: optionalInt,
+  shipment: z.int().optional(),
   /**
    * For `voided`, and a refund's void: the index of the entry whose credit, write-off or `returned` units no
    * longer count.
    */
-  voids: optionalInt,
+  voids: z.int().optional(),
   /**
    * Set on the cancellation of an exchange if the customer keeps the items that they were going to return.
    */
-  voidsReturn: optionalTrue,
+  voidsReturn: z.literal(true).optional(),
   /** For `changed`: how the order is to be paid from then on. */
   paymentMethod: paymentMethodSchema.optional(),
   /**
    * For `changed`: set if a delayed payment, such as a direct debit, has failed before it was booked. It
    * needs feature level 4.
    */
-  isPaymentFailure: optionalTrue,
+  isPaymentFailure: z.literal(true).optional(),
   /** For `changed`: the customer has collected all that was ready for pickup. It needs feature level 4. */
-  isCollected: optionalTrue,
+  isCollected: z.literal(true).optional(),
   /** Set on a void that gives the order units to ship again, so that a `shipped` order becomes open again. */
-  isUnshipping: optionalTrue,
+  isUnshipping: z.literal(true).optional(),
   /** Set if the entry is the outcome of a `refund-requested` entry. */
-  wasPending: optionalTrue,
+  wasPending: z.literal(true).optional(),
   /**
    * With `wasPending`: the index of that `refund-requested` entry, if staff have requested the refund.
    * Entries from below feature level 3 lack it.
    */
-  request: optionalInt,
+  request: z.int().optional(),
   /**
    * Set on a `refunded` entry that is a chargeback, and on the `refund-failed` that reverses it. A chargeback
    * credits nothing, so the customer owes the money again.
    */
-  isChargeback: optionalTrue,
+  isChargeback: z.literal(true).optional(),
   /** For `edited`: the order's items before the edit. */
   previous: itemsSchema.optional(),
   /**
@@ -281,7 +268,7 @@ const historyEntrySchema = z.object({
    * edit replaced the lines, and earlier credits no longer count. With `exchange`: set if the entry leaves an
    * open order without money, but must not end it while items remain.
    */
-  keepsLines: optionalTrue,
+  keepsLines: z.literal(true).optional(),
   /**
    * Set on an offset between an order and its exchange, and identifies the other order. The entry's `amount`
    * only moves between the two orders, and is no real payment or refund.
@@ -295,7 +282,7 @@ export type HistoryEntry = z.infer<typeof historyEntrySchema>
 export const orderRecordSchema = z.object({
   id: orderIdSchema,
   /** The sequential order number; null if the order was never placed. */
-  number: nullableText,
+  number: text().nullable(),
   user: userIdSchema,
   status: orderStatusSchema,
   bodyHash: text(),
@@ -316,42 +303,42 @@ export const orderRecordSchema = z.object({
   /** Absent if the order is free, or the shop offered no method. */
   paymentMethod: paymentMethodSchema.optional(),
   /** The order expires if no payment has arrived by then. */
-  payBy: optionalText,
+  payBy: text().optional(),
   /**
    * For an order that is paid on delivery: it expires at this time, unless staff have confirmed or shipped
    * it.
    */
-  confirmBy: optionalText,
+  confirmBy: text().optional(),
   /**
    * When packing began: the unshipped units first appeared on a pick list, a packing slip or a carrier's
    * file.
    */
-  packedAt: optionalText,
+  packedAt: text().optional(),
   /**
    * Set while the provider processes a delayed payment, such as a direct debit. The order does not expire
    * meanwhile.
    */
-  isPaymentProcessing: optionalTrue,
+  isPaymentProcessing: z.literal(true).optional(),
   /** Set if the delayed payment still needs the shopper to act, for example to pay a voucher in a store. */
-  isShopperActionNeeded: optionalTrue,
+  isShopperActionNeeded: z.literal(true).optional(),
   /**
    * The log index of the last correction of the e-mail address. Links to the order that were issued before it
    * no longer work.
    */
-  emailChangeIndex: optionalInt,
+  emailChangeIndex: z.int().optional(),
   /** The log index at which staff last changed the recipient or the shipping address. */
-  addressChangeIndex: optionalInt,
+  addressChangeIndex: z.int().optional(),
   /** Absent if there are none. */
   holds: z.array(holdSchema).optional(),
   /**
    * With the hold `withdrawn`: set if the open withdrawals name only some of the items, so that the order is
    * still to be paid. It needs feature level 4.
    */
-  isWithdrawalPartial: optionalTrue,
+  isWithdrawalPartial: z.literal(true).optional(),
   /**
    * While the order is in review after a restore: the number of history entries whose events were published.
    */
-  publishedRevision: optionalInt,
+  publishedRevision: z.int().optional(),
   /**
    * The documents that were not issued after a restore, because they may already have been issued in the data
    * that the restore lost. 0 is the invoice, and N the Nth credit note.
@@ -361,21 +348,21 @@ export const orderRecordSchema = z.object({
    * How many of the order's first documents no longer count, because the order was reopened or its invoice
    * was withdrawn. Their amounts sum to 0, and the next document is the current invoice.
    */
-  voidedDocuments: optionalInt,
+  voidedDocuments: z.int().optional(),
   /**
    * The order's revision when it was invoiced. The invoice already deducts the credits up to that revision,
    * so only later credits get credit notes.
    */
-  invoicedRevision: optionalInt,
+  invoicedRevision: z.int().optional(),
   catalogVersion: z.int(),
   createdAt: text(),
-  placedAt: optionalText,
+  placedAt: text().optional(),
   reason: refusalReasonSchema.optional(),
   /**
    * For `price-changed` and `not-for-sale`: the old and new unit price per variant (`new` is null if not for
    * sale).
    */
-  changes: z.array(z.object({ ...variantReferenceShape, old: z.int(), new: nullableInt })).optional(),
+  changes: z.array(z.object({ ...variantReferenceShape, old: z.int(), new: z.int().nullable() })).optional(),
   /**
    * For `already-sold`: an order that bought some of the cart entries. `soldTags` has the order for each
    * entry.
@@ -391,28 +378,28 @@ export const orderRecordSchema = z.object({
   /**
    * For `total-changed`: the total that the state machine computed. `total` is the one that the shopper saw.
    */
-  newTotal: optionalInt,
+  newTotal: z.int().optional(),
   /**
    * Set if the order was refused after the shopper's request had ended, for example with status 202. The
    * shopper must then be notified.
    */
-  isRefusedLate: optionalTrue,
+  isRefusedLate: z.literal(true).optional(),
   /**
    * Set if staff deleted the order as spam. It is then hidden from all lists, unless a payment arrives for
    * it.
    */
-  isDeleted: optionalTrue,
+  isDeleted: z.literal(true).optional(),
   /**
    * Never stored. Set in the result of a read if the account did not place the order, and sees it only
    * because the order has the account's e-mail address.
    */
-  isMatchedByEmail: optionalTrue,
+  isMatchedByEmail: z.literal(true).optional(),
   /** Set on an exchange: the original order, whose returned items this order replaces. */
   exchangeFor: orderReferenceSchema.optional(),
   /** Set while the order has an awaited return. It is derived from the history, and stored for an index. */
-  awaitsReturn: optionalTrue,
+  awaitsReturn: z.literal(true).optional(),
   /** The value of `awaitsPickup` at the latest change since feature level 4. Only an index reads it. */
-  awaitsPickup: optionalTrue,
+  awaitsPickup: z.literal(true).optional(),
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),
   /**
@@ -454,11 +441,11 @@ export function isClosed(order: {
 
 /** An order's latest status and the ids of the cart entries that it bought, as of log index `index`. */
 export const orderUpdateSchema = z.object({
-  index: nonNegativeInt,
+  index: z.int().min(0),
   user: userIdSchema,
   order: orderIdSchema,
   status: orderStatusSchema.exclude(['pending']),
-  reason: nullableText,
+  reason: text().nullable(),
   tags: z.array(tagSchema),
 })
 /** An order's latest status. Every node fetches these from the voters, to update its carts. */

@@ -12,7 +12,6 @@ import type { StockRows } from '#node/shop/stock/stock-table.ts'
 import { emptyDigest, RunningDigest } from '#util/digest.ts'
 import { assert } from '#util/errors.ts'
 import type { Digest, LogIndex, OrderId, Tag, UserId } from '#util/ids.ts'
-import { hasFields } from '#util/objects.ts'
 import { putBalance } from './balances/order-balances.ts'
 import type { DeadlineTable } from './changes/deadlines-table.ts'
 import type { GiftCardHooks } from './gift-card-hooks.ts'
@@ -246,7 +245,7 @@ export class OrderTable extends Table {
     this.#tally(order, json, 1)
     this.#newest.invalidate()
     this.appendEvent(order, order.number === null ? order.status : 'placed')
-    if (!hasFields(pickPersonalData(order)) && !hasOffer(order)) return
+    if (Object.keys(pickPersonalData(order)).length === 0 && !hasOffer(order)) return
     this.connection.run(
       `INSERT INTO order_contacts (log_index, contact, note, metadata, is_erasure_pending)
         VALUES (?, ?, ?, ?, ?)`,

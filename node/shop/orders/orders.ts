@@ -10,10 +10,8 @@ import { batches } from '#util/batches.ts'
 import { Emitter } from '#util/emitter.ts'
 import { conflict, ignoreExpected, rethrowAfterSideEffect, notFound, requireFound } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId, VariantId } from '#util/ids.ts'
-import { indexBy, pluck } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import type { CounterName } from '#util/metrics.ts'
-import type { ByName } from '#util/objects.ts'
 import { trackValue } from '#util/read-set.ts'
 import { findRelease } from '#util/release-date.ts'
 import { inReviewProblem } from './changes/apply-change.ts'
@@ -76,7 +74,7 @@ import { awaitsDownload, needsConsentToCancel } from './shipments/fulfillment.ts
 const notifiedOrdersMax = 10_000
 
 /** The counters of the steps that an order takes. */
-const counters: ByName<CounterName> = {
+const counters: Readonly<Record<string, CounterName>> = {
   placed: 'orders_placed_total',
   refused: 'orders_refused_total',
   cancelled: 'orders_cancelled_total',
@@ -204,7 +202,7 @@ export class OrderService {
       .flatMap((intent) => validateIntent(intent) ?? [])
       .map((intent) => ({ ...intent, user }))
     const intents = [...inCart, ...this.#outbox.pendingIntents(user)]
-    return [...indexBy(intents, 'id').values()]
+    return [...new Map(intents.map((intent) => [intent.id, intent])).values()]
   }
 
   /**
@@ -354,7 +352,7 @@ export class OrderService {
     // The command rewrites all its orders in one turn of the event loop, so their size is limited too.
     const limits = { countMax: packedOrdersMax, sizeBytesMax: 512 * 1024 }
     for (const batch of batches(unmarked, limits, (order) => JSON.stringify(order).length)) {
-      const revisions = await this.#log.submit(packOrders, { orders: pluck(batch, 'id') })
+      const revisions = await this.#log.submit(packOrders, { orders: batch.map(({ id }) => id) })
       for (const [index, order] of batch.entries())
         if (revisions[index] !== getRevision(order)) changed.add(order)
     }

@@ -6,7 +6,7 @@ import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
 import { bankAccountSchema, type BankAccount } from '#util/bank-account.ts'
 import { hourMs } from '#util/durations.ts'
-import { boundedText, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** Longest payment instructions, in characters. */
 export const instructionsLengthMax = 2_000
@@ -19,7 +19,7 @@ export type PaymentMethod = z.infer<typeof paymentMethodSchema>
 const manualMethodSchema = z.object({
   enabled: z.boolean(),
   /** Plain text with line breaks. If the method is disabled, existing orders still show it. */
-  instructions: boundedText(instructionsLengthMax),
+  instructions: text().max(instructionsLengthMax),
 })
 
 /**

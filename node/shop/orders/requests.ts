@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
-import { boundedText, optionalTrue, positiveInt, userIdSchema, optionalBoolean } from '#util/id-schemas.ts'
+import { text, userIdSchema } from '#util/id-schemas.ts'
 import type { RoutedOrderRequest } from './messages.ts'
 import { orderPaymentSchema, orderStatusSchema, type OrderRecord } from './order.ts'
 
@@ -63,32 +63,32 @@ export const orderPageQuerySchema = z.object({
    * With `user`: also include the orders that have the account's verified e-mail address, whoever placed
    * them.
    */
-  includesMatchedByEmail: optionalTrue,
+  includesMatchedByEmail: z.literal(true).optional(),
   /** The whole e-mail address of the contact, ignoring case. */
-  email: boundedText(254).optional(),
+  email: text().max(254).optional(),
   status: orderStatusSchema.optional(),
   payment: orderPaymentSchema.optional(),
   open: openOrdersSchema.optional(),
   /** Only the orders that are listed for review after a restore or recovery. */
-  review: optionalTrue,
+  review: z.literal(true).optional(),
   /** Ignored. Only a node of feature level 3 sends it. */
-  hasProvider: optionalBoolean,
+  hasProvider: z.boolean().optional(),
   /** Exact match on the order number. */
-  number: boundedText(40).optional(),
+  number: text().max(40).optional(),
   /** The code of a discount code or of a promotion that the order has. */
   discount: discountCodeSchema.optional(),
   /** The exact name of the shipping method. Like `pickup`, it needs feature level 4. */
-  shippingMethod: boundedText(200).optional(),
+  shippingMethod: text().max(200).optional(),
   /** Only the pickups that are still `to-collect`, only those of them that have goods `ready`, or `none`. */
   pickup: z.enum(['to-collect', 'ready', 'none']).optional(),
   /** Words that the order must contain; see `createSearch`. */
-  q: boundedText(200).optional(),
+  q: text().max(200).optional(),
   /** Bounds on `createdAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
-  from: boundedText(40).optional(),
-  to: boundedText(40).optional(),
-  oldest: optionalTrue,
-  limit: positiveInt.max(200),
-  cursor: boundedText(500).optional(),
+  from: text().max(40).optional(),
+  to: text().max(40).optional(),
+  oldest: z.literal(true).optional(),
+  limit: z.int().min(1).max(200),
+  cursor: text().max(500).optional(),
 })
 /** A query for a page of orders. */
 export type OrderPageQuery = z.infer<typeof orderPageQuerySchema>

@@ -1,11 +1,11 @@
 /** Lists the payments, refunds and disputes that staff should know about. */
 
+import { sumBy } from 'es-toolkit/math'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { findBy, pluck, sumOf } from '#util/lists.ts'
 import { awaitsDispute, listOpenFailures, sumFailedRefunds } from './failed-refunds.ts'
 import { isPending, listedMax, type Backlog, type PaymentRecord, type Session } from './payment.ts'
 import type { PaymentRows } from './payments-table.ts'
@@ -31,18 +31,18 @@ const findFailedRefund: Finder = (record, order) => {
 const findOpenDispute: Finder = ({ disputes }) => {
   const open = disputes.filter(({ status }) => status === 'open')
   const first = open.find(({ turn = 'merchant' }) => turn === 'merchant') ?? open[0]
-  return first && { ...first, amount: sumOf(open, 'amount') }
+  return first && { ...first, amount: sumBy(open, ({ amount }) => amount) }
 }
 
 const findUnclear: Finder = ({ disputes }, order) =>
-  hasHold(order, 'disputed') ? findBy(disputes, 'status', 'unclear') : undefined
+  hasHold(order, 'disputed') ? disputes.find((dispute) => dispute.status === 'unclear') : undefined
 
 const findWaiting: Finder = ({ sessions }) =>
   sessions.find(({ status, turn }) => status === 'processing' && turn === 'merchant')
 
 const findTestPayment: Finder = ({ sessions }, order) => {
   const paid = sessions.filter(({ status, isLive }) => status === 'paid' && !isLive)
-  const amount = sumOf(paid, 'amount') - getCashLedger(order).refunded
+  const amount = sumBy(paid, ({ amount }) => amount) - getCashLedger(order).refunded
   return amount > 0 ? { ...paid[0]!, amount } : undefined
 }
 
@@ -70,7 +70,7 @@ export function readBacklog({ payments, orders, unmatched }: PaymentRows): Backl
       }
     })
   const pendingRefunds = list(payments.listByRefund('pending', listedMax), findPendingRefund)
-  const disputed = pluck(payments.listDisputed(listedMax), 'order')
+  const disputed = payments.listDisputed(listedMax).map(({ order }) => order)
   return {
     openOrders: payments.countOpen(),
     pendingRefunds,

@@ -6,7 +6,7 @@ import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
 import { referenceLengthMax } from '#node/shop/orders/order.ts'
 import { named } from '#util/audit.ts'
-import { boundedText, nonEmptyText, orderIdSchema, optionalInt } from '#util/id-schemas.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
 import { applyRefunds } from './apply-refunds.ts'
 import { applySession } from './apply-session.ts'
 import { chooseMethod } from './choose-method.ts'
@@ -85,7 +85,7 @@ export const requestRefund = command('payment.refund', {
       ignoreLimits: true,
       today: true,
     })
-    .extend({ reference: nonEmptyText(referenceLengthMax) }),
+    .extend({ reference: text().min(1).max(referenceLengthMax) }),
   apply: applyRefundRequest,
   ...resultByReference,
   audit: auditOrder(),
@@ -97,7 +97,7 @@ export const requestRefund = command('payment.refund', {
  */
 export const sendRefund = command('payment.refund-send', {
   level: 1,
-  body: z.object({ order: orderIdSchema, payment: providerIdSchema, token: boundedText(100) }),
+  body: z.object({ order: orderIdSchema, payment: providerIdSchema, token: text().max(100) }),
   apply: applyRefundSending,
 })
 
@@ -124,7 +124,7 @@ export const recordDisputes = command('payment.disputes', {
     payment: providerIdSchema.optional(),
     disputes: z.array(disputeSchema).max(disputesMax),
     refunds: z.array(refundReportSchema).max(refundsMax).optional(),
-    revision: optionalInt,
+    revision: z.int().optional(),
   }),
   apply: applyDisputes,
 })

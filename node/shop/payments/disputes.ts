@@ -7,7 +7,6 @@ import { updateHold } from '#node/shop/orders/changes/marks.ts'
 import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
-import { findBy, indexBy, unique } from '#util/lists.ts'
 import { applyRefunds } from './apply-refunds.ts'
 import {
   disputeSchema,
@@ -82,7 +81,7 @@ export function addUnshown(listed: Dispute[] | null, recorded: Dispute[], named?
   const others = new Map(unresolved.map((dispute) => [dispute.id, toUnclear(dispute)]))
   if (named !== undefined) {
     const { id, status, reason = '' } = named
-    const known = findBy(recorded, 'id', id)
+    const known = recorded.find((item) => item.id === id)
     const before = noticeStatuses.indexOf(known?.status ?? 'open')
     if (status !== undefined && noticeStatuses.indexOf(status) >= before)
       others.set(id, { ...named, status, reason })
@@ -103,14 +102,14 @@ function mergeDispute(known: Dispute | undefined, report: Dispute): Dispute {
   // provider may stop listing a reversal with its dispute, and that money must not then be booked again as a
   // refund. Only the status `refunded` clears these ids.
   const earlier = report.status === 'refunded' ? [] : (known?.reversals ?? [])
-  const reversals = unique([...earlier, ...(report.reversals ?? [])]).slice(0, reversalsMax)
+  const reversals = [...new Set([...earlier, ...(report.reversals ?? [])])].slice(0, reversalsMax)
   const before = known === undefined ? 0 : getChargedBack(known)
   return { ...report, reversals, chargedBack: report.status === 'unclear' ? before : getChargedBack(report) }
 }
 
 /** Returns the record with the present states of a payment's disputes, or null if nothing changes. */
 export function mergeDisputes(record: PaymentRecord, body: DisputesBody): PaymentRecord | null {
-  const merged = indexBy(record.disputes, 'id')
+  const merged = new Map(record.disputes.map((dispute) => [dispute.id, dispute]))
   for (const report of body.disputes) {
     // Skip a dispute whose id is already recorded as a refund. A provider may list the same reversal as both,
     // and it must count only once.
@@ -161,7 +160,7 @@ function describeHold({ disputes }: PaymentRecord): string {
 function stopRefunds(known: PaymentRecord, { disputes, refunds }: PaymentRecord, payment: string) {
   const isAtRisk = disputes.some((dispute) => {
     if (dispute.payment !== payment) return false
-    const before = findBy(known.disputes, 'id', dispute.id)
+    const before = known.disputes.find((item) => item.id === dispute.id)
     if (getChargedBack(dispute) > (before === undefined ? 0 : getChargedBack(before))) return true
     if (dispute.status === 'open') return !dispute.isRefundable
     return dispute.status !== 'won' && dispute.status !== before?.status

@@ -6,7 +6,6 @@
 import { dayMs, minuteMs } from '#util/durations.ts'
 import { isSoukError, rethrowUnexpected } from '#util/errors.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
-import { findBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { repeatingTask } from '#util/timing.ts'
 import type { GatewayClient } from './client.ts'
@@ -221,7 +220,7 @@ class Feed implements EventFeed {
     const order = orderIdSchema.safeParse(notice.order).data
     if (notice.shop !== this.#reconciler.shopId || order === undefined) return false
     if ((orders.getHead(order)?.number ?? null) === null) return !unmatched.hasSession(notice.id)
-    const session = findBy(payments.get(order).sessions, 'id', notice.id)
+    const session = payments.get(order).sessions.find((session) => session.id === notice.id)
     // Skip a session that is already paid. Also skip an active session, which the poller checks anyway,
     // unless the event has a version. The poller may check that session only rarely.
     //

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import type { Clock } from '#util/clock.ts'
 import { findIsoCurrency, initialCurrency, type Currency } from '#util/currencies.ts'
 import type { SoukError } from '#util/errors.ts'
-import { boundedText, nonNegativeInt, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
 import { currencySchema } from '#util/money.ts'
 import { withTimeout } from '#util/timing.ts'
@@ -57,13 +57,15 @@ const definitionSchema = z.object({
     .max(8),
   currencies: z.array(currencySchema).optional(),
   secretFiles: z.record(text(), text().min(1)).optional(),
-  webhookEvents: z.array(boundedText(100)).max(50).optional(),
+  webhookEvents: z.array(text().max(100)).max(50).optional(),
   refundIdPattern: z.instanceof(RegExp).optional(),
   linkToPayment: z.function().optional(),
   create: z.function(),
 })
 
-const urlSchema = boundedText(4_000).regex(/^https?:\/\/[!-~]+$/)
+const urlSchema = text()
+  .max(4_000)
+  .regex(/^https?:\/\/[!-~]+$/)
 
 function describeIssue({ issues: [issue] }: z.ZodError): string {
   return `${issue!.path.join('.')} (${issue!.message})`.trim()
@@ -114,9 +116,9 @@ function createSchemas(redact: (message: string) => string, own: string) {
   const session = z
     .object({
       id,
-      shop: boundedText(200),
-      order: boundedText(200),
-      amount: nonNegativeInt,
+      shop: text().max(200),
+      order: text().max(200),
+      amount: z.int().min(0),
       currency,
       status: z.enum(['open', 'approved', 'processing', 'paid', 'failed', 'expired']),
       url: urlSchema.nullable(),
@@ -129,11 +131,11 @@ function createSchemas(redact: (message: string) => string, own: string) {
   const refund = refundReportSchema
     .extend({ currency, failure: remark.nullable(), reason: remark.optional() })
     .refine((one) => one.id !== null || one.status === 'failed', 'only a refused refund has no id')
-  const dispute = disputeSchema.extend({ amount: nonNegativeInt, currency, reason: remark })
+  const dispute = disputeSchema.extend({ amount: z.int().min(0), currency, reason: remark })
   // Drop a `change` that has no refund status, such as that of a dispute. Without it, Souk asks the provider
   // about the payment.
   const change = z.object({ id, status: refundReportSchema.shape.status }).optional().catch(undefined)
-  const hint = boundedText(500).optional()
+  const hint = text().max(500).optional()
   const notice = z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('session'), id, shop: hint, order: hint, version: hint }),
     z.object({ kind: z.literal('payment'), payment: id, change, version: hint }),
@@ -146,8 +148,8 @@ function createSchemas(redact: (message: string) => string, own: string) {
     webhook: z.array(notice).max(10),
     page: z.object({
       notices: z.array(notice).max(1_000),
-      newestMs: nonNegativeInt,
-      next: boundedText(2_000).nullable(),
+      newestMs: z.int().min(0),
+      next: text().max(2_000).nullable(),
     }),
   }
 }

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { query } from '#node/core/log/reads.ts'
 import { rpc } from '#node/core/network/messages.ts'
 import { orderRecordSchema } from '#node/shop/orders/order.ts'
-import { emptySchema, orderIdSchema } from '#util/id-schemas.ts'
+import { orderIdSchema } from '#util/id-schemas.ts'
 import {
   backlogSchema,
   gatewayIdSchema,
@@ -32,9 +32,9 @@ export const orderStateQuery = query('payment-order', {
 /** Reads the backlog: the payments, refunds and disputes that are pending or need attention. */
 export const backlogQuery = query('payment-backlog', {
   level: 1,
-  request: emptySchema,
+  request: z.object({}),
   response: backlogSchema,
 })
 
 /** Requests the state of a member's gateways. */
-export const connectionRpc = rpc('gateways', { request: emptySchema, response: nodeGatewaysSchema })
+export const connectionRpc = rpc('gateways', { request: z.object({}), response: nodeGatewaysSchema })

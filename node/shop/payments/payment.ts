@@ -3,31 +3,19 @@
  * pay on the provider's page. Amounts are in minor units of the order's currency.
  */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
 import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import {
-  boundedText,
-  nodeNameSchema,
-  nonEmptyText,
-  nonNegativeInt,
-  optionalTrue,
-  orderIdSchema,
-  positiveInt,
-  text,
-  optionalInt,
-  optionalBoolean,
-  nullableText,
-} from '#util/id-schemas.ts'
-import { sum, sumOf } from '#util/lists.ts'
+import { nodeNameSchema, orderIdSchema, text } from '#util/id-schemas.ts'
 import { currencySchema } from '#util/money.ts'
 
 /** The id of an object at the provider. */
 export const providerIdSchema = text().regex(/^[\w-]{1,200}$/)
 export const gatewayIdSchema = text().regex(/^[a-z][a-z0-9-]{0,31}$/)
 /** The name of a provider or a brand. */
-export const providerNameSchema = nonEmptyText(40)
+export const providerNameSchema = text().min(1).max(40)
 /** The most refunds of one payment that are read from its provider. */
 export const refundsMax = 500
 /** The most disputes of one payment that are read from its provider. */
@@ -47,12 +35,12 @@ const gatewayFields = { gateway: gatewayIdSchema, provider: providerNameSchema }
 
 /** Who must act before a payment, a refund or a dispute can go on. */
 export const turnSchema = z.enum(['shopper', 'merchant', 'provider'])
-const waitFields = { turn: turnSchema.optional(), reason: boundedText(messageLengthMax).optional() }
+const waitFields = { turn: turnSchema.optional(), reason: text().max(messageLengthMax).optional() }
 
 export const sessionReportSchema = z.object({
   ...gatewayFields,
   id: providerIdSchema,
-  amount: positiveInt,
+  amount: z.int().min(1),
   isLive: z.boolean(),
   /** `processing` and `failed` occur with delayed methods, such as a direct debit. */
   status: z.enum(['open', 'processing', 'paid', 'failed', 'expired']),
@@ -63,12 +51,12 @@ export const sessionReportSchema = z.object({
    * The version of the address that was sent to the gateway: the order's `addressChangeIndex` at that time,
    * or 0. Absent if no address was sent.
    */
-  addressIndex: optionalInt,
+  addressIndex: z.int().optional(),
   /**
    * Set if the provider rejected the address, so the session was created without it. A new session would not
    * have the address either.
    */
-  isAddressRefused: optionalTrue,
+  isAddressRefused: z.literal(true).optional(),
 })
 /** A session, as the provider reports it. */
 export type SessionReport = z.infer<typeof sessionReportSchema>
@@ -86,9 +74,9 @@ const sessionSchema = sessionReportSchema.extend({
    * Set if the shop no longer wants the session, but could not end it at the provider. It is never captured,
    * and the order may open another session.
    */
-  isAbandoned: optionalTrue,
+  isAbandoned: z.literal(true).optional(),
   /** When the command `payment.capture` last permitted taking this session's money, in cluster time. */
-  captureMs: optionalInt,
+  captureMs: z.int().optional(),
 })
 /** A recorded session. */
 export type Session = z.infer<typeof sessionSchema>
@@ -102,10 +90,10 @@ export const refundReportSchema = z.object({
    * Identifies the shop's request among the payment's refunds. It is part of the idempotency key, and is
    * stored with the refund at the provider. Null if the shop did not request the refund.
    */
-  token: boundedText(100).nullable(),
-  amount: positiveInt,
+  token: text().max(100).nullable(),
+  amount: z.int().min(1),
   status: outcomeSchema,
-  failure: boundedText(messageLengthMax).nullable(),
+  failure: text().max(messageLengthMax).nullable(),
   ...waitFields,
 })
 /** A refund, as the provider reports it. */
@@ -129,7 +117,7 @@ const refundSchema = refundReportSchema.extend({
    * Set just before the primary first asks the provider to create the refund. From then on, the refund may
    * exist at the provider.
    */
-  isSent: optionalTrue,
+  isSent: z.literal(true).optional(),
 })
 /** A refund of one payment. */
 export type Refund = z.infer<typeof refundSchema>
@@ -143,13 +131,13 @@ export const disputeSchema = z.object({
   payment: providerIdSchema,
   amount: z.int(),
   status: z.enum(['open', 'lost', 'won', 'refunded', 'unclear']),
-  reason: boundedText(messageLengthMax),
+  reason: text().max(messageLengthMax),
   /** Further ids under which the provider lists this dispute's money, for example among its refunds. */
   reversals: z.array(providerIdSchema).max(reversalsMax).optional(),
-  chargedBack: nonNegativeInt.optional(),
-  updatedMs: optionalInt,
+  chargedBack: z.int().min(0).optional(),
+  updatedMs: z.int().optional(),
   turn: turnSchema.optional(),
-  isRefundable: optionalBoolean,
+  isRefundable: z.boolean().optional(),
 })
 /** A shopper's dispute of a payment with their bank. */
 export type Dispute = z.infer<typeof disputeSchema>
@@ -165,7 +153,7 @@ export const paymentRecordSchema = z.object({
   refunds: z.array(refundSchema),
   disputes: z.array(disputeSchema),
   /** How many reports from a provider have changed the record. Absent for 0. */
-  revision: optionalInt,
+  revision: z.int().optional(),
   /** In cluster time. */
   changedMs: z.int(),
 })
@@ -287,7 +275,7 @@ export function listRefundable({
   return sessions.toReversed().flatMap(({ status, payment, amount: paid }) => {
     const taken = refunds.filter((refund) => refund.payment === payment && refund.status !== 'failed')
     const lost = disputes.filter((dispute) => dispute.payment === payment).map(getChargedBack)
-    const amount = paid - sumOf(taken, 'amount') - sum(lost)
+    const amount = paid - sumBy(taken, ({ amount }) => amount) - sum(lost)
     return status === 'paid' && payment !== null && amount > 0 ? [{ payment, amount }] : []
   })
 }
@@ -324,7 +312,7 @@ export const connectionSchema = z.object({
   /** False after the provider has refused the secrets or the currency. */
   isOffered: z.boolean(),
   acceptsWebhooks: z.boolean(),
-  lastWebhookAt: nullableText,
+  lastWebhookAt: text().nullable(),
   problems: z.array(z.object({ failure: failureSchema, message: text(), at: text() })).max(20),
 })
 /** One node's connection to one provider. */

@@ -1,6 +1,8 @@
+import { sumBy } from 'es-toolkit/math'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import type { Purchase } from '#node/shop/orders/payment-methods.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
+import { ascending } from '#util/comparators.ts'
 import {
   ignoreExpected,
   isSoukError,
@@ -10,7 +12,6 @@ import {
   rethrowUnexpected,
 } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending, pluck, sumBy, sumOf, unique, compact } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackValue } from '#util/read-set.ts'
 import { overloaded, repeatingTask } from '#util/timing.ts'
@@ -95,7 +96,7 @@ export class GatewayService {
       gauge(
         'payment_open_orders',
         'Orders with an open session or refund at a payment provider, on voters.',
-        sumOf(open, 'count'),
+        sumBy(open, ({ count }) => count),
       )
       gauge(
         'payment_problems',
@@ -114,7 +115,7 @@ export class GatewayService {
   }
 
   get #clients(): GatewayClient[] {
-    return pluck(this.#active, 'client')
+    return this.#active.map(({ client }) => client)
   }
 
   #find(gateway: string): Reconciler | undefined {
@@ -138,7 +139,7 @@ export class GatewayService {
 
   /** Returns this node's gateways. A copy of the shop, such as a test restore, has none. */
   list(): GatewayDefinition[] {
-    return pluck(this.#clients, 'definition')
+    return this.#clients.map((client) => client.definition)
   }
 
   get(gateway: string): GatewayDefinition | undefined {
@@ -162,7 +163,7 @@ export class GatewayService {
           .join('\n'),
       ),
     )
-    return unique(compact(read().split('\n')))
+    return [...new Set(read().split('\n'))].filter((line) => line !== '')
   }
 
   /** Returns the gateways that are in test mode, where payments move no real money. */
@@ -327,7 +328,7 @@ export class GatewayService {
       log.query(backlogQuery, {}, options).catch(ignoreExpected),
       ...failureDetector.livePeers().map((member) => rpc.tryRequest(member, connectionRpc, {}, options)),
     ])
-    const nodes = compact([own, ...others])
+    const nodes = [own, ...others].filter((node) => node !== null)
     return { nodes: nodes.toSorted(ascending(({ node }) => node)), backlog }
   }
 }

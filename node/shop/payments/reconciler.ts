@@ -5,7 +5,6 @@ import { getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import { dayMs, minuteMs } from '#util/durations.ts'
 import { omitUndefined, orderIdSchema } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { findBy, pluck, unique } from '#util/lists.ts'
 import { overloaded } from '#util/timing.ts'
 import { mergeRefunds } from './apply-refunds.ts'
 import { isWanted, mergeSession } from './apply-session.ts'
@@ -130,7 +129,9 @@ function toGatewayPayment({ order, record }: OrderState, session: Session, named
     session: session.id,
     currency: order.currency,
     recorded: [...refunds, ...disputes].flatMap((one) => one.id ?? []),
-    disputes: unique([...pluck(disputes, 'id'), ...(named === undefined ? [] : [named])]),
+    disputes: [
+      ...new Set([...disputes.map((dispute) => dispute.id), ...(named === undefined ? [] : [named])]),
+    ],
     reversals: disputes.flatMap(({ reversals = [] }) => reversals),
   }
 }
@@ -343,7 +344,7 @@ export class Reconciler {
     const { record } = state
     if (isForeign(state, remote)) {
       await this.#recordUnmatched(record.order, remote)
-      const known = findBy(record.sessions, 'id', remote.id)
+      const known = record.sessions.find((session) => session.id === remote.id)
       return known !== undefined && (await this.#record(state, toExpired(known)))
     }
     const { id, amount, status, payment, turn, reason, addressIndex, isAddressRefused } = remote

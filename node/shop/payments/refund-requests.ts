@@ -1,6 +1,7 @@
 /** Decides in the log whether a refund that staff ask for is requested, sent or withdrawn. */
 
 import { hash } from 'node:crypto'
+import { sumBy } from 'es-toolkit/math'
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { failed, succeeded } from '#node/core/module.ts'
@@ -26,8 +27,6 @@ import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { isIdenticalJson } from '#util/json.ts'
-import { findBy, sumOf } from '#util/lists.ts'
 import { toOutcomeFields } from './apply-refunds.ts'
 import {
   canWithdraw,
@@ -161,7 +160,8 @@ function repeatRequest(
 ): Changed {
   const plan = planGatewayRefund({ ...body, to: 'refunded' }, getOrderAtRevision(order, index), currency)
   const total = refunds.find(({ request }) => request?.entry === index)?.request?.total
-  const isSame = !('problem' in plan) && isIdenticalJson([plan.amount, plan.credit], [total, credit])
+  const isSame =
+    !('problem' in plan) && JSON.stringify([plan.amount, plan.credit]) === JSON.stringify([total, credit])
   if (isSame) return succeeded(omitPersonalData(order))
   const problem = 'this reference is already used for another amount or other items'
   return reject({ problem, path: 'reference' }, order)
@@ -182,7 +182,7 @@ export function applyRefundRequest(
   const { status } = order
   const currency = tables.currency.resolve(order.currency)
   const record = tables.payments.get(id)
-  const known = findBy(listEventsOf(order, 'refund-requested'), 'reference', reference)
+  const known = listEventsOf(order, 'refund-requested').find((item) => item.reference === reference)
   if (known !== undefined) return repeatRequest(record, order, body, known, currency)
   if (record.refunds.some(({ token }) => token?.startsWith(toTokenPrefix(reference)))) {
     const problem = 'this refund was made before a restore, and is recorded under its id at the provider'
@@ -212,7 +212,7 @@ export function applyRefundRequest(
   const entry = { ...createEntry('refund-requested', body, position.atMs), reference }
   const money = {
     ...plan,
-    amount: sumOf(added, 'amount'),
+    amount: sumBy(added, ({ amount }) => amount),
     ...omitUndefined({ restock }),
   }
   tables.payments.put({

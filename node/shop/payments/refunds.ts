@@ -9,7 +9,6 @@ import type { OrderService } from '#node/shop/orders/orders.ts'
 import { withContact } from '#node/shop/orders/placing/checkout.ts'
 import { conflict, ignoreExpected } from '#util/errors.ts'
 import type { CommandId, OrderId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { pause } from '#util/timing.ts'
 import { requestRefund, withdrawRefunds } from './commands.ts'
@@ -89,12 +88,12 @@ export function createRefundService(
      */
     async withdraw(order: OrderId, by: string): Promise<void> {
       const { sessions = [] } = (await gateways.find(order)) ?? {}
-      const lacking = new Set(pluck(sessions, 'gateway').filter((id) => !gateways.get(id)))
+      const lacking = new Set(sessions.map((session) => session.gateway).filter((id) => !gateways.get(id)))
       const { nodes = [] } = lacking.size === 0 ? {} : await gateways.status()
       // Treat a gateway as removed only if the primary is among the nodes that responded. The primary sends the
       // refunds, so it must confirm that it lacks the gateway.
       const isKnown = nodes.some(({ isPrimary }) => isPrimary)
-      const present = new Set(nodes.flatMap(({ gateways }) => pluck(gateways, 'gateway')))
+      const present = new Set(nodes.flatMap(({ gateways }) => gateways.map(({ gateway }) => gateway)))
       const removed = isKnown ? [...lacking.difference(present)] : []
       await log.submit(withdrawRefunds, { order, by, removed })
     },

@@ -4,7 +4,6 @@
  */
 
 import { dayMs, hourMs } from '#util/durations.ts'
-import { pluck } from '#util/lists.ts'
 import { repeatingTask } from '#util/timing.ts'
 import { giveUpSession } from './commands.ts'
 import { isActive, type Session } from './payment.ts'
@@ -33,7 +32,7 @@ export function watchRemovedGateways(context: PaymentContext, isPresent: (gatewa
   const check = async (): Promise<void> => {
     const nowMs = clusterTime.nowMs()
     const open = log.mayRunJobs() && !fence.isCopy() ? shop.payments.countOpen() : []
-    const ids = pluck(open, 'gateway').filter((gateway) => !isPresent(gateway))
+    const ids = open.map(({ gateway }) => gateway).filter((gateway) => !isPresent(gateway))
     absent = new Map(ids.map((id) => [id, absent.get(id) ?? { sinceMs: nowMs, after: '' }]))
     for (const [gateway, progress] of absent) {
       if (nowMs - progress.sinceMs < absenceMs) continue

@@ -3,7 +3,6 @@
  * admin.
  */
 
-import { pluck } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import type { TroubleKind } from '#util/trouble-kinds.ts'
 import type { Trouble } from '#util/troubles.ts'
@@ -54,7 +53,7 @@ function checkGateway(client: GatewayClient): Trouble[] {
       }),
     )
   if (lasting.length === 0) return []
-  const calls = pluck(lasting, 'operation').toSorted()
+  const calls = lasting.map(({ operation }) => operation).toSorted()
   return report(
     'payments-failing',
     withValues('Requests to {provider} keep failing: {calls}.', { provider, calls }),

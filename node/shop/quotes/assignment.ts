@@ -5,7 +5,7 @@
 
 import { sumValue } from '#node/shop/carts/pricing.ts'
 import type { Discount } from '#node/shop/discounts/discount.ts'
-import { descending } from '#util/lists.ts'
+import { descending } from '#util/comparators.ts'
 import { computeSaving, type CartLine } from './promotions.ts'
 
 /** A promotion or a code, with the lines that it covers. */

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { nonEmptyText, nonNegativeInt, positiveInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { countrySchema, otherCountries, regionSchema, type Destination } from './places.ts'
 import { postalRatesSummarySchema } from './postal-rates.ts'
 import { sellerSchema } from './seller.ts'
@@ -18,15 +18,15 @@ export const payOnlineWithinMinutesMin = 5
 /** The highest limit on unpaid orders. */
 export const unpaidLimitMax = 1_000_000
 
-const unpaidLimitSchema = positiveInt.max(unpaidLimitMax)
+const unpaidLimitSchema = z.int().min(1).max(unpaidLimitMax)
 
 export const checkoutSettingsSchema = z.object({
   /** Where the shop is. It is the destination of estimates, of pickups, and of orders without a country. */
   country: countrySchema.nullable(),
   region: regionSchema.nullable(),
-  postalCode: nonEmptyText(20).nullable(),
+  postalCode: text().min(1).max(20).nullable(),
   /** An IANA time zone. */
-  timeZone: nonEmptyText(100),
+  timeZone: text().min(1).max(100),
   pricesIncludeTax: z.boolean(),
   /** With a seller, an order gets its invoice when it is paid or shipped. */
   seller: sellerSchema.nullable(),
@@ -34,7 +34,7 @@ export const checkoutSettingsSchema = z.object({
    * An order by bank transfer, or without a method, is canceled after this time without any payment. Null
    * keeps it open.
    */
-  payWithinHours: positiveInt.max(payWithinHoursMax).nullable(),
+  payWithinHours: z.int().min(1).max(payWithinHoursMax).nullable(),
   /** An order that is paid online is canceled after this time without any payment. Null keeps it open. */
   payOnlineWithinMinutes: z
     .int()
@@ -57,7 +57,7 @@ export const checkoutSettingsSchema = z.object({
    */
   unpaidCodeUsesMax: unpaidLimitSchema,
   /** How long an invoice keeps the name and address of an erased customer. */
-  invoiceRetentionYears: nonNegativeInt.max(30),
+  invoiceRetentionYears: z.int().min(0).max(30),
   /**
    * Without any rate, shipping is free and goes to every country. The checkout lists the methods in this
    * order.

@@ -4,7 +4,7 @@ import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { watch } from '#util/audit.ts'
-import { boundedText, nonNegativeInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { settingLengthMax } from '#util/stored-size.ts'
 import { warnOfUnknownField } from '#util/stored.ts'
 import { checkoutSettingsSchema } from './checkout-settings.ts'
@@ -21,8 +21,8 @@ export const configureCheckout = command('checkout.configure', {
   level: 1,
   body: z.object({
     settings: checkoutSettingsSchema,
-    postalRates: boundedText(postalRatesSizeBytesMax).optional(),
-    revision: nonNegativeInt.optional(),
+    postalRates: text().max(postalRatesSizeBytesMax).optional(),
+    revision: z.int().min(0).optional(),
   }),
   apply(rows: QuoteRows, { settings: given, postalRates, revision }, { index }) {
     const { pricing } = rows

@@ -4,10 +4,8 @@
  * rules.
  */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
-import { optionalInt, nullableInt } from '#util/id-schemas.ts'
-import { findBy, indexBy, pluck, sum, sumBy, sumOf } from '#util/lists.ts'
-import { clamp } from '#util/numbers.ts'
 import { allocate, scale } from './rounding.ts'
 import {
   computeTaxes,
@@ -34,10 +32,10 @@ export const creditSchema = z.object({
    * The credited part of the shipping, or null. `shippingShares` splits it among the entries of the order's
    * `shipping`.
    */
-  shipping: nullableInt,
+  shipping: z.int().nullable(),
   shippingShares: z.array(z.int()).optional(),
   /** The restocking fee: the part of the value of the lines and shipping that the shop keeps. */
-  fee: optionalInt,
+  fee: z.int().optional(),
   /**
    * The part of `taxes` that is a plain amount, and not for specific lines or the shipping. It is negative if
    * earlier plain amounts are counted toward this credit's lines. For example, after a $5 goodwill credit,
@@ -111,7 +109,7 @@ function toAmounts(totals: Totals, taxes: readonly TaxLine[]): Amounts {
   return totals.taxes.map(({ rate, parts: names }) => {
     const lines = byRate.get(rate) ?? []
     const named = names?.map((_, at) => sumBy(lines, ({ parts }) => parts?.[at]?.tax ?? 0))
-    return [...(named ?? [sumOf(lines, 'tax')]), sumOf(lines, 'net')]
+    return [...(named ?? [sumBy(lines, (line) => line.tax)]), sumBy(lines, (line) => line.net)]
   })
 }
 
@@ -153,9 +151,9 @@ function takeLike(available: Amounts, wanted: Amounts, further = 0): Amounts {
 
 /** Returns what remains of an order after the credits. */
 export function computeRemainder(totals: Totals, credits: readonly Credit[]): Remainder {
-  const quantities = pluck(totals.lines, 'quantity')
+  const quantities = totals.lines.map((line) => line.quantity)
   const values = totals.lines.map(getDiscounted)
-  const shipping = pluck(totals.shipping, 'amount')
+  const shipping = totals.shipping.map(({ amount }) => amount)
   const sumCredited = (field: 'taxes' | 'unassigned'): Amounts =>
     toAmounts(
       totals,
@@ -196,7 +194,7 @@ export function valueKept(totals: Totals, remainder: Remainder, returned: readon
     const price = (count: number): number => scale(amount - discount, count, quantity, amountStep)
     const reduction = price(units) - value
     const share = Math.sign(reduction) * scale(Math.abs(reduction), kept, units, amountStep)
-    return clamp(value, 0, price(kept) - share)
+    return Math.max(0, Math.min(value, price(kept) - share))
   })
 }
 
@@ -317,9 +315,9 @@ export function addCharge(totals: Totals, credits: readonly Credit[], charge: Ch
     }
   }
   const shipping = [...totals.shipping, ...charge.shipping]
-  const rates = new Set(pluck([...totals.taxes, ...lines, ...shipping], 'rate'))
+  const rates = new Set([...totals.taxes, ...lines, ...shipping].map(({ rate }) => rate))
   const named = [...totals.taxes, ...charge.taxes]
-  const taxes = [...rates].map((rate) => findBy(named, 'rate', rate) ?? { rate, net: 0, tax: 0 })
+  const taxes = [...rates].map((rate) => named.find((item) => item.rate === rate) ?? { rate, net: 0, tax: 0 })
   const grown = { ...totals, lines, shipping, taxes }
   const [before, after] = [totals, grown].map((one) => {
     const kept = computeRemainder(one, credits)
@@ -331,10 +329,14 @@ export function addCharge(totals: Totals, credits: readonly Credit[], charge: Ch
 
 /** Recomputes an order's totals for new lines and shipping, as if nothing had been credited. */
 export function restate(totals: Totals, { lines, shipping }: Pick<Totals, 'lines' | 'shipping'>): Totals {
-  const used = indexBy([...lines, ...shipping], 'rate')
+  const used = new Map([...lines, ...shipping].map((item) => [item.rate, item]))
   const taxes = totals.taxes.filter(({ rate }) => used.has(rate))
   const kept = { ...totals, lines, shipping, taxes }
   const values = lines.map(getDiscounted)
-  const amounts = computeAmounts(kept, values, pluck(shipping, 'amount'))
+  const amounts = computeAmounts(
+    kept,
+    values,
+    shipping.map(({ amount }) => amount),
+  )
   return withSums(totals, { lines, shipping, taxes: toTaxLines(kept, amounts) })
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { boundedText, optionalTrue } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** Longest note of an exemption, in characters. */
 export const exemptionNoteLengthMax = 300
@@ -15,7 +15,7 @@ export const exemptionSchema = z.object({
    * The merchant's words for invoices, such as the section of the law. Without them, the reason's own text is
    * printed.
    */
-  note: boundedText(exemptionNoteLengthMax),
+  note: text().max(exemptionNoteLengthMax),
 })
 /** Why no tax is charged at a destination. */
 export type Exemption = z.infer<typeof exemptionSchema>
@@ -40,9 +40,9 @@ export const orderExemptionSchema = exemptionSchema.extend({
    */
   euSale: euSaleSchema.optional(),
   /** Set for the sale of gift cards, whose tax is due when they are spent. `reason` is then `other`. */
-  isVoucher: optionalTrue,
+  isVoucher: z.literal(true).optional(),
   /** How the buyer's right to the exemption was checked, such as the answer of VIES. Only staff see it. */
-  proof: boundedText(exemptionProofLengthMax).optional(),
+  proof: text().max(exemptionProofLengthMax).optional(),
 })
 /** Why an order has no tax. */
 export type OrderExemption = z.infer<typeof orderExemptionSchema>

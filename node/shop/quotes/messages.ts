@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { query } from '#node/core/module.ts'
 import { cartViewSchema } from '#node/shop/carts/cart.ts'
 import { discountRefusalSchema } from '#node/shop/discounts/discount.ts'
-import { text, optionalText } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { addressSchema, billingAddressSchema } from '#util/postal-address.ts'
 import { offerSchema } from './offer.ts'
 import { quoteSchema, unusedCodeReasonSchema } from './quote.ts'
@@ -17,8 +17,8 @@ export const quoteQuery = query('cart-quote', {
       .pick({ country: true, region: true, postalCode: true, city: true, vatId: true })
       .extend({ billingAddress: addressSchema.optional() })
       .optional(),
-    shippingMethod: optionalText,
-    discountCode: optionalText,
+    shippingMethod: text().optional(),
+    discountCode: text().optional(),
     offer: offerSchema.optional(),
   }),
   response: z.object({

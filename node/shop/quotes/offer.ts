@@ -4,7 +4,6 @@
  */
 
 import { z } from 'zod'
-import { optionalBoolean } from '#util/id-schemas.ts'
 import { listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { orderExemptionSchema } from './exemption.ts'
 import { shippingOptionSchema, type ShippingOption } from './shipping.ts'
@@ -26,7 +25,7 @@ export const offerSchema = z.object({
    */
   shipping: z.array(shippingOptionSchema).max(offeredOptionsMax).optional(),
   /** If true, the merchant's own delivery methods are offered only where they are free. Pickups stay. */
-  replacesRates: optionalBoolean,
+  replacesRates: z.boolean().optional(),
   exemption: orderExemptionSchema.optional(),
 })
 /** The combined results of all extensions' quote hooks for one cart and address. */

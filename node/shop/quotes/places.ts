@@ -1,7 +1,7 @@
 /** Matches the destination of an order with the places that shipping and tax rates name. */
 
 import { z } from 'zod'
-import { nonEmptyText, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import type { Address } from '#util/postal-address.ts'
 
 /** The country code in a shipping or tax rate that stands for all countries without a rate of their own. */
@@ -19,7 +19,7 @@ export const countryOrOthersSchema = text().regex(
   'must be a two-letter country code, such as DE, or *',
 )
 /** A region as addresses store it, such as `NY`. */
-export const regionSchema = nonEmptyText(100)
+export const regionSchema = text().min(1).max(100)
 /** A postal code or its start, without spaces and hyphens. */
 export const postalPrefixSchema = text().regex(/^[A-Z0-9]{1,10}$/, 'must be up to ten letters and digits')
 

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { boundedText, positiveInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { countrySchema } from './places.ts'
 import { taxRateSchema, type TaxRate } from './tax-rate.ts'
 
@@ -14,9 +14,9 @@ export const postalRatesSizeBytesMax = 2_600_000
 
 /** The summary of the imported table that is stored in the checkout settings. */
 export const postalRatesSummarySchema = z.object({
-  count: positiveInt,
+  count: z.int().min(1),
   countries: z.array(countrySchema).max(300),
-  hash: boundedText(64),
+  hash: text().max(64),
 })
 
 const shippingRules = taxRateSchema.shape.shipping.options

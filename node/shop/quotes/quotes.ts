@@ -18,7 +18,6 @@ import { hourMs } from '#util/durations.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import { requireValid } from '#util/field-errors.ts'
 import type { UserId, VariantId } from '#util/ids.ts'
-import { pluck, findBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
 import { TimeSlice } from '#util/timing.ts'
@@ -160,7 +159,7 @@ export class QuoteService {
 
   /** Returns the tax rate of each of a cart's items at the shop's own location, as a percentage. */
   listHomeTaxRates({ items }: CartView): string[] {
-    return pluck(this.#context.shop.pricing.quote(items, {}).quote.lines, 'rate')
+    return this.#context.shop.pricing.quote(items, {}).quote.lines.map((line) => line.rate)
   }
 
   /** Returns the tax classes that the tax rates name, sorted. */
@@ -274,7 +273,7 @@ export class QuoteService {
     return trackReads({
       version: () => {
         const { availability, products, records } = this.#context.shop
-        const active = pluck(listWanted(), 'revision')
+        const active = listWanted().map((discount) => discount.revision)
         if (active.length === 0) return ''
         return `${active.join()} ${availability.version} ${products.changeCount} ${records.newestIndex()}`
       },
@@ -341,7 +340,7 @@ export class QuoteService {
       (option) =>
         option.name === priced.quote.shippingMethod?.name
           ? option
-          : (findBy(findPayable(option.name).shippingOptions, 'name', option.name) ?? option),
+          : (findPayable(option.name).shippingOptions.find((item) => item.name === option.name) ?? option),
     )
     return { ...priced, shippingOptions }
   }

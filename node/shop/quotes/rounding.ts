@@ -1,6 +1,6 @@
 /** Exact arithmetic on amounts in minor units. No step uses binary fractions. */
 
-import { pluck, sum, sumBy, sumOf } from '#util/lists.ts'
+import { sum, sumBy } from 'es-toolkit/math'
 
 /** 100% in the unit of `parsePercent`. */
 export const wholePercent = 1_000_000
@@ -53,8 +53,8 @@ export function allocate(amount: number, weights: readonly number[], step = 1): 
     const exact = BigInt(amount) * BigInt(weight)
     return { share: Number(exact / total), remainder: exact % total }
   })
-  const left = amount - sumOf(parts, 'share')
+  const left = amount - sumBy(parts, (part) => part.share)
   const byRemainder = parts.toSorted((one, other) => Number(other.remainder - one.remainder))
   for (const part of byRemainder.slice(0, left)) part.share += 1
-  return pluck(parts, 'share')
+  return parts.map((part) => part.share)
 }

@@ -7,8 +7,7 @@ import {
   isFurther,
   type SellingCurrency,
 } from '#node/shop/currency/conversion.ts'
-import { boundedText, nonEmptyText, nonNegativeInt, optionalBoolean } from '#util/id-schemas.ts'
-import { pluck, unique } from '#util/lists.ts'
+import { text } from '#util/id-schemas.ts'
 import { priceAmountSchema } from '#util/money.ts'
 import { countryOrOthersSchema, otherCountries, placeSchema, rankPlaces, type Destination } from './places.ts'
 
@@ -21,25 +20,25 @@ export const placesMax = 500
 /** Longest pickup instructions, in characters. */
 export const pickupInstructionsLengthMax = 500
 
-const weightSchema = nonNegativeInt.max(1_000_000_000)
+const weightSchema = z.int().min(0).max(1_000_000_000)
 const placesSchema = z.array(placeSchema).max(placesMax).optional()
 
 export const shippingOptionSchema = z.object({
-  name: nonEmptyText(shippingMethodLengthMax),
+  name: text().min(1).max(shippingMethodLengthMax),
   price: priceAmountSchema,
   /** The least and the most days that a delivery takes, or until a pickup is ready. */
-  deliveryDays: z.object({ min: nonNegativeInt.max(365), max: nonNegativeInt.max(365) }).nullable(),
+  deliveryDays: z.object({ min: z.int().min(0).max(365), max: z.int().min(0).max(365) }).nullable(),
   /** Set if the shopper collects the goods. They are then taxed at the shop's location. */
-  pickup: z.object({ instructions: boundedText(pickupInstructionsLengthMax) }).optional(),
+  pickup: z.object({ instructions: text().max(pickupInstructionsLengthMax) }).optional(),
   /**
    * Set if an extension has offered this option: the extension's id of the service or of the pickup point.
    */
-  code: nonEmptyText(100).optional(),
+  code: text().min(1).max(100).optional(),
   /**
    * Set if the parcel goes to a carrier's pickup point, whose address is in `name`. Unlike a `pickup` at the
    * shop, this is a delivery: it needs a label, and is taxed at the shopper's address.
    */
-  isPickupPoint: optionalBoolean,
+  isPickupPoint: z.boolean().optional(),
 })
 /** A shipping method with its price for one cart and destination. */
 export type ShippingOption = z.infer<typeof shippingOptionSchema>
@@ -104,14 +103,14 @@ export function findShippingRates(rates: readonly ShippingRate[], destination: D
   const methods = Map.groupBy(covering, ({ rate }) => rate.name)
   return listMethodNames(rates).flatMap((name) => {
     const tiers = methods.get(name) ?? []
-    const best = Math.max(...pluck(tiers, 'rank'))
+    const best = Math.max(...tiers.map((tier) => tier.rank))
     return tiers.filter(({ rank }) => rank === best).map(({ rate }) => rate)
   })
 }
 
 /** Returns the names of the shipping methods, in the order in which the checkout lists them. */
 export function listMethodNames(rates: readonly ShippingRate[]): string[] {
-  return unique(pluck(rates, 'name'))
+  return [...new Set(rates.map((rate) => rate.name))]
 }
 
 function covers(rate: ShippingRate, weightGrams: number, subtotal: number): boolean {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { taxClassSchema } from '#node/shop/catalog/variant.ts'
-import { nonEmptyText, optionalBoolean } from '#util/id-schemas.ts'
-import { ascending, unique } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
+import { text } from '#util/id-schemas.ts'
 import { percentSchema } from '#util/money.ts'
 import { exemptionSchema } from './exemption.ts'
 import { countryOrOthersSchema, postalPrefixSchema, regionSchema } from './places.ts'
@@ -14,10 +14,10 @@ export const taxPartsMax = 4
 export const taxNameLengthMax = 80
 
 const taxPartSchema = z.object({
-  name: nonEmptyText(taxNameLengthMax),
+  name: text().min(1).max(taxNameLengthMax),
   rate: percentSchema,
   /** Set if this tax is not charged on shipping, although the others are. */
-  skipsShipping: optionalBoolean,
+  skipsShipping: z.boolean().optional(),
 })
 /** A named tax, such as GST. */
 export type TaxPart = z.infer<typeof taxPartSchema>
@@ -30,7 +30,7 @@ export const taxRateSchema = z.object({
    * If the rate also has a postal code, the city need not match. It only selects among the rates of that
    * postal code, because shoppers spell cities in many ways.
    */
-  city: nonEmptyText(100).optional(),
+  city: text().min(1).max(100).optional(),
   /** Null for the standard class. */
   taxClass: taxClassSchema.nullable(),
   rate: percentSchema,
@@ -47,7 +47,7 @@ export const taxRateSchema = z.object({
    * For a standard rate of 0: whether the shop's own tax is deducted from prices that include it. With 19%
    * VAT, a €119 item then costs €100.
    */
-  deductsHomeTax: optionalBoolean,
+  deductsHomeTax: z.boolean().optional(),
   /** Set while the rate is scheduled. On this day in the shop's time zone, it replaces the current one. */
   firstDay: z.iso
     .date('must be a date, such as 2027-01-31')
@@ -88,7 +88,7 @@ export function findTaxClass(known: Classes, name: string): string | undefined {
 
 /** Returns the classes that some rates name. */
 export function listRateClasses(rates: readonly TaxRate[]): string[] {
-  return unique(rates.flatMap(({ taxClass }) => taxClass ?? []))
+  return [...new Set(rates.flatMap(({ taxClass }) => taxClass ?? []))]
 }
 
 /** Returns the rates with each class spelled as in `known`, so that `reduced` joins the class `Reduced`. */

@@ -1,7 +1,7 @@
 /** Chooses the tax rates for a destination. */
 
+import { ascending } from '#util/comparators.ts'
 import { isInEuropeanUnion } from '#util/european-union.ts'
-import { ascending } from '#util/lists.ts'
 import { getHome, type CheckoutSettings } from './checkout-settings.ts'
 import type { Exemption } from './exemption.ts'
 import { listPostalPrefixes, otherCountries, rankPlace, type Destination } from './places.ts'

@@ -2,7 +2,6 @@
 
 import { isCountry } from '#util/countries.ts'
 import { toFieldErrors, type FieldError } from '#util/field-errors.ts'
-import { unique, compact } from '#util/lists.ts'
 import { nested, withValues } from '#util/message.ts'
 import { normalizePercent } from '#util/money.ts'
 import { Temporal } from '#util/temporal.ts'
@@ -77,7 +76,7 @@ function* checkPlaces(rate: ShippingRate, list: 'only' | 'except'): Generator<Fi
  */
 function listAreas(rate: ShippingRate): string[] {
   const parts = (rate.only ?? []).map(({ country, region, postalCodes }) =>
-    compact([country, region, postalCodes]).join(' '),
+    [country, region, postalCodes].filter(Boolean).join(' '),
   )
   return [...rate.countries.filter((country) => !isLimitedIn(rate, country)), ...parts]
 }
@@ -249,7 +248,7 @@ export function normalizeSettings(settings: CheckoutSettings): CheckoutSettings 
       ...(only.length > 0 && { only: only.map(normalizePlace) }),
       ...(except.length > 0 && { except: except.map(normalizePlace) }),
       name: rate.name.replace(/\s+/g, ' '),
-      countries: unique(rate.countries.map((code) => code.toUpperCase())),
+      countries: [...new Set(rate.countries.map((code) => code.toUpperCase()))],
     })),
     taxRates: settings.taxRates.map((rate) => withStart(normalizeTaxRate(rate), timeZone)),
   }

@@ -3,8 +3,6 @@ import { toComparableEmail } from '#util/email.ts'
 import { assert, SoukError, staleRevisionMessage, conflict } from '#util/errors.ts'
 import { invalidField, requireValid, toFieldErrors } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { isIdenticalJson } from '#util/json.ts'
-import { pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { isStoredSince } from '#util/revisions.ts'
 import { requireFits } from '#util/stored-size.ts'
@@ -102,7 +100,7 @@ export class Batch {
     const current = replica.read(id)
     const previous = replica.read(previousId)
     const isRenamed = previousId !== id && previous.revision > 0
-    const isInEffect = !isRenamed && isIdenticalJson(current.value, value)
+    const isInEffect = !isRenamed && JSON.stringify(current.value) === JSON.stringify(value)
     const isTaken =
       newSince === undefined
         ? !isInEffect && previousId !== id
@@ -125,7 +123,11 @@ export class Batch {
   set<Value>(codec: Codec<Value>, id: string, given: Value, revision: number | null = null): void {
     const after = validate(codec, given)
     const current = this.#context.getReplica(codec).read(id)
-    if (revision !== null && revision !== current.revision && !isIdenticalJson(current.value, after))
+    if (
+      revision !== null &&
+      revision !== current.revision &&
+      JSON.stringify(current.value) !== JSON.stringify(after)
+    )
       throw stale(current.revision)
     this.#add({ codec, id, before: current.value, after })
   }
@@ -157,7 +159,7 @@ export class Batch {
   ): void {
     const current = this.#context.getReplica(kind).revision()
     const wanted = values.map((value) => previousIds.get(getId(kind, value)) ?? getId(kind, value))
-    const stored = new Set(pluck(this.#context.table.list(kind.kind), 'id'))
+    const stored = new Set(this.#context.table.list(kind.kind).map(({ id }) => id))
     for (const id of stored.difference(new Set(wanted))) this.delete(kind, id)
     // `unplaced` has the stored records that are not deleted and that the loop below has not reached yet, in
     // their old order. If the loop's next record is the first of these, it is already in the right place. It
@@ -229,7 +231,7 @@ export class Batch {
       after !== undefined &&
       position === undefined &&
       previousId === undefined &&
-      isIdenticalJson(before, after)
+      JSON.stringify(before) === JSON.stringify(after)
     )
       this.#pending.delete(key)
     else this.#pending.set(key, change)

@@ -2,14 +2,7 @@ import { z } from 'zod'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { auditedSchema } from '#util/audit.ts'
-import {
-  boundedText,
-  nonEmptyText,
-  nonNegativeInt,
-  positiveInt,
-  text,
-  optionalText,
-} from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { withValues, nested } from '#util/message.ts'
 import { largeSettingSizeBytesMax } from '#util/stored-size.ts'
 import { changesMax } from './messages.ts'
@@ -27,20 +20,20 @@ export const renamesMax = 100
 const namePattern = /^[a-z][a-z-]{0,39}$/
 /** The valid names of a kind. An extension's kinds have the form `EXTENSION:LIST`. */
 const kindPattern = /^(?=.{1,40}$)[a-z][a-z0-9-]*(:[a-z][a-z0-9-]*)?$/
-const idSchema = nonEmptyText(255)
-const jsonSchema = boundedText(largeSettingSizeBytesMax)
+const idSchema = text().min(1).max(255)
+const jsonSchema = text().max(largeSettingSizeBytesMax)
 
 const conditionSchema = z.object({
-  kind: boundedText(40),
+  kind: text().max(40),
   /** The record that must have `revision`. Without an id, the condition applies to the whole kind. */
-  id: optionalText,
+  id: text().optional(),
   /**
    * Narrows the condition to the records of the kind that refer to `product`. Their number must be `count`,
    * and their newest revision must be `revision`. See `describeNaming`.
    */
-  naming: z.object({ product: text(), count: nonNegativeInt }).optional(),
+  naming: z.object({ product: text(), count: z.int().min(0) }).optional(),
   /** 0 for a record that must not exist. */
-  revision: nonNegativeInt,
+  revision: z.int().min(0),
 })
 /** A revision that the proposer has read, and that must still be current. */
 export type Condition = z.infer<typeof conditionSchema>
@@ -59,11 +52,11 @@ const changeSchema = z
      * For a personal record: the e-mail address of the person that it belongs to, normalized by
      * `toComparableEmail`.
      */
-    owner: nonEmptyText(1_000).optional(),
+    owner: text().min(1).max(1_000).optional(),
     /** The record's new place, from 1, after the earlier changes of the command. */
-    position: positiveInt.optional(),
+    position: z.int().min(1).optional(),
     /** The maximum number of records of the kind, and the plural noun for the error message. */
-    limit: z.object({ countMax: positiveInt, plural: boundedText(60) }).optional(),
+    limit: z.object({ countMax: z.int().min(1), plural: text().max(60) }).optional(),
   })
   // Reject setting names that contain a dot, and renames of settings. The state machine relies on the
   // contents of settings with a dot in their name, so each of them can be changed only by its own, validating
@@ -81,7 +74,7 @@ const bodySchema = z.object({
   /**
    * The records with a public URL whose id has changed. The `redirects` module creates a redirect for each.
    */
-  renames: z.array(z.object({ prefix: boundedText(100), from: idSchema, to: idSchema })).max(renamesMax),
+  renames: z.array(z.object({ prefix: text().max(100), from: idSchema, to: idSchema })).max(renamesMax),
   audit: z.array(auditedSchema).max(changesMax),
   isHousekeeping: z.boolean(),
 })

@@ -5,7 +5,6 @@
 
 import type { z } from 'zod'
 import { describeChange, type Audited, type SecretFields } from '#util/audit.ts'
-import { fromKeys } from '#util/objects.ts'
 
 /**
  * Describes how values of one kind are stored, parsed and audited. Each list of records and each setting has
@@ -132,7 +131,7 @@ export function defineRecords<
   const { name, schema, noun, secretFields, productsField, isHousekeeping = false } = definition
   const detailFields = [...(definition.detailFields ?? []), ...(productsField ? [productsField] : [])]
   const { toAudited = (value: Value) => ({ subject: getId(definition, value), fields: value }) } = definition
-  const details = fromKeys(detailFields, () => true)
+  const details = Object.fromEntries(detailFields.map((key) => [key, true]))
   return {
     ...definition,
     kind: name,

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { tableChanges } from '#node/core/cluster/changes.ts'
-import { nonNegativeInt, text, nullableText } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /**
  * The most records that one log entry changes: enough to delete 1,000 content pages and create 1,000 new
@@ -10,10 +10,10 @@ export const changesMax = 2_000
 
 const rowSchema = z.object({
   kind: text(),
-  slot: nonNegativeInt,
+  slot: z.int().min(0),
   /** Null in a tombstone (the row of a deleted record), which has no content. */
-  id: nullableText,
-  revision: nonNegativeInt,
+  id: text().nullable(),
+  revision: z.int().min(0),
   position: text(),
   json: text(),
   /** The JSON of the `detailFields`, or empty. */

@@ -5,9 +5,8 @@ import { query } from '#node/core/module.ts'
 import { toComparableEmail } from '#util/email.ts'
 import { Emitter } from '#util/emitter.ts'
 import { hasErrorCode, rethrowUnless } from '#util/errors.ts'
-import { boundedText, emptySchema, text } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { compact, pluck } from '#util/lists.ts'
 import { TimeSlice, Watermark } from '#util/timing.ts'
 import { Batch, type Follower } from './batch.ts'
 import { writeRecords, type RecordsWrite } from './commands.ts'
@@ -31,10 +30,10 @@ const recordsPerTick = 20
  */
 const confirmationTtlMs = 10_000
 
-const revisionQuery = query('records-revision', { level: 1, request: emptySchema, response: z.int() })
+const revisionQuery = query('records-revision', { level: 1, request: z.object({}), response: z.int() })
 const personalQuery = query('records-of-person', {
   level: 1,
-  request: z.object({ emailKey: text(), afterId: boundedText(40) }),
+  request: z.object({ emailKey: text(), afterId: text().max(40) }),
   response: z.object({ items: z.array(personalRecordSchema), needsPurge: z.boolean() }),
 })
 
@@ -126,7 +125,9 @@ export class RecordService {
    * are not sorted.
    */
   listIdsWithProduct(kind: RecordKind<unknown>, handle: string): readonly string[] {
-    return pluck(this.#getReplica(kind).listNaming(handle), 'id')
+    return this.#getReplica(kind)
+      .listNaming(handle)
+      .map((naming) => naming.id)
   }
 
   /** Like `list`, but returns only the records whose `productsField` contains this handle. */
@@ -163,7 +164,7 @@ export class RecordService {
     const revision = this.revision(kind)
     const slice = new TimeSlice(this.#core.clock, recordsPerTick)
     const found = await slice.map(this.list(kind), (summary) => this.find(kind, getId(kind, summary)))
-    return { value: pluck(compact(found), 'value'), revision }
+    return { value: found.filter((stored) => stored !== null).map((stored) => stored.value), revision }
   }
 
   /** Returns the log index of the kind's last change, or 0 if it never had a record. */

@@ -1,8 +1,7 @@
 import { hash } from 'node:crypto'
 import type { z } from 'zod'
 import type { Logger } from '#util/clock.ts'
-import { isIdenticalJson } from '#util/json.ts'
-import { ascending, pluck } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
 import { warnOfUnknownField } from '#util/stored.ts'
@@ -101,7 +100,7 @@ export class Replica<Value> {
       summaries.set(id, known?.revision === own ? known : { value: this.#loadSummary(id), revision: own })
     }
     this.#summaries = summaries
-    const value = pluck([...summaries.values()], 'value').filter((one) => one !== undefined)
+    const value = [...summaries.values()].map((summary) => summary.value).filter((one) => one !== undefined)
     this.#list = { value, revision }
     return value
   }
@@ -175,7 +174,7 @@ export class Replica<Value> {
     const { value, revision } = this.#decode(id, row)
     // Reuse the cached object if its content is unchanged, as it is when an unrelated product was renamed.
     // Other caches are keyed by that object's identity, and so stay valid.
-    const isSame = known !== undefined && isIdenticalJson(known.entry.value, value)
+    const isSame = known !== undefined && JSON.stringify(known.entry.value) === JSON.stringify(value)
     const entry = { value: isSame ? known.entry.value : value, revision, rowRevision, idsRevision }
     this.#entries.set(id, { entry, version }, 1_000 + row.json.length + row.details.length)
     return entry

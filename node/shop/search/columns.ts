@@ -1,10 +1,10 @@
+import { sumBy } from 'es-toolkit/math'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { expandProductJson, parseStoredProduct } from '#node/shop/catalog/canonical.ts'
 import { titleKey } from '#node/shop/catalog/normalize.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { AvailabilityTable } from '#node/shop/stock/availability-table.ts'
 import { takePage } from '#util/batches.ts'
-import { pluck, sumBy } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
@@ -267,7 +267,7 @@ export class ProductColumns implements Cacheable {
         const found = this.#connection.all<Row>(rowsByIdSql, JSON.stringify(ids))
         const rows = takePage(found, ({ json }) => json.length, stepLengthMax)
         // The rows that don't fit stay dirty.
-        const left = pluck(found.slice(rows.length), 'id')
+        const left = found.slice(rows.length).map((fingerprinted) => fingerprinted.id)
         const taken = ids.filter((id) => !left.includes(id))
         for (const id of taken) this.#dirtyIds?.delete(id)
         dirtyIds.push(...taken)
@@ -358,7 +358,7 @@ export class ProductColumns implements Cacheable {
       const found = this.#connection.all<Row>(rowsAfterSql, ids.at(-1) ?? 0, queryRows)
       const rows = takePage(found, ({ json }) => json.length, stepLengthMax)
       for (const row of rows) this.#set(row)
-      ids.push(...pluck(rows, 'id'))
+      ids.push(...rows.map((row) => row.id))
       this.loadedRows += rows.length
       return { rows, isEnd: rows.length === found.length && found.length < queryRows }
     }
@@ -386,7 +386,7 @@ export class ProductColumns implements Cacheable {
     for (const id of dirtyIds) this.#texts.delete(id)
     this.loadedRows += dirtyIds.length
     for (const row of rows) this.#set(row)
-    for (const order of Object.values(this.orders)) order.insert(pluck(rows, 'id'))
+    for (const order of Object.values(this.orders)) order.insert(rows.map((row) => row.id))
   }
 
   #set(row: Row): void {

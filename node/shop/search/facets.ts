@@ -1,6 +1,6 @@
+import { sumBy } from 'es-toolkit/math'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { convertPrice, findLowestPrice } from '#node/shop/currency/conversion.ts'
-import { sumBy } from '#util/lists.ts'
 import type { ListColumn } from './arrays.ts'
 import type { ProductColumns } from './columns.ts'
 import { filtersKey, filterBits, computeFilterMisses, selectFound, selectIds } from './filters.ts'

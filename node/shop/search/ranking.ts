@@ -1,7 +1,6 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { variantsMax, type Variant } from '#node/shop/catalog/variant.ts'
-import { pluck } from '#util/lists.ts'
 import type { Translate } from '#util/text-contexts.ts'
 import type { ProductColumns } from './columns.ts'
 import { computeFilterMisses, filtersKey } from './filters.ts'
@@ -116,7 +115,7 @@ export class ProductRanking {
       const passing = isNarrowed ? variants.filter((_, position) => misses[position] === 0) : variants
       const matching = matcher?.select(handle, passing) ?? passing
       if (matching.length === variants.length && !namesOption) return []
-      return [[handle, pluck(matching.toSorted(compareOffers), 'id')] as const]
+      return [[handle, matching.toSorted(compareOffers).map(({ id }) => id)] as const]
     })
     return Object.fromEntries(entries)
   }

@@ -1,6 +1,5 @@
 /** One search: from the typed text to the score of each product. */
 
-import { pluck } from '#util/lists.ts'
 import { statusCode, type ProductColumns } from './columns.ts'
 import { CodePattern, type CodeMatch } from './index/codes.ts'
 import type { TextIndex } from './index/text-index.ts'
@@ -182,7 +181,7 @@ export class TextSearch {
     const words = clauses.map(({ alternatives }) =>
       alternatives.flatMap((one) => one.words.flatMap((word) => this.#scorer.words.match(word))),
     )
-    return { scores, nearest, words, codes: pluck(this.#codes, 'pattern') }
+    return { scores, nearest, words, codes: this.#codes.map((code) => code.pattern) }
   }
 }
 

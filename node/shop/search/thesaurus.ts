@@ -1,4 +1,3 @@
-import { pluck, unique } from '#util/lists.ts'
 import type { Synonyms } from './synonyms.ts'
 import { joinTokens, tokenize, type Token } from './text/analyzer.ts'
 import { fold, listSpellings, normalize } from './text/characters.ts'
@@ -25,7 +24,7 @@ export class Thesaurus {
       const phrases = group.map((text) => tokenize(normalize(text))).filter(({ length }) => length > 0)
       for (const phrase of phrases) {
         const others = phrases.filter((other) => other !== phrase)
-        const texts = pluck(phrase, 'text')
+        const texts = phrase.map((token) => token.text)
         this.#add(texts, others)
         if (phrase.length === 2) this.#add([joinTokens(phrase[0]!, phrase[1]!)], others)
       }
@@ -41,8 +40,8 @@ export class Thesaurus {
       if (text === undefined) return []
       return (typed[at] ??= [...this.#toKeys(text), ...this.language.inflect(fold(text))])
     }
-    const entries = unique(getKeys(0).flatMap((key) => this.#entries.get(key) ?? [])).filter(({ words }) =>
-      words.every((keys, at) => keys.some((key) => getKeys(at).includes(key))),
+    const entries = [...new Set(getKeys(0).flatMap((key) => this.#entries.get(key) ?? []))].filter(
+      ({ words }) => words.every((keys, at) => keys.some((key) => getKeys(at).includes(key))),
     )
     const length = Math.max(0, ...entries.map(({ words }) => words.length))
     const longest = entries.filter(({ words }) => words.length === length)

@@ -3,7 +3,6 @@ import { settingsKind } from '#node/shop/records/commands.ts'
 import type { Codec } from '#node/shop/records/kind.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
 import { describeChange } from '#util/audit.ts'
-import { isIdenticalJson } from '#util/json.ts'
 import type { Setting, SettingValue } from './setting.ts'
 
 /** A setting's codec, and its value as it was read last. */
@@ -41,7 +40,7 @@ export function createSettingsService(records: RecordService) {
     const stored = batch.get(codec, setting.name)
     const current = stored === undefined ? initial : stored
     const next = change(current)
-    if (!isIdenticalJson(next, current)) batch.set(codec, setting.name, next)
+    if (JSON.stringify(next) !== JSON.stringify(current)) batch.set(codec, setting.name, next)
     return next
   }
 

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { text, optionalText, nullableText } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { roles } from '#util/staff.ts'
 
 const keysMax = 500
@@ -17,7 +17,7 @@ const keySchema = z.object({
   /** The name of the staff member who created the key. */
   by: text(),
   /** The id of the staff member who created the key, if that was a person and not another key. */
-  byPerson: optionalText,
+  byPerson: text().optional(),
   /**
    * The ids of those who granted this key its access: the API key that created it, if any, and every person
    * or key that has since changed its role or extended its life. Revoking one of them can revoke this key too
@@ -25,7 +25,7 @@ const keySchema = z.object({
    */
   grantedBy: z.array(text()).optional(),
   createdAt: text(),
-  ends: nullableText,
+  ends: text().nullable(),
 })
 /** An API key as it is stored. `ends` is its expiry (RFC 3339), or null if it never expires. */
 export type ApiKey = Readonly<z.infer<typeof keySchema>>

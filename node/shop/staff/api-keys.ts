@@ -5,7 +5,6 @@ import type { Batch } from '#node/shop/records/batch.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
 import { isSoukError, conflict, forbidden, requireFound } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { indexBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { Staff } from '#util/staff.ts'
 import { apiKeyRecords, apiKeyUseRecords, type ApiKey, type PutKeyResult } from './api-key.ts'
@@ -65,7 +64,10 @@ export class ApiKeys {
   /** Returns the key with this secret, or null if it is unknown, revoked or expired. */
   find(secret: string): ApiKey | null {
     const keys = this.list()
-    const byHash = this.#byHash.getOrInsertComputed(keys, () => indexBy(keys, 'hash'))
+    const byHash = this.#byHash.getOrInsertComputed(
+      keys,
+      () => new Map(keys.map((item) => [item.hash, item])),
+    )
     const key = byHash.get(hashSecret(secret))
     return key === undefined || this.isExpired(key) ? null : key
   }

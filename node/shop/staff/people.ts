@@ -6,7 +6,6 @@ import { dayMs } from '#util/durations.ts'
 import { normalizeEmail } from '#util/email.ts'
 import { SoukError, conflict, forbidden, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { findBy } from '#util/lists.ts'
 import type { Staff } from '#util/staff.ts'
 import { apiKeyRecords, type ApiKey } from './api-key.ts'
 import { endAccess, findDependents, requireGrantor } from './grants.ts'
@@ -23,7 +22,10 @@ function isJoinedOwner({ role, joinedAt }: Person): boolean {
 }
 
 function requirePerson({ people }: Directory, id: string): Person {
-  return requireFound(findBy(people, 'id', id), 'there is no such staff member')
+  return requireFound(
+    people.find((item) => item.id === id),
+    'there is no such staff member',
+  )
 }
 
 /**
@@ -84,7 +86,7 @@ export class People {
   }
 
   find(id: string): Person | null {
-    return findBy(this.list(), 'id', id) ?? null
+    return this.list().find((item) => item.id === id) ?? null
   }
 
   /**

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { text, optionalText, nullableText } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 import { jobRoles } from '#util/staff.ts'
 
 const passkeySchema = z.object({
@@ -12,7 +12,7 @@ const passkeySchema = z.object({
   publicKey: text(),
   counter: z.number(),
   /** The host name for which it was created. Absent if that was not recorded. */
-  rpId: optionalText,
+  rpId: text().optional(),
   name: text(),
   createdAt: text(),
 })
@@ -30,19 +30,19 @@ const personSchema = z.object({
    */
   version: z.int(),
   /** Null until the invitation is accepted, and again after an owner has reset this person's login. */
-  passwordHash: nullableText,
+  passwordHash: text().nullable(),
   passkeys: z.array(passkeySchema),
   /** The cluster time of the last WebAuthn challenge that the person used. Only later ones are accepted. */
   challengeAtMs: z.number(),
   /** A random id of the login that used that challenge. */
-  loginId: optionalText,
+  loginId: text().optional(),
   /**
    * The pending invitation: a link with which the person chooses a password. `by` is the id of the staff
    * member who created the link, and therefore knows it.
    */
   invitation: z.object({ by: text(), expiresAt: text() }).nullable(),
   /** When the person first chose a password. */
-  joinedAt: nullableText,
+  joinedAt: text().nullable(),
 })
 /** A staff member as stored, with the password hash. */
 export type Person = Readonly<z.infer<typeof personSchema>>

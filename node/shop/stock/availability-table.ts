@@ -5,7 +5,7 @@ import { CachedMax } from '#node/core/sqlite/cached-max.ts'
 import { Table } from '#node/core/state/table.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { Emitter } from '#util/emitter.ts'
-import { nonNegativeInt, variantIdSchema } from '#util/id-schemas.ts'
+import { variantIdSchema } from '#util/id-schemas.ts'
 import type { LogIndex, VariantId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { canSell, getBackorderThreshold, isLow, type StockLevel } from './stock.ts'
@@ -14,10 +14,10 @@ const rowSchema = z.object({
   variant: variantIdSchema,
   isSoldOut: z.literal([0, 1]),
   /** The log index at which the variant last sold out or became available again, or 0. */
-  soldOutIndex: nonNegativeInt,
-  backorderThreshold: nonNegativeInt.nullable(),
+  soldOutIndex: z.int().min(0),
+  backorderThreshold: z.int().min(0).nullable(),
   isLow: z.literal([0, 1]),
-  revision: nonNegativeInt,
+  revision: z.int().min(0),
 })
 type Row = z.infer<typeof rowSchema>
 

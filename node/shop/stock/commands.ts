@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
 import { command, failed, succeeded } from '#node/core/module.ts'
 import { applyCatalogChange } from '#node/shop/catalog/apply.ts'
@@ -6,7 +7,6 @@ import { catalogOptionsShape, restoreResult, shrinkResult } from '#node/shop/cat
 import { catalogChangeItemsMax, fullTitle, type CatalogChangeResult } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { diffValues, describeBatch } from '#util/audit.ts'
-import { pluck, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import type { StockRows } from './stock-table.ts'
 import {
@@ -44,12 +44,14 @@ export const updateStock = command('stock.update', {
   body: z.object({ changes: z.array(stockChangeSchema).min(1).max(stockChangesMax) }),
   isRepeatableForDay: true,
   apply({ stock, variants }: StockRows, { changes }, { index }) {
-    const unknown = pluck(changes, 'variant').filter((variant) => variants.get(variant) === null)
+    const unknown = changes
+      .map((change) => change.variant)
+      .filter((variant) => variants.get(variant) === null)
     if (unknown.length > 0)
       return failed('not-found', withValues('no variant has the id {id}', { id: unknown[0]! }), {
         variants: unknown,
       })
-    if (new Set(pluck(changes, 'variant')).size < changes.length)
+    if (new Set(changes.map((change) => change.variant)).size < changes.length)
       return failed('invalid-request', 'a stock update names each variant once')
     const conflicts = changes.flatMap((change) => {
       const quantity = stock.get(change.variant)?.quantity ?? null
@@ -112,7 +114,7 @@ export const importProducts = command('stock.import', {
       rows,
       {
         ...options,
-        changes: pluck(products, 'change'),
+        changes: products.map((product) => product.change),
         onAccepted(position, variants) {
           const { stock = [], expectedQuantities = [] } = products[position]!
           const results = variants.map((variant, at) => {
@@ -132,7 +134,11 @@ export const importProducts = command('stock.import', {
     )
   },
   shrink: shrinkResult,
-  restore: (_rows, stored, { products }) => restoreResult(stored, pluck(products, 'change')),
+  restore: (_rows, stored, { products }) =>
+    restoreResult(
+      stored,
+      products.map((product) => product.change),
+    ),
   author: ({ by }) => by,
   // Write one audit entry for the stock of the whole batch, and not one per variant, because an imported file
   // may set the stock of the entire catalog.

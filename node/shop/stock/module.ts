@@ -5,7 +5,6 @@ import { productEventTypes } from '#node/shop/catalog/history-table.ts'
 import { catalogModule } from '#node/shop/catalog/module.ts'
 import { variantIdSchema } from '#util/id-schemas.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { AvailabilityTable, availabilityChanges } from './availability-table.ts'
 import { importProducts, updateStock } from './commands.ts'
 import { StockService } from './service.ts'
@@ -69,7 +68,7 @@ export const stockModule = defineModule({
       if (type.startsWith('stock.')) return { stock: stock.getItem(subject as VariantId) }
       const product = availability.newestIndex() === 0 ? null : products.text(subject as Handle)
       const variants = product === null ? [] : parseProduct(product).variants
-      const ids = pluck(variants, 'id')
+      const ids = variants.map((variant) => variant.id)
       const soldOut = ids.filter((id) => availability.isSoldOut(id))
       const backordered = ids.filter((id) => availability.getBackorderThreshold(id) === 0)
       return { ...(soldOut.length > 0 && { soldOut }), ...(backordered.length > 0 && { backordered }) }

@@ -1,3 +1,4 @@
+import { chunk } from 'es-toolkit/array'
 import { z } from 'zod'
 import type { Core } from '#node/core/core.ts'
 import type { QueryOptions } from '#node/core/log/reads.ts'
@@ -6,10 +7,9 @@ import { changeTimeoutMs, type CatalogService } from '#node/shop/catalog/catalog
 import { omitRemovedDelivery } from '#node/shop/catalog/merge.ts'
 import type { CatalogChangeResult } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { chunks } from '#util/batches.ts'
 import { dayMs } from '#util/durations.ts'
 import { conflict } from '#util/errors.ts'
-import { boundedText, positiveInt, variantIdSchema } from '#util/id-schemas.ts'
+import { text, variantIdSchema } from '#util/id-schemas.ts'
 import type { CommandId, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
 import { availabilityChanges, type AvailabilityTable } from './availability-table.ts'
@@ -48,8 +48,8 @@ const pageQuery = query('stock-page', {
   level: 1,
   request: z.object({
     filter: trackedFilterSchema,
-    after: boundedText(2_000),
-    limit: positiveInt.max(stockChangesMax),
+    after: text().max(2_000),
+    limit: z.int().min(1).max(stockChangesMax),
   }),
   response: z.array(stockItemSchema),
 })
@@ -147,7 +147,7 @@ export class StockService {
    */
   async getLevels(variants: readonly VariantId[], options?: QueryOptions): Promise<VariantStock[]> {
     const levels: VariantStock[] = []
-    for (const some of chunks(variants, variantsMax))
+    for (const some of chunk(variants, variantsMax))
       levels.push(...(await this.#context.log.query(levelsQuery, { variants: some }, options)))
     return levels
   }
@@ -161,7 +161,7 @@ export class StockService {
     const { log } = this.#context
     const edits = new Map<VariantId, StockEdit[]>()
     if (!log.supports(editsQuery)) return edits
-    for (const some of chunks(variants, variantsMax)) {
+    for (const some of chunk(variants, variantsMax)) {
       const lists = await log.query(editsQuery, { variants: some })
       for (const [index, list] of lists.entries()) edits.set(some[index]!, list)
     }

@@ -2,15 +2,7 @@ import { z } from 'zod'
 import { fullTitle, productChangeSchema, productStatusSchema } from '#node/shop/catalog/product.ts'
 import type { VariantInfo } from '#node/shop/catalog/queries.ts'
 import { variantReferenceShape, variantsMax } from '#node/shop/catalog/variant.ts'
-import {
-  handleSchema,
-  nonNegativeInt,
-  skuSchema,
-  text,
-  variantIdSchema,
-  nullableInt,
-  optionalBoolean,
-} from '#util/id-schemas.ts'
+import { handleSchema, skuSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 
 /** The largest quantity that staff can set, add or subtract. */
@@ -41,15 +33,15 @@ export const stockChangeSchema = z.object({
    * False stops tracking the variant's stock. Any other change starts tracking, by default with a quantity of
    * 0 and without overselling.
    */
-  isTracked: optionalBoolean,
+  isTracked: z.boolean().optional(),
   quantity: stockQuantitySchema.optional(),
   /** A change to the quantity. Unlike setting `quantity`, it does not overwrite concurrent orders. */
   delta: stockQuantitySchema.optional(),
-  allowsOversell: optionalBoolean,
+  allowsOversell: z.boolean().optional(),
   /** Precondition (compare-and-set): the current quantity, or null for a variant that is not tracked. */
-  expectedQuantity: nullableInt.optional(),
+  expectedQuantity: z.int().nullable().optional(),
   /** Precondition: the variant is tracked already. */
-  mustBeTracked: optionalBoolean,
+  mustBeTracked: z.boolean().optional(),
 })
 /** A change to the stock of one variant. */
 export type StockChange = z.infer<typeof stockChangeSchema>
@@ -58,7 +50,7 @@ export type StockChange = z.infer<typeof stockChangeSchema>
  * A quantity that staff entered in an export, and that an import has applied. `round` tells a variant's
  * exports apart: it is 0 at first, and grows when an edit of the current round is applied.
  */
-export const stockEditSchema = z.object({ round: nonNegativeInt, quantity: z.int() })
+export const stockEditSchema = z.object({ round: z.int().min(0), quantity: z.int() })
 /** A quantity that staff entered in an export, and that an import has applied. */
 export type StockEdit = z.infer<typeof stockEditSchema>
 
@@ -104,7 +96,7 @@ export const importedStockSchema = z.union([
   z.object({
     /** Only a quantity starts tracking. */
     quantity: stockQuantitySchema.optional(),
-    allowsOversell: optionalBoolean,
+    allowsOversell: z.boolean().optional(),
     /** Set if staff entered the quantity in an export of this round. It needs feature level 4. */
     round: stockEditSchema.shape.round.optional(),
   }),
@@ -179,7 +171,7 @@ export function isSameLevel(one: StockLevel | null, other: StockLevel | null): b
 export const shortageSchema = z.object({
   ...variantReferenceShape,
   requested: z.int(),
-  available: nullableInt,
+  available: z.int().nullable(),
 })
 /** A variant of which an order wants more than is left. */
 export type Shortage = z.infer<typeof shortageSchema>

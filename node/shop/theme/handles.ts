@@ -2,7 +2,6 @@
 
 import { lengthsMax } from '#util/content-fields.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { unique, findBy } from '#util/lists.ts'
 import { listSectionCollections, type Section } from './schema/sections.ts'
 import type { ThemeFields } from './schema/theme.ts'
 
@@ -39,7 +38,7 @@ function mapSection(section: Section, kind: Kind, map: MapHandle): Section {
   if (kind !== 'collections') return section
   if (section.type === 'collection')
     return { ...section, collection: section.collection && map(section.collection) }
-  return { ...section, collections: unique(section.collections.map((one) => map(one))) }
+  return { ...section, collections: [...new Set(section.collections.map((one) => map(one)))] }
 }
 
 function editSections(fields: ThemeFields, edit: (section: Section) => Section | []): ThemeFields {
@@ -119,7 +118,7 @@ export function followCollection(fields: ThemeFields, from: string, to: string |
  * sections for the new name, the renamed page's sections replace them.
  */
 export function followPage(fields: ThemeFields, from: string, to: string | null): ThemeFields {
-  const own = findBy(fields.pages ?? [], 'name', from)
+  const own = (fields.pages ?? []).find((page) => page.name === from)
   const pages = fields.pages?.flatMap((page) => {
     if (page === own) return to === null ? [] : { ...page, name: to }
     return own !== undefined && page.name === to ? [] : page

@@ -7,7 +7,6 @@ import type { FieldError } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isSameJson } from '#util/json.ts'
 import { withValues } from '#util/message.ts'
-import { hasFields } from '#util/objects.ts'
 import type { Brand } from './schema/brand.ts'
 import { listChangedPaymentTexts } from './schema/payment-texts.ts'
 import {
@@ -174,7 +173,7 @@ function takeChanges(
   // Check the revision only if the draft still has changes that this editor may make. If it has none, this
   // request is a retry, or somebody else has already published or discarded those changes. The request then
   // succeeds without doing anything.
-  if (revision !== null && revision !== draft.revision && hasFields(own))
+  if (revision !== null && revision !== draft.revision && Object.keys(own).length > 0)
     throw new SoukError('precondition-failed', 'the draft has changed since you saw it')
   settings.edit(batch, draftSetting, (fields) => filterFields(fields, (name) => !mayChange(name)))
   return own

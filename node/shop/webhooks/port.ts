@@ -1,10 +1,9 @@
 import type { FeedEvent } from '#node/shop/events/event.ts'
-import type { ByName } from '#util/objects.ts'
 
 /** An HTTP POST to a server outside the cluster. */
 export type OutgoingPost = {
   readonly url: string
-  readonly headers: ByName<string>
+  readonly headers: Readonly<Record<string, string>>
   readonly body: string
 }
 

@@ -4,7 +4,6 @@ import { sanitizeResponse } from '#node/shop/events/delivery/history.ts'
 import type { DeliveryOutcome } from '#node/shop/events/delivery/queue.ts'
 import type { FeedEvent } from '#node/shop/events/event.ts'
 import type { ClusterTime } from '#util/clock.ts'
-import { pluck } from '#util/lists.ts'
 import type { WebhookPorts } from './port.ts'
 import { signedHeaders } from './signature.ts'
 import type { Webhook } from './webhook.ts'
@@ -32,7 +31,7 @@ export async function postEvent(
   )
   if (body === undefined) return { status: null, answer: serializationFailure }
   const valid = secrets.filter(({ endsAtMs }) => endsAtMs === null || endsAtMs > nowMs)
-  const keys = pluck(valid, 'secret')
+  const keys = valid.map(({ secret }) => secret)
   const headers = { 'content-type': 'application/json', ...signedHeaders(id, body, keys, nowMs) }
   const { status, text } = await post({ url, body, headers })
   return { status, answer: sanitizeResponse(text) }

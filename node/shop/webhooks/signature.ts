@@ -2,7 +2,6 @@
 
 import { createHmac } from 'node:crypto'
 import type { Random } from '#util/clock.ts'
-import type { ByName } from '#util/objects.ts'
 
 const prefix = 'whsec_'
 /** The size of a signing secret. The Standard Webhooks specification requires 24 to 64 bytes. */
@@ -22,7 +21,7 @@ export function signedHeaders(
   body: string,
   secrets: readonly string[],
   nowMs: number,
-): ByName<string> {
+): Readonly<Record<string, string>> {
   const seconds = String(Math.floor(nowMs / 1_000))
   const signatures = secrets.map((secret) => {
     const key = Buffer.from(secret.slice(prefix.length), 'base64')

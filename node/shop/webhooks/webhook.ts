@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { readerNamePattern, runSchema, type ReaderState } from '#node/shop/events/delivery/delivery.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
-import { boundedText, text, nullableInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /**
  * Maximum webhooks per shop. Each costs the primary time, and enlarges the delivery progress saved in the
@@ -20,17 +20,17 @@ export const webhookEventsMax = 100
 
 const webhookSchema = z.object({
   name: text().regex(webhookNamePattern),
-  url: boundedText(webhookUrlLengthMax),
+  url: text().max(webhookUrlLengthMax),
   /** The event type filter. `order` matches every `order.*` type, and an empty list matches all. */
-  events: z.array(boundedText(60)).max(webhookEventsMax),
+  events: z.array(text().max(60)).max(webhookEventsMax),
   /** Newest first. Rotated secrets keep signing until `endsAtMs`, so that the receiver can switch over. */
   secrets: z
     .array(
       z.object({
-        secret: boundedText(100),
-        endsAtMs: nullableInt,
+        secret: text().max(100),
+        endsAtMs: z.int().nullable(),
         /** The idempotency key of the request that created the secret. */
-        idempotencyKey: boundedText(200).optional(),
+        idempotencyKey: text().max(200).optional(),
       }),
     )
     .min(1)
@@ -44,7 +44,7 @@ const webhookSchema = z.object({
    * When and why the webhook was disabled, or null if it is enabled. `why` is null if an operator disabled
    * it.
    */
-  disabled: z.object({ at: boundedText(40), why: boundedText(300).nullable() }).nullable(),
+  disabled: z.object({ at: text().max(40), why: text().max(300).nullable() }).nullable(),
 })
 /** The stored configuration of a webhook. */
 export type Webhook = z.infer<typeof webhookSchema>

@@ -4,10 +4,10 @@ import type { Delivery } from '#node/shop/events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '#node/shop/events/delivery/dispatcher.ts'
 import type { PatiencePort } from '#node/shop/events/delivery/failing.ts'
 import { collectReports, mergeDeliveries, timeAttempt } from '#node/shop/events/delivery/history.ts'
+import { ascending } from '#util/comparators.ts'
 import { SoukError, notFound, conflict } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { ascending, pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { every } from '#util/timing.ts'
 import { createWebhookChannel, type WebhookContext } from './channel.ts'
@@ -39,7 +39,9 @@ export function createWebhookService(context: WebhookContext & PatiencePort) {
   const dispatcher = new Dispatcher(context, channel)
 
   watchWebhooks(context, channel, alertAfterMs)
-  records.onChange(() => channel.history.retainOnly(new Set(pluck(records.list(webhookRecords), 'name'))))
+  records.onChange(() =>
+    channel.history.retainOnly(new Set(records.list(webhookRecords).map(({ name }) => name))),
+  )
   rpc.handle(webhookReportRpc, async (_from, { name }) => report(name))
 
   function report(name: string | null): Report {

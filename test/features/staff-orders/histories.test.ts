@@ -4,6 +4,7 @@
  */
 
 import { parse } from 'csv-parse/sync'
+import { sum } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
 import { getLedger, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -18,7 +19,6 @@ import { drawTransition } from '#test/sim/clients/transitions.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import type { Sku } from '#util/ids.ts'
-import { sum } from '#util/lists.ts'
 
 const toPlain = (page: string): string => page.replaceAll(/(<[^>]+>|\s)+/g, ' ')
 const toCents = (text: string): number => Number(text.replace('−', '-').replaceAll(/[$,.]/g, ''))

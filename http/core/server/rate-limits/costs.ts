@@ -1,4 +1,3 @@
-import type { ByName } from '#util/objects.ts'
 import type { CountBudget, TimeBudget } from './budgets.ts'
 
 /**
@@ -48,4 +47,4 @@ export const costs = {
   accountChange: { ...remote, counts: 'accountChanges' },
   /** Hashes a password. */
   password: { ...remote, counts: 'passwords' },
-} as const satisfies ByName<Cost>
+} as const satisfies Readonly<Record<string, Cost>>

@@ -12,14 +12,12 @@ import {
 } from '#http/core/ui/theme/styles.ts'
 import { logoExtensions, logoFiles, type LogoField } from '#node/shop/theme/schema/brand.ts'
 import type { Theme } from '#node/shop/theme/schema/theme.ts'
-import { unique } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import { lowerCss } from './lower.ts'
 import type { AssetSource } from './sources.ts'
 import { trimPico } from './trim-pico.ts'
 import { waitingPage } from './waiting-page.ts'
 
-const types: ByName<string> = {
+const types: Readonly<Record<string, string>> = {
   css: 'text/css; charset=utf-8',
   js: 'text/javascript; charset=utf-8',
   svg: 'image/svg+xml',
@@ -69,7 +67,7 @@ function readSource(url: string): Buffer {
 }
 
 function readAssets(sources: readonly AssetSource[]): Files {
-  const urls = unique(sources.flatMap(({ files }) => files.map(String)))
+  const urls = [...new Set(sources.flatMap(({ files }) => files.map(String)))]
   const contents = new Map(urls.map((url) => [url, readSource(url)]))
   const ownCss = [
     ...urls.flatMap((url) => (url.endsWith('.css') && !isPico(url) ? contents.get(url)! : [])),

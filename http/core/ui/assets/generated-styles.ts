@@ -1,13 +1,10 @@
 /** The styles that differ only in one value per rule, and so are generated from tables. */
 
-import { times } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
-
 /**
  * Returns a class for each icon, which sets the mask `--icon`. `paths` holds the outlines, on a grid of 24 by
  * 24.
  */
-function formatIcons(strokeWidth: number, paths: ByName<string>): string {
+function formatIcons(strokeWidth: number, paths: Readonly<Record<string, string>>): string {
   const svg =
     "%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 24 24' fill='none' stroke='%23000' " +
     `stroke-width='${strokeWidth}' stroke-linejoin='round' stroke-linecap='round'%3E`
@@ -35,7 +32,7 @@ export const editorIcons = formatIcons(2, {
 })
 
 /** Turns `data-x` and `data-y`, which count tenths, into the position that crop.css reads. */
-export const focalPoints = times(
-  11,
-  (tenths) => `[data-x='${tenths}']{--x:${10 * tenths}%}[data-y='${tenths}']{--y:${10 * tenths}%}`,
+export const focalPoints = Array.from(
+  { length: 11 },
+  (_, tenths) => `[data-x='${tenths}']{--x:${10 * tenths}%}[data-y='${tenths}']{--y:${10 * tenths}%}`,
 ).join('')

@@ -1,9 +1,8 @@
 import { blockElements, parseMarkup } from '#util/html.ts'
-import type { ByName } from '#util/objects.ts'
 
 /** The length at which search engines truncate a meta description. */
 const metaDescriptionLengthMax = 160
-const digits: ByName<string> = { sup: '⁰¹²³⁴⁵⁶⁷⁸⁹', sub: '₀₁₂₃₄₅₆₇₈₉' }
+const digits: Readonly<Record<string, string>> = { sup: '⁰¹²³⁴⁵⁶⁷⁸⁹', sub: '₀₁₂₃₄₅₆₇₈₉' }
 
 /** Converts HTML to one line of text, and truncates it after a word. */
 export function plainText(markup: string, lengthMax = metaDescriptionLengthMax): string {

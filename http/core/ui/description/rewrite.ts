@@ -12,7 +12,6 @@ import {
   toNames,
   type Attributes,
 } from '#util/html.ts'
-import { fromKeys } from '#util/objects.ts'
 import { findImageSource, findMediaUrl, toImageAttributes } from './media.ts'
 
 /** The elements that the storefront allows in a merchant's HTML. */
@@ -90,7 +89,7 @@ function rewriteElement(name: string, given: Attributes): readonly [start: strin
   if (shown === null) return name === 'button' || name === 'label' ? [' ', ' '] : ['', '']
   const keptNames = [...(keptAttributes['*'] ?? []), ...(keptAttributes[shown] ?? [])]
   const attributes = {
-    ...fromKeys(keptNames, (key) => given[key]),
+    ...Object.fromEntries(keptNames.map((key) => [key, given[key]])),
     class: toClasses(name, given) || undefined,
   }
   if (shown === 'img') {

@@ -1,7 +1,7 @@
+import { mapValues } from 'es-toolkit/object'
 import { raw } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { mapValues } from '#util/objects.ts'
 import { keptAttributes, rewriteMarkup, shownClasses, shownElements, voidElements } from './rewrite.ts'
 
 /**

@@ -5,14 +5,13 @@ import { findUnsupportedMarkup } from '#http/core/ui/description/unsupported.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { hasFields, type ByName } from '#util/objects.ts'
 
 /** What a template can render: markup, text, or a list of them. */
 export type Content = Html | string | readonly Content[]
 /** The submitted values, by field name. */
-export type FormValues = ByName<string>
+export type FormValues = Readonly<Record<string, string>>
 /** Error messages, by field name. */
-export type Errors = ByName<string>
+export type Errors = Readonly<Record<string, string>>
 /** The value and label of an option or a radio button, and a hint for the latter. */
 export type Choice<Value = string, Label = string> = readonly [
   value: Value,
@@ -105,7 +104,7 @@ function attribute(name: string, value: string | number | undefined): Html | '' 
  * Renders an input without a label, as in a cell of a table. An attribute that is true has no value, and one
  * that is false or undefined is left out.
  */
-export function inputTag(attributes: ByName<string | number | boolean | undefined>): Html {
+export function inputTag(attributes: Readonly<Record<string, string | number | boolean | undefined>>): Html {
   const parts = Object.entries(attributes).map(([name, value = false]) =>
     typeof value === 'boolean' ? value && ` ${name}` : html` ${name}="${value}"`,
   )
@@ -247,7 +246,7 @@ export function pair(...fields: Content[]): Html {
 }
 
 /** Lays out a group of inputs in two columns. */
-export function asPair(fields: ByName<Content>): Html {
+export function asPair(fields: Readonly<Record<string, Content>>): Html {
   return pair(Object.values(fields))
 }
 
@@ -295,7 +294,7 @@ export function toChecked(values: readonly string[], prefix: string): FormValues
 
 /** Returns whether any field has an error. */
 export function hasErrors(errors: Errors): boolean {
-  return hasFields(errors)
+  return Object.keys(errors).length > 0
 }
 
 /** Returns a choice for each value, with its `msg` label in the admin's language. */

@@ -1,6 +1,6 @@
 /** Reads the inputs of forms that edit stored data. */
 
-import { ascending } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
 import type { FormValues } from './fields.ts'
 
 /**

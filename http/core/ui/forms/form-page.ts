@@ -9,7 +9,6 @@ import { pageHead } from '#http/core/ui/admin-lists.ts'
 import { notice, hidden, paragraph, textLink, toolbar } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
-import { findBy } from '#util/lists.ts'
 import type { Content, FormValues } from './fields.ts'
 
 /** The content of a form, and options that customize the page around it. */
@@ -135,6 +134,6 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
 
 /** Renders the heading of a settings page, which is the label of its menu item, or else `title`. */
 export function settingsHead({ menu }: AppContext, current: string, title = t('Settings')): Html {
-  const label = findBy(menu, 'href', current)?.label
+  const label = menu.find((item) => item.href === current)?.label
   return pageHead(label === undefined ? title : t(label))
 }

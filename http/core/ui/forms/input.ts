@@ -1,7 +1,6 @@
 /** A typed input renders its controls, formats a value as their text, and parses that text back. */
 
-import { ascending } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
+import { ascending } from '#util/comparators.ts'
 import { type Content, type Errors, type FormState, type FormValues, hasErrors } from './fields.ts'
 
 /** The result of parsing text that is not a valid value. */
@@ -108,7 +107,7 @@ export class Input<Value> {
 /** Any input whose parsed values are of type `Value`. */
 export type InputFor<Value> = { readonly definition: Definition<Value> }
 /** Inputs by the field that they edit. */
-export type Inputs = ByName<InputFor<unknown>>
+export type Inputs = Readonly<Record<string, InputFor<unknown>>>
 /** The parsed values of inputs. */
 export type InputValues<Of extends Inputs> = {
   -readonly [key in keyof Of]: Exclude<ReturnType<Of[key]['definition']['parse']>, Invalid>

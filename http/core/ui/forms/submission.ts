@@ -12,7 +12,6 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { SoukError, isSoukError, rethrowUnexpected } from '#util/errors.ts'
 import { getFieldErrors, invalidRequest } from '#util/field-errors.ts'
 import { isCleanText } from '#util/ids.ts'
-import { findBy } from '#util/lists.ts'
 import { type Errors, hasErrors } from './fields.ts'
 import { type Inputs, listInputs, findControl } from './input.ts'
 
@@ -48,7 +47,7 @@ export async function readInputs(context: Context, inputs: Inputs) {
   const errors: { [name: string]: string } = {}
   let status: number | undefined
   for (const { input, name } of listUploads(inputs)) {
-    const file = findBy(files, 'name', name)?.file
+    const file = files.find((file) => file.name === name)?.file
     if (file === undefined) continue
     try {
       Object.assign(typed, await input.definition.upload?.(file))

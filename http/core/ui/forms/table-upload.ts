@@ -17,7 +17,6 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { fromKeys } from '#util/objects.ts'
 import { columnSelects, readColumnSelects } from './columns.ts'
 import { disclosure, type Content, type FormValues } from './fields.ts'
 import { attempt, readFormWithFiles, requireSmall } from './submission.ts'
@@ -101,7 +100,7 @@ async function handleUpload<Opened extends Table>(
   const form = (name: string, content: Content): Html =>
     uploadForm(
       visit.context.req.path,
-      html`${hidden({ ...fromKeys(kept, (key) => typed[key]), packed })} ${content}`,
+      html`${hidden({ ...Object.fromEntries(kept.map((key) => [key, typed[key]])), packed })} ${content}`,
       name,
     )
   const choicesForm = (isOpen: boolean, sheets = table?.sheets): Html => {

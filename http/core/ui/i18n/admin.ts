@@ -8,8 +8,6 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { html } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
 import de from '#http/i18n/admin/de.json' with { type: 'json' }
-import { pluck } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 
 type Html = ReturnType<typeof html>
 type Tag = (content: Html) => Html
@@ -26,7 +24,7 @@ const translations: Record<AdminLanguage, Map<string, string>> = {
 const languages = new AsyncLocalStorage<AdminLanguage>()
 /** Caches compiled messages. It needs no size limit, because its keys come from texts in the source code. */
 const formats = new Map<string, IntlMessageFormat>()
-const defaultTags: ByName<Tag> = {
+const defaultTags: Readonly<Record<string, Tag>> = {
   strong: (content) => html`<strong>${content}</strong>`,
   code: (content) => html`<code>${content}</code>`,
 }
@@ -70,7 +68,7 @@ export function msg<const Text extends string>(text: Text): Text {
  * Returns a text in the admin's language. `text` is a literal, or comes from `msg`. Don't call it while a
  * module loads.
  */
-export function t(text: string, values?: ByName<string | number>): string {
+export function t(text: string, values?: Readonly<Record<string, string | number>>): string {
   return values === undefined ? translate(text) : (getFormat(text, true).format(values) as string)
 }
 
@@ -79,13 +77,16 @@ export function t(text: string, values?: ByName<string | number>): string {
  * It may also contain any other tag for which `values` has a function of the same name, such as `{ a:
  * linkTo(href) }`.
  */
-export function tHtml(text: string, values: ByName<string | number | Html | Tag> = {}): Html {
+export function tHtml(
+  text: string,
+  values: Readonly<Record<string, string | number | Html | Tag>> = {},
+): Html {
   const entries = Object.entries({ ...defaultTags, ...values }).map(([name, value]) => [
     name,
     typeof value === 'function' ? (parts: unknown[]) => value(html`${parts}`) : value,
   ])
   const parts = getFormat(text, false).formatToParts<Html>(Object.fromEntries(entries))
-  return html`${pluck(parts, 'value')}`
+  return html`${parts.map((part) => part.value)}`
 }
 
 /** Returns a function that wraps content in a link to `href`. Pass it as a value to `tHtml`. */

@@ -2,9 +2,7 @@
 
 import { IntlMessageFormat } from 'intl-messageformat'
 import en from '#http/i18n/en.json' with { type: 'json' }
-import { unique } from '#util/lists.ts'
 import { formatMessage, nested, withValues, type Message } from '#util/message.ts'
-import type { ByName } from '#util/objects.ts'
 import type { MessageKey } from './messages.ts'
 
 function isMessageKey(name: string): name is MessageKey {
@@ -14,14 +12,14 @@ function isMessageKey(name: string): name is MessageKey {
 type Part = {
   readonly type: number
   readonly value?: unknown
-  readonly options?: ByName<{ readonly value: readonly Part[] }>
+  readonly options?: Readonly<Record<string, { readonly value: readonly Part[] }>>
 }
 
 /** Element types in the AST of an ICU message: text, `{name}` and `#`. */
 const literal = 0
 const plain = 1
 const hash = 7
-const reasons: ByName<string> = {
+const reasons: Readonly<Record<string, string>> = {
   EXPECT_ARGUMENT_CLOSING_BRACE: 'a “{” is not closed',
   UNCLOSED_QUOTE_IN_ARGUMENT_STYLE: 'a quote is not closed',
   EMPTY_ARGUMENT: 'a placeholder is empty',
@@ -63,7 +61,7 @@ export function validateMessage(name: string, text: string, original = text): Me
     const code = error instanceof Error ? error.message : ''
     return reasons[code] ?? withValues('invalid ICU message ({code})', { code })
   }
-  const values = unique([...known].map((use) => use.slice(0, use.lastIndexOf(':'))))
+  const values = [...new Set([...known].map((use) => use.slice(0, use.lastIndexOf(':'))))]
   const unknown = uses.find((use) => !known.has(use) && !values.some((value) => use === `${value}:${plain}`))
   if (unknown === undefined) return null
   const value = unknown.slice(0, unknown.lastIndexOf(':'))
@@ -87,8 +85,8 @@ export function listLostPlaceholders(original: string, text: string): string[] {
 /**
  * Lists the messages that a language lacks, and those that are unknown, invalid, or leave out a placeholder.
  */
-export function listLanguageProblems(messages: ByName<string>): string[] {
-  return unique([...Object.keys(en), ...Object.keys(messages)]).flatMap((name) => {
+export function listLanguageProblems(messages: Readonly<Record<string, string>>): string[] {
+  return [...new Set([...Object.keys(en), ...Object.keys(messages)])].flatMap((name) => {
     const text = messages[name]
     if (!text) return `${name}: missing`
     const reason = validateMessage(name, text)

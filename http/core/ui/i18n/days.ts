@@ -11,7 +11,7 @@ export function toDay(iso: string, timeZone: string): string {
 
 /** Returns the last instant of a period, given its exclusive end `endsAt`. */
 export function toLastInstant(endsAt: string): string {
-  return toIsoTime(Date.parse(endsAt) - 1)
+  return new Date(Date.parse(endsAt) - 1).toISOString()
 }
 
 /** Returns the last day of a period, given its exclusive end `endsAt`. */
@@ -27,7 +27,7 @@ export function toStartOfDay(day: string, timeZone: string, daysLater = 0): stri
   const { epochMilliseconds } = Temporal.PlainDate.from(day)
     .add({ days: daysLater })
     .toZonedDateTime(timeZone)
-  return toIsoTime(epochMilliseconds)
+  return new Date(epochMilliseconds).toISOString()
 }
 
 /**
@@ -43,7 +43,7 @@ export function toLocalTimestamp(iso: string, timeZone: string): string {
  * its start in `timeZone`.
  */
 function toStoredInstant(dayOrTime: string, timeZone: string): string {
-  return dayOrTime.includes('T') ? toIsoTime(dayOrTime) : toStartOfDay(dayOrTime, timeZone)
+  return dayOrTime.includes('T') ? new Date(dayOrTime).toISOString() : toStartOfDay(dayOrTime, timeZone)
 }
 
 type Period = { readonly from?: string | undefined; readonly to?: string | undefined }
@@ -54,9 +54,4 @@ export function resolvePeriod({ from, to }: Period, timeZone: string): { from?: 
     ...(from !== undefined && { from: toStoredInstant(from, timeZone) }),
     ...(to !== undefined && { to: toStoredInstant(to, timeZone) }),
   }
-}
-
-/** Formats milliseconds since the epoch, or another timestamp, as in `2027-01-31T12:00:00.000Z`. */
-export function toIsoTime(time: number | string): string {
-  return new Date(time).toISOString()
 }

@@ -4,10 +4,9 @@
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
-import type { ByName } from '#util/objects.ts'
 
 /** A language's messages by key, and whether a native speaker has reviewed them. */
-export type Language = { readonly messages: ByName<string>; readonly isReviewed: boolean }
+export type Language = { readonly messages: Readonly<Record<string, string>>; readonly isReviewed: boolean }
 
 const directory = new URL('../../../i18n/', import.meta.url)
 const loaded = new Map<string, Language>()

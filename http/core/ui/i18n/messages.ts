@@ -1,7 +1,6 @@
 import { html } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
 import en from '#http/i18n/en.json' with { type: 'json' }
-import type { ByName } from '#util/objects.ts'
 import { findLanguage, readLanguage } from './languages.ts'
 import { formatPrice } from './price.ts'
 import { type Translator, untranslated } from './translator.ts'
@@ -11,7 +10,7 @@ type Html = ReturnType<typeof html>
 export type MessageKey = keyof typeof en
 /** The messages of one language, in ICU MessageFormat. */
 export type Messages = { readonly [name in MessageKey]: string }
-type Values = ByName<string | number | Html>
+type Values = Readonly<Record<string, string | number | Html>>
 
 const dayStyle = { dateStyle: 'long' } as const
 const timeStyle = { dateStyle: 'medium', timeStyle: 'short' } as const
@@ -91,7 +90,7 @@ export class I18n implements Translator {
   }
 
   /** Formats a message as plain text. */
-  t(name: MessageKey, values: ByName<string | number> = {}): string {
+  t(name: MessageKey, values: Readonly<Record<string, string | number>> = {}): string {
     return this.#format(name).format(values) as string
   }
 

@@ -4,7 +4,6 @@ import type { AppRequest, SharedContext } from '#http/core/context.ts'
 import { getServedRoute, type ServedRoute } from '#http/core/routes/options.ts'
 import { type AssetSource, coreAssets } from '#http/core/ui/assets/sources.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
-import { unique } from '#util/lists.ts'
 import type { ViewParts } from './parts.ts'
 
 /** An escaped HTML fragment. */
@@ -89,7 +88,7 @@ function head({ assets }: SharedContext, view: View, layout: Layout): Html {
     ${styleLinks} ${fontLinks}
     <link rel="icon" href="${layout.icon}" />
     ${layout.head(view)}${view.head}
-    ${unique([coreAssets.shopScript, ...(layout.scripts ?? []), ...scripts]).map(own)}
+    ${[...new Set([coreAssets.shopScript, ...(layout.scripts ?? []), ...scripts])].map(own)}
   </head>`
 }
 

@@ -6,7 +6,6 @@ import type { HeaderList } from '#http/core/routes/responses.ts'
 import type { AssetSource } from '#http/core/ui/assets/sources.ts'
 import type { NodeApi } from '#node/api.ts'
 import type { Link } from '#node/shop/theme/schema/sections.ts'
-import type { ByName } from '#util/objects.ts'
 
 /** A link in the admin's menu. */
 export type MenuItem = {
@@ -65,7 +64,7 @@ export type ViewParts = {
   /** HTML that is inserted after the footer. */
   readonly end?: ReturnType<typeof html>
   /** Data that a product page or a search exposes to the merchant's snippets (third-party scripts). */
-  readonly snippetData?: ByName<object>
+  readonly snippetData?: Readonly<Record<string, object>>
 }
 
 /** Where a storefront page is. Neither path has the prefix of a language. */

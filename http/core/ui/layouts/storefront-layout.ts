@@ -4,7 +4,6 @@ import { queryTextLengthMax } from '#http/core/limits.ts'
 import { itemList, paragraph, textLink } from '#http/core/ui/components.ts'
 import { findFontAsset, getColorScheme } from '#http/core/ui/theme/styles.ts'
 import type { Link } from '#node/shop/theme/schema/sections.ts'
-import { pluck, unique } from '#util/lists.ts'
 import type { Layout, Html, View } from './layout.ts'
 import type { NavigationItem, PageLocation, StorefrontParts } from './parts.ts'
 import { seoHead } from './seo.ts'
@@ -128,7 +127,7 @@ function socialLinks({ isCheckout }: Shown, parts: StorefrontParts[]): Html | ''
 function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts[]): Html {
   const { name, footer: own } = branding.brand
   const columns = view.isCheckout ? [] : parts.flatMap(({ footerColumns = [] }) => footerColumns)
-  const listed = new Set(columns.flatMap(({ links = [] }) => pluck(links, 'href')))
+  const listed = new Set(columns.flatMap(({ links = [] }) => links.map((link) => link.href)))
   const ownLinks = (own?.links ?? []).filter(({ href }) => !isDead(parts, href))
   const others = [...parts.flatMap(({ footerLinks = [] }) => footerLinks), ...ownLinks]
   const paragraphs = (own?.text ?? '').split(/\n\s*\n/).filter((text) => text.trim() !== '')
@@ -147,11 +146,11 @@ function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts
         <div class="footer-brand">
           <strong>${name}</strong>
           ${paragraphs.map((text) => paragraph(text))} ${socialLinks(view, parts)}
-          ${!view.isCheckout && pluck(parts, 'footerBlock')}
+          ${!view.isCheckout && parts.map((part) => part.footerBlock)}
         </div>
         ${columns.map(column)}
       </div>
-      <div class="footer-links row">${[otherLinks, pluck(parts, 'footer')]}</div>
+      <div class="footer-links row">${[otherLinks, parts.map((part) => part.footer)]}</div>
     </div>
   </footer>`
 }
@@ -167,12 +166,14 @@ export function storefrontLayout(shop: SharedContext, accountName?: AccountName,
     language: i18n.languages.page,
     kind: 'storefront',
     colorScheme: getColorScheme(theme),
-    fonts: unique([theme.bodyFont, theme.headingFont]).flatMap((font) => findFontAsset(theme, font) ?? []),
+    fonts: [...new Set([theme.bodyFont, theme.headingFont])].flatMap(
+      (font) => findFontAsset(theme, font) ?? [],
+    ),
     skip: i18n.t('frame.skip'),
-    head: (view) => html`${seoHead(shop, view)}${pluck(parts, 'head')}`,
+    head: (view) => html`${seoHead(shop, view)}${parts.map((part) => part.head)}`,
     header: header(shop, shown, accountName, parts),
     lastStyles: theme.css.trim() === '' ? [] : [{ name: 'theme.css' }],
-    footer: html`${footer(shop, shown, parts)}${pluck(parts, 'end')}`,
+    footer: html`${footer(shop, shown, parts)}${parts.map((part) => part.end)}`,
     scripts: parts.flatMap((part) => part.scripts ?? []),
     styles: parts.flatMap((part) => part.styles ?? []),
   }

@@ -3,7 +3,6 @@
 import { escapeHtml } from '#http/core/ui/format.ts'
 import type { ResolvedBrand } from '#node/shop/theme/schema/brand.ts'
 import type { Theme } from '#node/shop/theme/schema/theme.ts'
-import { findBy, unique } from '#util/lists.ts'
 import { computePalette, computePalettes, darkPaper, formatPalette, isDark } from './colors.ts'
 import { builtInFonts, unicodeRanges, uploadedFont } from './fonts.ts'
 
@@ -77,7 +76,7 @@ export function themeStyles(theme: Theme): string {
       : ''
   return [
     // Always declare Figtree, because the admin uses it whatever the theme.
-    ...unique(['Figtree', headingFont, bodyFont]).map((font) => fontFaces(theme, font)),
+    ...[...new Set(['Figtree', headingFont, bodyFont])].map((font) => fontFaces(theme, font)),
     rule({ ...properties, ...light }),
     getColorScheme(theme) === null ? `@media (prefers-color-scheme:dark){${rule(dark)}${plate}}` : '',
   ].join('')
@@ -111,7 +110,7 @@ const cssUrl = /\burl\(\s{0,20}["']?([^\s"'()]{1,2000})["']?\s{0,20}\)/gi
 /** Returns the uploaded font that a URL in `theme.css` names: `NAME` or `fonts/NAME`. */
 function findFont({ fonts }: Theme, url: string): string | undefined {
   const file = url.replace(/^(\.?\/)?(fonts\/)?|[?#].*/g, '')
-  return findBy(fonts, 'name', file)?.name
+  return fonts.find((font) => font.name === file)?.name
 }
 
 /** Returns `theme.css`, with the URLs of its fonts pointing to the assets. */
@@ -133,5 +132,5 @@ export function listBrokenUrls(theme: Theme): string[] {
       : !/^(https?:|data:|[/#])/i.test(url)
   const imports = theme.css.matchAll(/@import\s{0,20}(?:url\()?["']?([^\s"'()]{1,2000})/gi)
   const urls = Array.from(theme.css.matchAll(cssUrl), ([, url = '']) => url).filter(isBroken)
-  return unique([...imports.map(([, url = '']) => url), ...urls].map((url) => url.slice(0, 100)))
+  return [...new Set([...imports.map(([, url = '']) => url), ...urls].map((url) => url.slice(0, 100)))]
 }

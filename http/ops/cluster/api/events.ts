@@ -5,7 +5,6 @@ import type { ServerSentEvent } from '#http/core/routes/event-streams.ts'
 import { pageQuery } from '#http/core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '#http/core/routes/streams.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { ClusterEvent } from '#node/ops/monitoring/event.ts'
 import { clusterEventsResponse } from './schemas.ts'
 
@@ -15,7 +14,7 @@ import { clusterEventsResponse } from './schemas.ts'
  */
 const timestampSchema = z
   .union([z.iso.date(), z.iso.datetime({ offset: true })])
-  .transform((text) => toIsoTime(text))
+  .transform((text) => new Date(text).toISOString())
   .openapi({ type: 'string', description: 'An RFC 3339 date (UTC) or timestamp' })
 
 const clusterEventsQuery = z.object({

@@ -5,11 +5,9 @@ import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { NodeApi } from '#node/api.ts'
-import { omitUndefined, idSchema, positiveInt, optionalBoolean } from '#util/id-schemas.ts'
+import { omitUndefined, idSchema } from '#util/id-schemas.ts'
 import { parseNodeName } from '#util/ids.ts'
-import { hasFields } from '#util/objects.ts'
 import { clusterEvents } from './events.ts'
 import {
   clusterHistoryResponse,
@@ -28,14 +26,15 @@ const primaryTransferBody = requestObject('HandOver', {
 
 const memberBody = z
   .strictObject({
-    eligible: optionalBoolean,
-    draining: optionalBoolean,
+    eligible: z.boolean().optional(),
+    draining: z.boolean().optional(),
     capacity: z.number().min(0).max(1_000).optional(),
-    replaceable: optionalBoolean.describe(
-      'Let the next node that joins under this name replace the member. Only while it is down',
-    ),
+    replaceable: z
+      .boolean()
+      .optional()
+      .describe('Let the next node that joins under this name replace the member. Only while it is down'),
   })
-  .refine(hasFields, 'eligible, draining, capacity or replaceable')
+  .refine((patch) => Object.keys(patch).length > 0, 'eligible, draining, capacity or replaceable')
   .openapi('MemberPatch')
 
 const memberChangeSpec = {
@@ -53,7 +52,7 @@ const operators = administrator('system')
 const ttlSecondsMax = 30 * 86_400
 
 function serializeToken({ expiresAtMs, ...token }: ReturnType<NodeApi['joinTokens']['list']>[number]) {
-  return { ...token, expiresAt: toIsoTime(expiresAtMs) }
+  return { ...token, expiresAt: new Date(expiresAtMs).toISOString() }
 }
 
 /** The endpoints for cluster status, membership changes, join tokens and backups. */
@@ -93,7 +92,7 @@ export const clusterRoutes = [
     summary: 'Order new certificates, with new keys and a new account, before they are due',
     response: z.object({ requestedAt: z.iso.datetime().describe('Each `renewsAt` passes it when done') }),
     handler: async ({ shop }) => ({
-      requestedAt: toIsoTime(await shop.node.certificates.replace()),
+      requestedAt: new Date(await shop.node.certificates.replace()).toISOString(),
     }),
   }),
   operators.post('/api/admin/cluster/clock-confirmation', {
@@ -102,7 +101,7 @@ export const clusterRoutes = [
       'and issue the held invoices',
     response: z.object({ now: z.iso.datetime().describe('The shop’s date and time from now on') }),
     problems: commitProblems,
-    handler: async ({ shop }) => ({ now: toIsoTime(await shop.node.cluster.confirmClocks()) }),
+    handler: async ({ shop }) => ({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
   }),
   operators.post('/api/admin/cluster/upgrade-finalization', {
     summary: 'Put the rules of the members’ release into effect now. After that, no host can go back',
@@ -166,7 +165,7 @@ export const clusterRoutes = [
     isSensitive: true,
     summary: 'Register a join token, whose secret `souk token create` derives from the cluster secret',
     body: requestObject('JoinTokenInput', {
-      ttlSeconds: positiveInt.max(ttlSecondsMax, 'at most 30 days'),
+      ttlSeconds: z.int().min(1).max(ttlSecondsMax, 'at most 30 days'),
     }),
     status: 201,
     response: joinTokenResponse,

@@ -1,16 +1,14 @@
 import { z } from '@hono/zod-openapi'
-import { optionalString, nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { requestObject } from '#http/core/routes/request-schemas.ts'
 import { nodeResponse, timeField, responseObject } from '#http/core/routes/response-schemas.ts'
-import { optionalInt, nullableInt } from '#util/id-schemas.ts'
 import { logLevels } from '#util/log-level.ts'
 
 const healthProblemSchema = z.object({
   kind: z.string().describe('A stable code, such as `no-majority`, `dead` or `disk-full`'),
-  nodes: stringList.describe('The nodes that are affected or must be started'),
-  subject: optionalString.describe('What it concerns, such as the name of a webhook or a gateway'),
+  nodes: z.array(z.string()).describe('The nodes that are affected or must be started'),
+  subject: z.string().optional().describe('What it concerns, such as the name of a webhook or a gateway'),
   sentence: z.string(),
-  remedy: nullableString,
+  remedy: z.string().nullable(),
   dates: z
     .object({ calendar: z.string(), clock: z.string() })
     .optional()
@@ -20,8 +18,8 @@ const healthProblemSchema = z.object({
 const backlogSchema = z.object({
   kind: z.string().describe('The kind of data, such as `images`, `carts` or `log`'),
   pending: z.int().describe('Items or log entries that the member has yet to fetch or hand off'),
-  total: optionalInt,
-  unavailable: optionalInt.describe('Items that no reachable member has'),
+  total: z.int().optional(),
+  unavailable: z.int().optional().describe('Items that no reachable member has'),
   isBehind: z.boolean().describe('Whether it lags by more than recent writes, or is not compared yet'),
 })
 
@@ -48,7 +46,7 @@ export const memberResponse = responseObject('Member', {
   replaceable: z.boolean().describe('Whether a new node may take over its name and membership'),
   capacity: z.number(),
   capacityInUse: z.number(),
-  zone: nullableString,
+  zone: z.string().nullable(),
   catalogVersion: z.int(),
   catalogDigest: z.string(),
   users: z.int().describe('The users whose home server it is. While it drains, only the active ones'),
@@ -64,14 +62,14 @@ export const memberResponse = responseObject('Member', {
 })
 
 const certificateSchema = z.object({
-  names: stringList,
+  names: z.array(z.string()),
   source: z.enum(['acme', 'files']),
   state: z.enum(['missing', 'valid', 'expired']),
   expiresAt: timeField.nullable().describe('Null while there is none'),
   renewsAt: timeField
     .nullable()
     .describe('When it is due for renewal. Null while the configured CA has issued none'),
-  error: nullableString.describe('Why it is not renewed, and when the next attempt is'),
+  error: z.string().nullable().describe('Why it is not renewed, and when the next attempt is'),
 })
 
 const healthSchema = z
@@ -80,7 +78,7 @@ const healthSchema = z
       .enum(['well', 'troubled', 'waiting'])
       .describe('`waiting`: orders cannot be committed. `troubled`: degraded, but orders are committed'),
     sentence: z.string().openapi({ example: 'Orders are waiting: 1 of 3 voters is alive. Start n2 or n3.' }),
-    remedy: nullableString.describe('The action to take, if there is one'),
+    remedy: z.string().nullable().describe('The action to take, if there is one'),
     troubles: z.array(healthProblemSchema).describe('All health problems, worst first'),
   })
   .openapi('Condition', { description: 'The health of the cluster, as this node sees it' })
@@ -91,7 +89,7 @@ export const clusterEventsResponse = z.object({
     responseObject('ClusterEvent', {
       at: timeField.describe('Also the event’s id, unique per node'),
       kind: z.string().describe('A stable code, such as `primary`, `dead` or `joined`'),
-      node: nullableString.describe('The affected member'),
+      node: z.string().nullable().describe('The affected member'),
       sentence: z.string().openapi({ example: 'n2 is the primary: n1 was killed or crashed.' }),
     }),
   ),
@@ -124,9 +122,9 @@ export const upgradeResponse = responseObject('Upgrade', {
     .describe(
       '`rolling`: the members’ releases differ. `pending`: all have rules that are not in effect yet',
     ),
-  featureLevel: nullableInt.describe('The level of the rules in effect. Null outside a cluster'),
+  featureLevel: z.int().nullable().describe('The level of the rules in effect. Null outside a cluster'),
   finalizesAt: timeField.nullable().describe('When a pending upgrade is finalized automatically'),
-  sentence: nullableString.openapi({ example: 'The shop runs Souk 1.0.0 on every node.' }),
+  sentence: z.string().nullable().openapi({ example: 'The shop runs Souk 1.0.0 on every node.' }),
 })
 
 /** The response schema of `GET /api/cluster`. */
@@ -153,21 +151,26 @@ export const clusterResponse = responseObject('Cluster', {
   catalog: z.object({ version: z.int(), digest: z.string() }),
   orders: z.object({ count: z.int(), digest: z.string() }).nullable(),
   settled: z.boolean().describe('Whether this node has nothing left to fetch or hand off'),
-  fetching: stringList.describe('Members that are still fetching data that may have only one replica'),
+  fetching: z
+    .array(z.string())
+    .describe('Members that are still fetching data that may have only one replica'),
   backup: z
     .object({
       location: z.string().describe('A hash of the bucket’s URL, or of the directory’s id'),
-      copiedAt: nullableString.describe('The time of the newest copy, or null if none is known'),
-      ageMs: nullableInt.describe('The age of the newest copy, which also grows while the shop is idle'),
+      copiedAt: z.string().nullable().describe('The time of the newest copy, or null if none is known'),
+      ageMs: z
+        .int()
+        .nullable()
+        .describe('The age of the newest copy, which also grows while the shop is idle'),
       lagMs: z.int().describe('How long the oldest change that is not in the bucket has waited'),
-      error: nullableString.describe('Why the last attempt failed, if no voter can use the bucket'),
+      error: z.string().nullable().describe('Why the last attempt failed, if no voter can use the bucket'),
       isBehind: z.boolean().describe('Whether the lag or the error has lasted more than ten seconds'),
     })
     .nullable()
     .describe('Continuous backup, or null without `--backup-to`'),
   upgrade: upgradeResponse,
   homes: z.object({ takeovers: z.int(), migrations: z.int(), merges: z.int() }),
-  halted: nullableString,
+  halted: z.string().nullable(),
   members: z.array(memberResponse),
 })
 
@@ -185,7 +188,7 @@ export const joinTokenResponse = responseObject('JoinToken', {
   id: z.string(),
   cluster: z.string().describe('The id of the cluster'),
   expiresAt: z.iso.datetime(),
-  usedBy: stringList.describe('The first 50 IP addresses that have fetched the secrets with it'),
+  usedBy: z.array(z.string()).describe('The first 50 IP addresses that have fetched the secrets with it'),
 })
 /** A join token in the API. */
 export type JoinTokenResponse = z.infer<typeof joinTokenResponse>

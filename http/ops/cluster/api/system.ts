@@ -2,14 +2,13 @@ import { z } from '@hono/zod-openapi'
 import type { AppContext } from '#http/core/context.ts'
 import { isRestricted } from '#http/core/routes/audience.ts'
 import { administrator, anybody, textResponse } from '#http/core/routes/endpoint.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Collector } from '#util/metrics.ts'
 import { logLevelBody } from './schemas.ts'
 
 const readyQuery = z.object({
-  orders: optionalString.describe('If present, also require that orders can be committed'),
+  orders: z.string().optional().describe('If present, also require that orders can be committed'),
 })
 
 /**

@@ -1,9 +1,10 @@
+import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import { strongText, withDetail } from '#http/core/ui/components.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Measure, Series, StatsSeries } from '#node/ops/monitoring/stats.ts'
+import { ascending } from '#util/comparators.ts'
 import { minuteMs } from '#util/durations.ts'
-import { ascending, sumBy } from '#util/lists.ts'
 
 /** Each chart point shows the maximum of this many consecutive samples, so downsampling hides no peak. */
 const valuesPerPoint = 3

@@ -10,7 +10,6 @@ import { neverSeenMs, type ClusterView, type MemberStatus } from '#node/ops/moni
 import { formatDuration } from '#util/durations.ts'
 import { formatCount } from '#util/format-count.ts'
 import { formatList } from '#util/format-list.ts'
-import { compact } from '#util/lists.ts'
 import { troubleKinds } from '#util/trouble-kinds.ts'
 import { chartsHtml } from './charts.ts'
 
@@ -112,7 +111,7 @@ function statusIconHtml({ alive, node, loadPercent, troubles }: MemberStatus): H
 function renderRoles({ cart }: ConsoleState, member: MemberStatus): Html[] {
   const role = (name: string, title: string): Html =>
     html`<span class="badge ${name}" title="${title}">${name}</span> `
-  return compact([
+  return [
     member.primary && role('primary', 'Leads the Raft log'),
     member.voter && role('voter', 'Stores the log and votes in elections'),
     !member.voter && member.eligible && role('eligible', 'Can be promoted to voter'),
@@ -120,7 +119,7 @@ function renderRoles({ cart }: ConsoleState, member: MemberStatus): Html[] {
     member.replaceable && role('replaceable', 'A new node can replace this one under the same name'),
     cart?.home === member.node && role('your home server', 'Serves your cart'),
     cart?.serverSet.includes(member.node) && role('your server set', 'Stores a replica of your cart'),
-  ])
+  ].filter((item) => item !== false && item !== undefined)
 }
 
 /** Renders the member's health problems with their remedies, then informational notes. */
@@ -144,7 +143,7 @@ function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
     catalogVersion < view.catalog.version &&
       `Catalog is behind, at version ${catalogVersion} of ${view.catalog.version}.`,
   ]
-  return [...problems, ...compact(notes).map((note) => paragraph(note, 'note'))]
+  return [...problems, ...notes.filter((note) => note !== false).map((note) => paragraph(note, 'note'))]
 }
 
 function renderActions({ view }: ConsoleState, member: MemberStatus): Html[] {
@@ -152,7 +151,7 @@ function renderActions({ view }: ConsoleState, member: MemberStatus): Html[] {
   const link = (action: string, label: string): Html =>
     html`<a href="/admin/cluster/${node}/${action}">${label}…</a> `
   const isLeaving = isHalfRemoved(view, member)
-  return compact([
+  return [
     alive && voter && !primary && !draining && link('primary', 'Make primary'),
     alive && !draining && link('drain', 'Drain'),
     // Offer "Undrain" only if an operator has drained the member. A member that drains because of a health
@@ -161,7 +160,7 @@ function renderActions({ view }: ConsoleState, member: MemberStatus): Html[] {
     !alive && !replaceable && link('succeed', 'Replace'),
     view.members.length > 1 && link('remove', isLeaving ? 'Finish removal' : 'Remove'),
     isLeaving && link('keep', 'Cancel removal'),
-  ])
+  ].filter((item) => item !== false)
 }
 
 function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): Html {

@@ -2,14 +2,13 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { paragraph, strongText, table, textLink } from '#http/core/ui/components.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
-import type { ByName } from '#util/objects.ts'
 
 type Schema = { readonly $ref?: string; readonly type?: string | string[] }
-type Content = ByName<{ readonly schema?: Schema }>
+type Content = Readonly<Record<string, { readonly schema?: Schema }>>
 type Operation = {
   readonly summary?: string
   readonly tags?: readonly string[]
-  readonly security?: readonly ByName<readonly string[]>[]
+  readonly security?: readonly Readonly<Record<string, readonly string[]>>[]
   readonly parameters?: readonly {
     readonly name: string
     readonly in: string
@@ -18,12 +17,12 @@ type Operation = {
     readonly description?: string
   }[]
   readonly requestBody?: { readonly content?: Content }
-  readonly responses: ByName<{ description: string; content?: Content }>
+  readonly responses: Readonly<Record<string, { description: string; content?: Content }>>
 }
 type Document = {
   readonly info?: { readonly description?: string; readonly version?: string }
-  readonly paths?: ByName<ByName<Operation>>
-  readonly components?: { readonly schemas?: ByName<Schema> }
+  readonly paths?: Readonly<Record<string, Readonly<Record<string, Operation>>>>
+  readonly components?: { readonly schemas?: Readonly<Record<string, Schema>> }
 }
 
 /** Renders text in backticks as code, the only markup in the OpenAPI descriptions. */

@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit/math'
 import type { Context } from 'hono'
 import { html } from 'hono/html'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
@@ -31,7 +32,6 @@ import type { CartQuote } from '#http/shop/quotes/serializers.ts'
 import { totalsHtml } from '#http/shop/quotes/totals.ts'
 import type { CartItemView, CartLineView, CartView } from '#node/shop/carts/cart.ts'
 import type { Shortage } from '#node/shop/stock/stock.ts'
-import { findBy, sumOf } from '#util/lists.ts'
 
 type LineSelector = VariantSelector & Pick<CartItemView, 'metadata'>
 
@@ -42,7 +42,7 @@ type LineSelector = VariantSelector & Pick<CartItemView, 'metadata'>
 export function findItem(cart: CartView, selector: LineSelector): CartItemView | undefined {
   const wanted = JSON.stringify(selector.metadata)
   const items = cart.items.filter(({ metadata }) => JSON.stringify(metadata) === wanted)
-  if ('variant' in selector) return findBy(items, 'variant', selector.variant)
+  if ('variant' in selector) return items.find((item) => item.variant === selector.variant)
   const named = items.filter(({ sku }) => sku === selector.sku)
   return named.find(({ forSale }) => forSale) ?? named[0]
 }
@@ -164,7 +164,7 @@ export function estimateHtml(shop: AppContext, cart: CartView, estimate: CartQuo
  * shoppers.
  */
 export function itemCountCookie(shop: AppContext, context: Context, cart: Pick<CartView, 'items'>): string {
-  const count = sumOf(cart.items, 'quantity')
+  const count = sumBy(cart.items, ({ quantity }) => quantity)
   return shop.cookies.create(context, 'souk_items', String(count), {
     httpOnly: false,
     sameSite: 'Lax',
@@ -197,7 +197,7 @@ export async function addedNotice(
   const { quote, items } = shop.node.quotes.estimate(cart)
   const isSubtotal = isPricedByAddress(shop) || quote.discount > 0 || hasCode
   const totalKey = isSubtotal ? 'cart.subtotalNow' : 'cart.totalNow'
-  const total = sumOf(toShownItems(shop.node, { ...cart, items }), 'lineTotal')
+  const total = sumBy(toShownItems(shop.node, { ...cart, items }), ({ lineTotal }) => lineTotal)
   const content = html`${productImage(item?.image, '', 'thumbnail')}
     <p>
       ${strongText(i18n.t('cart.added'))}<br />

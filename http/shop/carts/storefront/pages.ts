@@ -7,7 +7,6 @@ import { z } from 'zod'
 import { withMetadata } from '#crdt/lines.ts'
 import type { Shopper } from '#http/core/auth/auth.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { check } from '#http/core/routes/input.ts'
 import {
   renderStorefront,
@@ -69,8 +68,8 @@ const changeForm = addForm.safeExtend({
   /**
    * The cart item's `title` and previous quantity (`was`), for the status message and for undoing a removal.
    */
-  title: boundedString(1_100).default(''),
-  was: boundedString(9).default(''),
+  title: z.string().max(1_100).default(''),
+  was: z.string().max(9).default(''),
 })
 
 /** The message key for each error that is shown on the cart page. Other errors get the generic error page. */

@@ -22,7 +22,6 @@ import {
   toNameKey,
   type Attribute,
 } from '#node/shop/catalog/attributes.ts'
-import { times, pluck } from '#util/lists.ts'
 
 /** How many empty rows follow the attributes. CSS shows each of them once the row above has a name. */
 const spareRowsCount = 10
@@ -43,7 +42,7 @@ export function formatAttributes(attributes: readonly Attribute[]): FormValues {
  */
 export function readAttributes(form: FormValues): Attribute[] {
   const read = (row: number, part: string): string => readTrimmed(form, `attribute.${row}.${part}`)
-  const rows = times(attributesMax + 2 * spareRowsCount, (row) => ({
+  const rows = Array.from({ length: attributesMax + 2 * spareRowsCount }, (_, row) => ({
     name: read(row, 'name'),
     values: splitLines(`${read(row, 'values')}\n${read(row, 'added')}`),
     isTyped: !['', read(row, 'shown')].includes(read(row, 'name')),
@@ -69,7 +68,7 @@ export function attributeInputs(shop: AppContext, attributes: readonly Attribute
   const form = { typed: formatAttributes(attributes) }
   const placeholder = t('e.g. {example}', { example: t('Material') })
   const length = attributes.length + (attributes.length < attributesMax ? spareRowsCount : 0)
-  const rows = times(length, (row) => {
+  const rows = Array.from({ length: length }, (_, row) => {
     const { name = '', values = [] } = attributes[row] ?? {}
     const input = (part: string, label: string, more: Partial<Field>): Html =>
       field(form, { name: `attribute.${row}.${part}`, label, isOptional: true, ...more })
@@ -86,7 +85,10 @@ export function attributeInputs(shop: AppContext, attributes: readonly Attribute
     </fieldset>`
   })
   const namesList = (id: string, items: readonly { name: string }[]): Html =>
-    datalist(id, pluck(items, 'name'))
+    datalist(
+      id,
+      items.map(({ name }) => name),
+    )
   return anchoredSection(
     'attributes',
     t('Attributes'),

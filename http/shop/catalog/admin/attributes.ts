@@ -18,7 +18,6 @@ import {
   type Attribute,
 } from '#node/shop/catalog/attributes.ts'
 import { vendorRecords } from '#node/shop/catalog/vendors.ts'
-import { pluck, unique } from '#util/lists.ts'
 import {
   attributeInputs,
   describeAttributeError,
@@ -83,7 +82,7 @@ export const vendorPages = recordPages(vendorRecords, {
         hint: t(
           'All products with this vendor show the attributes below, such as the manufacturer’s address.',
         ),
-        suggestions: pluck(shop.node.search.facets({ sort: 'title', limit: 1 }).vendor, 'name'),
+        suggestions: shop.node.search.facets({ sort: 'title', limit: 1 }).vendor.map((count) => count.name),
       })
       .refine<string>((name) => checkRename(shop, stored?.value.name, name)),
     attributes: new Input<Attribute[]>({
@@ -139,7 +138,7 @@ export const attributePages = settingPages(attributeSetting, {
     // The feed has the attributes of vendors too, but filters don't.
     const isInFeed = (name: string): boolean => isOwn(name) || hasVendorAttribute(node, name)
     const used = [...node.search.listUsed('options'), ...node.search.listUsed('attributes')]
-    const names = unique(pluck(used, 'name')).join(', ')
+    const names = [...new Set(used.map((facet) => facet.name))].join(', ')
     return {
       filters: lines(
         t('Options and attributes, one per line'),

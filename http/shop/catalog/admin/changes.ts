@@ -14,8 +14,6 @@ import {
 import { singleVariantTitle, type VariantPatch } from '#node/shop/catalog/variant.ts'
 import type { FieldChange } from '#util/audit.ts'
 import { tryParseJson } from '#util/json.ts'
-import { compact } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
 
@@ -50,7 +48,7 @@ function formatVariant(text: string, i18n: I18n): string {
   const variant = tryParseJson(text) as { title?: string; price?: string } | undefined
   if (variant?.price === undefined) return listStrings(text)[0] ?? text
   const title = variant.title === singleVariantTitle ? '' : variant.title
-  return compact([title, formatMoney(variant.price, i18n)]).join(', ')
+  return [title, formatMoney(variant.price, i18n)].filter(Boolean).join(', ')
 }
 
 function formatList(text: string): string {
@@ -92,7 +90,7 @@ function formatScheduledSale(text: string, i18n: I18n): string {
     : t('{price} from {start} until {end}', { ...values, end: formatSaleEnd(i18n, end) })
 }
 
-const productLabels: ByName<string> = {
+const productLabels: Readonly<Record<string, string>> = {
   title: msg('Title'),
   status: msg('Status'),
   category: msg('Category'),
@@ -108,7 +106,7 @@ const productLabels: ByName<string> = {
   isGiftCard: msg('Gift card'),
 } satisfies Record<Exclude<keyof ProductFields, 'metadata'>, string>
 
-const productFormats: ByName<Format> = {
+const productFormats: Readonly<Record<string, Format>> = {
   status: formatStatus,
   description: formatDescription,
   tags: formatList,
@@ -118,7 +116,7 @@ const productFormats: ByName<Format> = {
   variants: formatList,
 }
 
-const variantLabels: ByName<string> = {
+const variantLabels: Readonly<Record<string, string>> = {
   title: msg('Name'),
   options: msg('Options'),
   price: msg('Price'),
@@ -140,7 +138,7 @@ const variantLabels: ByName<string> = {
   releaseDate: msg('Release date'),
 } satisfies Record<Exclude<keyof VariantPatch, 'id' | 'metadata'> | 'stock', string>
 
-const variantFormats: ByName<Format> = {
+const variantFormats: Readonly<Record<string, Format>> = {
   options: formatOptions,
   price: formatMoney,
   compareAtPrice: formatMoney,

@@ -6,7 +6,6 @@ import { createInputs } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { parseProducts } from '#http/shop/catalog/actions.ts'
 import type { Handle } from '#util/ids.ts'
-import { compact, unique } from '#util/lists.ts'
 
 /** The maximum number of products that one submission may name by title. Each title requires a search. */
 const titlesMax = 20
@@ -51,7 +50,9 @@ export function productsInput(
 ): Input<string[]> {
   const { countMax, kept = [], label = t('Products') } = options
   const parse = (text: string): string[] | Invalid => {
-    const lines = compact(unique(text.split('\n').map((line) => line.trim().slice(0, lineLengthMax))))
+    const lines = [...new Set(text.split('\n').map((line) => line.trim().slice(0, lineLengthMax)))].filter(
+      (line) => line !== '',
+    )
     if (lines.length > countMax) return new Invalid(t('Enter at most {max} products.', { max: countMax }))
     if (lines.filter((line) => findHandle(shop, line, kept) === null).length > titlesMax)
       return new Invalid(t('Enter at most {max} new titles at a time, or use links.', { max: titlesMax }))

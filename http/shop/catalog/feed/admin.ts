@@ -4,7 +4,6 @@ import type { AppContext } from '#http/core/context.ts'
 import { nameCurrency, withCurrency } from '#http/core/currencies.ts'
 import { listLanguages } from '#http/core/languages.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { boundedString } from '#http/core/routes/field-schemas.ts'
 import { readQuery } from '#http/core/routes/input.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { itemList, paragraph, textLink, warningNotice } from '#http/core/ui/components.ts'
@@ -18,7 +17,6 @@ import { productLink } from '#http/shop/catalog/paths.ts'
 import { expectsNetPrices } from '#http/shop/catalog/shown-prices.ts'
 import { getBaseUrl } from '#http/shop/catalog/storefront/sitemap.ts'
 import { splitLines } from '#node/shop/catalog/attributes.ts'
-import { compact } from '#util/lists.ts'
 import { audienceSchema, audienceSetting, wordsMax } from './audience.ts'
 import { feedPath } from './feed.ts'
 import { listRefused } from './problems.ts'
@@ -35,7 +33,7 @@ function warningsHtml({ publicUrl, node }: AppContext): Html {
   return html`${publicUrl === null && warningNotice(urlWarning)}${isTaxWrong && warningNotice(taxWarning)}`
 }
 
-const querySchema = z.object({ after: boundedString(255).default('') })
+const querySchema = z.object({ after: z.string().max(255).default('') })
 
 /** Renders a page of the products that Google will refuse, with the reasons. */
 async function refusedSection({ shop, context }: AdminVisit): Promise<{ content: Html }> {
@@ -87,7 +85,7 @@ async function feedView(visit: AdminVisit): Promise<View> {
   const urls = listLanguages(shop).flatMap(({ i18n, inOwnLanguage }) =>
     codes.map((code) => {
       const url = nameCurrency(withCurrency(shop, code), getBaseUrl(shop, context) + i18n.toPath(feedPath))
-      const note = compact([inOwnLanguage && i18n.locale, codes.length > 1 && code]).join(', ')
+      const note = [inOwnLanguage && i18n.locale, codes.length > 1 && code].filter(Boolean).join(', ')
       return html`<label>${t('Feed URL')}${note && ` (${note})`} <input readonly value="${url}" /></label>`
     }),
   )

@@ -6,7 +6,6 @@ import { toNames, toPropertyKey } from '#http/shop/catalog/properties.ts'
 import { attributeNameSchema, toNameKey, type Attribute } from '#node/shop/catalog/attributes.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import type { ByName } from '#util/objects.ts'
 
 /** The most words that the merchant can enter for one of Google's values. */
 export const wordsMax = 20
@@ -84,7 +83,7 @@ export function createAudienceFinder(
   { node }: SharedContext,
   attribute: keyof typeof attributes,
   product: Product,
-): (options: ByName<string>) => keyof Audience | null | undefined {
+): (options: Readonly<Record<string, string>>) => keyof Audience | null | undefined {
   const own = node.settings.read(audienceSetting).value
   const linked = toNameKey(product.metadata?.[toPropertyKey(attribute)] ?? '')
   const candidates: readonly (keyof Audience)[] = attributes[attribute].values

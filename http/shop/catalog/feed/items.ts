@@ -26,12 +26,11 @@ import { convertMeasure, type Measure, type Unit } from '#node/shop/catalog/unit
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import type { OutOfStock } from '#node/shop/stock/stock.ts'
 import type { Money } from '#util/money.ts'
-import type { ByName } from '#util/objects.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { createAudienceFinder } from './audience.ts'
 
 /** Google's limits, in characters. */
-const lengthsMax: ByName<number> = {
+const lengthsMax: Readonly<Record<string, number>> = {
   title: 150,
   description: 5_000,
   brand: 70,

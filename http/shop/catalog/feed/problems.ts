@@ -7,7 +7,6 @@ import { findImageUrl } from '#http/core/ui/image.ts'
 import { isLetterSize } from '#http/shop/catalog/properties.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { parseImageUrl } from '#util/image.ts'
-import { compact, pluck, unique } from '#util/lists.ts'
 import { prepareProduct } from './items.ts'
 
 /**
@@ -37,7 +36,7 @@ function listReasons(shop: AppContext, stored: Product): string[] {
     stored,
   )
   const isShown = (src: string | undefined): boolean => src !== undefined && findImageUrl(src) !== null
-  const firstPhoto = pluck(product.images, 'src').find(isShown)
+  const firstPhoto = product.images.map((image) => image.src).find(isShown)
   const hasLetterSizes = product.options.some(
     ({ name, values }) =>
       properties.get(name) === 'size' && values.some((one) => /x/i.test(one) && isLetterSize(one)),
@@ -60,7 +59,7 @@ function listReasons(shop: AppContext, stored: Product): string[] {
       isClothing && !hasColor() && msg('If it is clothing, it needs a color for each variant.'),
     ]
   })
-  return compact(unique(reasons))
+  return [...new Set(reasons)].filter((text) => typeof text === 'string')
 }
 
 /** A page of refused products. `next` is the handle after which the next page begins, or null at the end. */

@@ -10,7 +10,6 @@ import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { OutOfStock } from '#node/shop/stock/stock.ts'
 import { Semaphore } from '#util/concurrency.ts'
-import { pluck } from '#util/lists.ts'
 import { ReadSet } from '#util/read-set.ts'
 import { inflateChunk, toChunk, type Chunk } from './gzip.ts'
 import { renderItems } from './items.ts'
@@ -94,7 +93,7 @@ function* tryRenderItems(shop: AppContext, product: Product, outOfStock: OutOfSt
 async function renderSegment(shop: AppContext, after: string): Promise<Segment> {
   const reads = new ReadSet()
   const { active, last } = reads.record(() => readProducts(shop, after))
-  const ids = active.flatMap(({ variants }) => pluck(variants, 'id'))
+  const ids = active.flatMap(({ variants }) => variants.map((variant) => variant.id))
   const outOfStock = reads.record(() => shop.node.stock.findOutOfStock(ids))
   let isComplete = true
   const items = active

@@ -15,7 +15,6 @@ import { productCardNotes } from '#http/shop/catalog/slots.ts'
 import { translateTitle } from '#http/shop/catalog/titles.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
-import { findBy, unique } from '#util/lists.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { createPhotoFinder } from './gallery.ts'
@@ -28,7 +27,7 @@ const swatchesMax = 5
 /** Renders the colors of a product that has several. Their count includes those without a swatch. */
 function colors(i18n: I18n, { options, variants }: Product): Html | '' {
   const option = options.find(({ name }) => isColorOption(name))
-  const names = option ? unique(variants.flatMap((one) => one.options[option.name] ?? [])) : []
+  const names = option ? [...new Set(variants.flatMap((one) => one.options[option.name] ?? []))] : []
   if (names.length < 2) return ''
   const shown = names
     .values()
@@ -61,7 +60,7 @@ function findSecondPhoto({ product, otherVariants = [], image: shown }: ListedPr
  */
 function showsMainPhoto({ node }: SharedContext, { product, variant, image }: ListedProduct): boolean {
   const opened =
-    findBy(product.variants, 'id', variant) ??
+    product.variants.find((item) => item.id === variant) ??
     findDefaultVariant(product, ({ id }) => node.stock.isSoldOut(id))
   return (createPhotoFinder(product)(opened)?.src ?? null) === image
 }
@@ -81,7 +80,7 @@ export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false
   const statusBadge = isSoldOut
     ? badge(i18n.t('product.soldOut'), 'sold-out')
     : isOnSale && badge(i18n.t('product.sale'), 'sale')
-  const focalPoint = findBy(product.images, 'src', image)?.focalPoint
+  const focalPoint = product.images.find((item) => item.src === image)?.focalPoint
   const second = findSecondPhoto(listed)
   const hover = second && html`data-photo="${second}"`
   const other = !showsMainPhoto(shop, listed) && 'data-other-photo'

@@ -3,11 +3,9 @@
 import { html } from 'hono/html'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { fold, normalize } from '#node/shop/search/text/characters.ts'
-import { unique } from '#util/lists.ts'
 import { LruMap } from '#util/lru.ts'
-import type { ByName } from '#util/objects.ts'
 
-function toColorsByWord(wordsByColor: ByName<string>): ReadonlyMap<string, string> {
+function toColorsByWord(wordsByColor: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
   const entries = Object.entries(wordsByColor)
   return new Map(entries.flatMap(([hex, words]) => words.split(/\s+/).map((word) => [word, hex] as const)))
 }
@@ -123,7 +121,7 @@ function findPartColors(part: string): string[] {
  */
 export function findColors(name: string): string[] {
   const parts = fold(normalize(name)).split(separators).map(findPartColors)
-  return parts.some((colors) => colors.length === 0) ? [] : unique(parts.flat()).slice(0, 2)
+  return parts.some((colors) => colors.length === 0) ? [] : [...new Set(parts.flat())].slice(0, 2)
 }
 
 /** Returns whether an option's name says that its values are colors, such as `Colour` or `Rahmenfarbe`. */

@@ -19,7 +19,7 @@ import {
   findShippingRates,
   listShippingOptions,
 } from '#node/shop/quotes/shipping.ts'
-import { ascending, compact } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
 
 /** What a product's page promises about one variant. */
 export type Promises = {
@@ -96,10 +96,12 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
       const text = i18n.translate(title, 'promotion')
       if (shop.currencyCode === undefined) return text
       // A title can name amounts only in the shop's own currency, so add the converted amounts.
-      const terms = compact([
+      const terms = [
         value.type === 'amount' && `−${money(value.amount)}`,
-        subtotalMin ? i18n.t('product.ordersFrom', { amount: money(subtotalMin) }) : '',
-      ])
+        subtotalMin !== null &&
+          subtotalMin > 0 &&
+          i18n.t('product.ordersFrom', { amount: money(subtotalMin) }),
+      ].filter((term) => term !== false)
       return terms.length === 0 ? text : `${text} (${terms.join(' ')})`
     })
   const delivery = findDelivery(shop, variant, advertised)
@@ -118,7 +120,7 @@ export function listPromises(shop: SharedContext, variant: Variant): Promises {
   const isSoldOut = node.stock.isSoldOut(variant.id)
   return {
     promotions: toTitles(advertised.filter((one) => one === promotion || !waivers.includes(one))),
-    delivery: isSoldOut ? [] : compact(texts).map(inCountry),
+    delivery: isSoldOut ? [] : texts.filter((text) => text !== '').map(inCountry),
     shipsFree: shipsFree && !isSoldOut,
   }
 }
@@ -149,7 +151,7 @@ export function deliveryText(
 ): string {
   if (pickup !== undefined) {
     const ready = deliveryDays && i18n.t('shipping.pickupDays', { days: deliveryDays.max })
-    return compact([ready, ...i18n.translate(pickup.instructions, 'shipping').split('\n')]).join(' · ')
+    return [ready, ...i18n.translate(pickup.instructions, 'shipping').split('\n')].filter(Boolean).join(' · ')
   }
   if (deliveryDays === null) return ''
   const { min, max } = deliveryDays

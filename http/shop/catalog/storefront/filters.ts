@@ -1,6 +1,7 @@
 /** Facet filters for product lists, shared by the storefront and the admin UI. */
 
 import type { z } from '@hono/zod-openapi'
+import { mapValues } from 'es-toolkit/object'
 import { html, raw } from 'hono/html'
 import { hidden, itemList, paragraph, smallText } from '#http/core/ui/components.ts'
 import { toQueryString, type QueryValues } from '#http/core/ui/format.ts'
@@ -14,7 +15,6 @@ import type { productsQuery } from '#http/shop/catalog/schemas.ts'
 import type { FacetCount, ProductFacets } from '#node/shop/search/product-query.ts'
 import type { Currency } from '#util/currencies.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { filterKeys, mapValues } from '#util/objects.ts'
 import type { Translate } from '#util/text-contexts.ts'
 
 /** What the facet menus need to render their links. */
@@ -44,7 +44,7 @@ export function toFilter(query: z.output<typeof productsQuery>): FormValues {
     option: _option,
     ...filters
   } = query
-  return mapValues<unknown, string>(omitUndefined(filters), String)
+  return mapValues(omitUndefined(filters), String)
 }
 
 /**
@@ -52,7 +52,9 @@ export function toFilter(query: z.output<typeof productsQuery>): FormValues {
  * leaves out both typed prices if one is mistyped, such as `abc` or `-5`.
  */
 export function parseTypedFilters(query: FormValues, currency: Currency) {
-  const { from, to, ...params } = filterKeys(query, (name) => query[name] !== '')
+  const { from, to, ...params } = Object.fromEntries(
+    Object.entries(query).filter(([name]) => query[name] !== ''),
+  )
   const [min, max] = [from, to].map((text) => text && parseTypedPrice(text, currency))
   const isPriceInvalid = [min, max].some((amount) => amount !== undefined && typeof amount !== 'number')
   if (!isPriceInvalid && from) params['minPrice'] = String(min)

@@ -11,7 +11,6 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { translateTitle } from '#http/shop/catalog/titles.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
-import { findBy, pluck } from '#util/lists.ts'
 import { toProductContext } from '#util/text-contexts.ts'
 
 /** The script of the gallery. */
@@ -28,7 +27,7 @@ const toWords = (text: string): string[] => text.toLowerCase().match(/[\p{L}\p{N
 export function createPhotoFinder({ images }: Product): (variant: Variant) => Photo | undefined {
   const altWords = images.map(({ alt }) => new Set(toWords(alt)))
   return ({ image, options }) => {
-    if (image !== null) return findBy(images, 'src', image) ?? { src: image, alt: '' }
+    if (image !== null) return images.find((item) => item.src === image) ?? { src: image, alt: '' }
     const values = Object.values(options).map(toWords)
     const counts = altWords.map(
       (alt) => values.filter((words) => words.every((word) => alt.has(word))).length,
@@ -48,7 +47,7 @@ export function listPhotos(product: Product, variant: Variant): Photo[] {
  * same for all variants and is known before any photo loads, so the layout never shifts.
  */
 function chooseFrame({ images, variants }: Product): 'wide' | 'landscape' | 'square' | 'portrait' {
-  const sources = [...pluck(images, 'src'), ...variants.flatMap(({ image }) => image ?? [])]
+  const sources = [...images.map((image) => image.src), ...variants.flatMap(({ image }) => image ?? [])]
   const ratios = sources.map(findImageSize).map((size) => (size === null ? 1 : size.height / size.width))
   if (ratios.length > 0 && ratios.every((ratio) => ratio < 0.7)) return 'wide'
   if (ratios.every((ratio) => ratio < 0.85)) return 'landscape'

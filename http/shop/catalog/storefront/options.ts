@@ -3,12 +3,11 @@
 import type { Translator } from '#http/core/ui/i18n/translator.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
-import type { ByName } from '#util/objects.ts'
 import { toValueContext } from '#util/text-contexts.ts'
 
 /** The selected values, in the order of the product's options; undefined where none is selected. */
 type SelectedValues = readonly (string | undefined)[]
-type Fields = ByName<string | undefined>
+type Fields = Readonly<Record<string, string | undefined>>
 type IsSoldOut = (variant: Variant) => boolean
 /**
  * A value of an option, such as the size M. A sold-out value can still be selected, so that shoppers can see

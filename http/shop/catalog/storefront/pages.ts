@@ -42,8 +42,8 @@ import {
   type ProductQuery,
   type ProductSort,
 } from '#node/shop/search/product-query.ts'
+import { descending } from '#util/comparators.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { compact, descending, unique } from '#util/lists.ts'
 import { priceAmountMax } from '#util/money.ts'
 import { truncate } from '#util/unicode.ts'
 import { card } from './card.ts'
@@ -165,17 +165,17 @@ const partialRefreshSeconds = 3
 function readListQuery({ shop, query: given, queries }: SharedVisit) {
   const currency = getCurrency(shop)
   const selected = ['option', excessParameter].flatMap((name) => queries?.[name] ?? [])
-  const option = unique(selected).filter(Boolean)
+  const option = [...new Set(selected)].filter(Boolean)
   const options = option.length > 0 && { option: option.slice(0, optionValuesMax) }
   const { q: typed = '' } = given
   const q = truncate(typed, queryTextLengthMax)
   const { params, isPriceInvalid } = parseTypedFilters({ ...given, q }, currency)
   const { i18n } = shop
-  const problems = compact([
+  const problems = [
     isPriceInvalid && i18n.t('catalog.priceInvalid'),
     option.length > optionValuesMax && i18n.t('catalog.filtersCut', { max: optionValuesMax }),
     q.length < typed.length && i18n.t('catalog.searchCut', { max: queryTextLengthMax }),
-  ])
+  ].filter((problem) => problem !== false)
   const query = checkQuery({ ...params, ...options }, productsQuery)
   // A link's bounds are in the currency that it names, or else in the shop's own. So the merchant's link to
   // gifts under €50 keeps its meaning in every currency. Typed prices are in the currency of the page.

@@ -16,7 +16,6 @@ import type { Product } from '#node/shop/catalog/product.ts'
 import { computeUnitPrice, type Measurement, type Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import { chargesTax, hasRates, type CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
-import { compact, findBy } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { shipsFreeAtHome } from './delivery.ts'
 
@@ -89,10 +88,10 @@ export function saleNotes({ i18n, node }: SharedContext, variant: Variant): Html
   const { priorPrice, saleEndsAt } = variant
   if (findFormerPrice(variant) === null) return ''
   const prior = needsPriorPrice(node) ? priorPrice : undefined
-  const notes = compact([
+  const notes = [
     prior && i18n.t('product.priorPrice', { price: i18n.money(prior.amount, prior.currency) }),
     saleEndsAt && i18n.t('product.saleEnds', { time: i18n.time(toLastInstant(saleEndsAt)) }),
-  ])
+  ].filter((note) => typeof note === 'string')
   return notes.length === 0 ? '' : paragraph(notes.join(' '), 'price-terms')
 }
 
@@ -129,16 +128,18 @@ export function listNotes(shop: SharedContext, product: Product, stored: Product
   const unitPrice = unitPriceNote(i18n, price, unitPriceMeasurement)
   const terms = getTerms(shop)
   if (terms?.isInLists !== true) return html`${unitPrice}`
-  const shipping = shipsFreeAtHome(shop, findBy(stored.variants, 'id', id)!)
+  const shipping = shipsFreeAtHome(
+    shop,
+    stored.variants.find((variant) => variant.id === id)!,
+  )
     ? i18n.t('product.inCountry', {
         text: i18n.t('catalog.shippingFree'),
         country: countryName(i18n, node.quotes.checkoutSettings.country!),
       })
     : i18n.t(`catalog.${terms.shipping}`)
-  const text = compact([
-    i18n.t(`catalog.${taxable ? terms.tax : 'noTax'}`),
-    requiresShipping && shipping,
-  ]).join(', ')
+  const text = [i18n.t(`catalog.${taxable ? terms.tax : 'noTax'}`), requiresShipping && shipping]
+    .filter(Boolean)
+    .join(', ')
   return html`${unitPrice} ${smallText(text, 'price-note')}`
 }
 

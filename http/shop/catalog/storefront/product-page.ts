@@ -28,7 +28,6 @@ import { translateVariantTitle } from '#node/shop/catalog/line-title.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { findFormerPrice, singleVariantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import { parseHandle } from '#util/ids.ts'
-import { filterKeys } from '#util/objects.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { card } from './card.ts'
 import { isColorOption, swatch } from './colors.ts'
@@ -306,6 +305,8 @@ export function resolveVariant(
   const product = requireActiveProduct(shop, parseHandle(name))
   const { variant, isExact } = selectVariant(product, fields)
   if (isExact && !shop.node.stock.isSoldOut(variant.id)) return { fields: { ...others, variant: variant.id } }
-  const typed = filterKeys(others, (field) => /^(option\d+|quantity)$/.test(field))
+  const typed = Object.fromEntries(
+    Object.entries(others).filter(([field]) => /^(option\d+|quantity)$/.test(field)),
+  )
   return { page: productPath(product.handle) + toQueryString(typed) }
 }

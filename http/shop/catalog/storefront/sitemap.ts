@@ -12,7 +12,6 @@ import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import { sitemapPaths } from '#http/shop/catalog/slots.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { notFound } from '#util/errors.ts'
-import { times, unique } from '#util/lists.ts'
 
 /**
  * The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds.
@@ -104,7 +103,7 @@ function sitemap(shop: AppContext, context: Context): string {
   const length = Math.max(1, Math.ceil(total / urlsPerPage))
   // `/sitemap.xml` covers all languages, and `/fr/sitemap.xml` only French.
   const urls = (shop.inOwnLanguage ? [shop] : listLanguages(shop)).flatMap(({ i18n }) =>
-    times(length, (index) => base + i18n.toPath(`/sitemap.xml?page=${index + 1}`)),
+    Array.from({ length: length }, (_, index) => base + i18n.toPath(`/sitemap.xml?page=${index + 1}`)),
   )
   return urls.length === 1 ? sitemapPage(shop, base, 1) : renderSitemapXml('sitemapindex', urls)
 }
@@ -113,9 +112,7 @@ function robots(shop: AppContext, context: Context): string {
   const paths = listLanguages(shop).flatMap(({ i18n }) =>
     [...disallowedPaths, ...disallowedLists].map(i18n.toPath),
   )
-  const rules = unique(paths)
-    .map((path) => `Disallow: ${path}\n`)
-    .join('')
+  const rules = [...new Set(paths)].map((path) => `Disallow: ${path}\n`).join('')
   // A copy of the shop (a cluster restored for testing) omits the sitemap, but doesn't block crawlers. They
   // must be able to fetch its pages to see the `noindex` on them.
   if (shop.node.isCopy()) return `User-agent: *\n${rules}`

@@ -4,6 +4,7 @@
  */
 
 import { hash } from 'node:crypto'
+import { sum } from 'es-toolkit/math'
 import type { SharedContext } from '#http/core/context.ts'
 import { getCurrency, nameCurrency } from '#http/core/currencies.ts'
 import { collectionPath } from '#http/core/paths.ts'
@@ -25,7 +26,6 @@ import { fullTitle, type Product } from '#node/shop/catalog/product.ts'
 import type { Measurement, Unit } from '#node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '#node/shop/catalog/variant.ts'
 import type { Collection } from '#node/shop/collections/collection.ts'
-import { compact, pluck, sum } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
 import { toProductContext, toValueContext } from '#util/text-contexts.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
@@ -140,10 +140,12 @@ function describeOffer(shop: SharedContext, variant: Variant, url: string): obje
   })
   const former = findFormerPrice(variant)
   const { price, unitPriceMeasurement: measurement } = variant
-  const specifications = compact([
+  const specifications = [
     measurement && { ...describePrice(price), referenceQuantity: describeQuantity(measurement) },
     former && { priceType: 'https://schema.org/StrikethroughPrice', ...describePrice(former) },
-  ]).map((one) => ({ '@type': 'UnitPriceSpecification', ...one }))
+  ]
+    .filter((item) => item !== null)
+    .map((one) => ({ '@type': 'UnitPriceSpecification', ...one }))
   return {
     '@type': 'Offer',
     url,
@@ -228,7 +230,7 @@ function describeBreadcrumbs(shop: SharedContext, below: readonly { name: string
 export function toStructuredData(shop: SharedContext, product: Product, chosen: Variant): object[] {
   const { handle, vendor, category, variants, attributes } = product
   const { title, description, seoDescription } = translateProductTexts(shop.i18n, product)
-  const photos = pluck(listPhotos(product, chosen), 'src')
+  const photos = listPhotos(product, chosen).map((photo) => photo.src)
   const added = productData.list(shop).flatMap(({ read }) => Object.entries(read(shop, product) ?? {}))
   const described = {
     ...Object.fromEntries(added),

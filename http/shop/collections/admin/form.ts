@@ -30,7 +30,6 @@ import {
 import type { FacetCount } from '#node/shop/search/product-query.ts'
 import { lengthsMax } from '#util/content-fields.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { compact, times, unique, pluck } from '#util/lists.ts'
 import { getRevision, isStoredSince, requireRevision } from '#util/revisions.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
@@ -63,8 +62,8 @@ function isRetry({ node }: AppContext, added: Collection, newSince: number): boo
 }
 
 function readValues(typed: FormValues, name: string): string[] {
-  const values = times(filterValuesMax, (at) => typed[`${name}.${at}`]?.trim())
-  return unique(compact(values))
+  const values = Array.from({ length: filterValuesMax }, (_, at) => typed[`${name}.${at}`]?.trim())
+  return [...new Set(values.filter((text): text is string => Boolean(text)))]
 }
 
 /**
@@ -72,14 +71,14 @@ function readValues(typed: FormValues, name: string): string[] {
  * box for each value, and at least one empty box for another value.
  */
 function conditionInput(label: string, known: readonly FacetCount[]): Input<string[]> {
-  const suggestions = pluck(known, 'name')
+  const suggestions = known.map((count) => count.name)
   return new Input<string[]>({
     format: (values, name) => Object.fromEntries(values.map((value, index) => [`${name}.${index}`, value])),
     parse: readValues,
     render: (form, name) => {
       const values = readValues(form.typed, name)
       const length = Math.min(filterValuesMax, values.length + 2 - (values.length % 2))
-      const controls = times(length, (index) =>
+      const controls = Array.from({ length: length }, (_, index) =>
         inputTag({
           name: `${name}.${index}`,
           value: values[index] ?? '',

@@ -17,7 +17,6 @@ import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { collectionsMax, type Collection, requireFound } from '#node/shop/collections/collection.ts'
 import { listSectionCollections } from '#node/shop/theme/schema/sections.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { compact } from '#util/lists.ts'
 import { addPath, editHref, listPath } from './components.ts'
 
 function listAlternatives(values: readonly string[]): string {
@@ -39,7 +38,7 @@ export function describeMembers(shop: AppContext, { filter, products }: Collecti
     minPrice !== null && t('from {price}', { price: formatMoney(shop, minPrice) }),
     maxPrice !== null && t('up to {price}', { price: formatMoney(shop, maxPrice) }),
   ]
-  return capitalize(compact(parts).join(' · ')) || t('All products')
+  return capitalize(parts.filter(Boolean).join(' · ')) || t('All products')
 }
 
 function row(shop: AppContext, collection: Collection, index: number): (Html | string)[] {
@@ -49,7 +48,7 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
   const links = menu?.flatMap((item) => [item, ...item.links])
   const isInMenu = links?.some(({ href }) => href === collectionPath(collection)) ?? inMenu
   const isOnHome = home.flatMap(listSectionCollections).includes(handle)
-  const places = compact([isInMenu && t('Menu'), isOnHome && t('Home page')])
+  const places = [isInMenu && t('Menu'), isOnHome && t('Home page')].filter((place) => place !== false)
   return [
     rowThumbnail(image?.src),
     html`<a id="collection-${index + 1}" href="${editHref(collection)}">${title}</a

@@ -44,9 +44,9 @@ import { productLink } from '#http/shop/catalog/paths.ts'
 import { productsQuery } from '#http/shop/catalog/schemas.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { chosenProductsMax, type Collection, requireFound } from '#node/shop/collections/collection.ts'
+import { ascending } from '#util/comparators.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Handle } from '#util/ids.ts'
-import { ascending, unique } from '#util/lists.ts'
 import { collectionHead, editHref, listPath } from './components.ts'
 import { describeMembers } from './list.ts'
 
@@ -189,7 +189,9 @@ async function productsView(visit: AdminVisit, message: Html | '', typed: FormVa
  * identifies each change by product handle, so other people's concurrent changes are preserved.
  */
 function applyForm(products: readonly string[], typed: FormValues): string[] {
-  const kept = unique([...products, ...selectedIds(typed)]).filter((handle) => !(`remove.${handle}` in typed))
+  const kept = [...new Set([...products, ...selectedIds(typed)])].filter(
+    (handle) => !(`remove.${handle}` in typed),
+  )
   const moves = new Map<string, number>()
   for (const handle of kept) {
     const position = readTrimmed(typed, `position.${handle}`)

@@ -25,7 +25,6 @@ import {
 } from '#node/shop/theme/schema/brand.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { findTypeMismatch } from '#util/image-types.ts'
-import { fromKeys, type ByName } from '#util/objects.ts'
 import { localeInput } from './locale-input.ts'
 
 /** The script that turns a chosen SVG logo into a PNG. */
@@ -128,7 +127,7 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
       // Carry the uploaded file along in hidden inputs, so that staff needn't choose it again after an error
       // in another field.
       const names = form.errors?.[name] === undefined ? [`${name}Type`, `${name}Data`] : []
-      const pendingFile = hidden(fromKeys(names, (one) => form.typed[one]))
+      const pendingFile = hidden(Object.fromEntries(names.map((one) => [one, form.typed[one]])))
       return html`<div>
         ${pendingFile}
         ${pendingFile.length > 0 && notice(t('The file that you chose is kept until you save.'))}
@@ -182,7 +181,7 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
 
 /** Converts the form to a brand. Values that are empty, or equal to the defaults, are omitted. */
 function toOverrides(values: object): Brand {
-  const base: ByName<unknown> = { ...defaultBrand, footer: { text: '', links: [] } }
+  const base: Readonly<Record<string, unknown>> = { ...defaultBrand, footer: { text: '', links: [] } }
   const own = Object.entries(values).filter(
     ([key, value]) => value !== '' && !isDeepStrictEqual(value, base[key]),
   )

@@ -4,7 +4,6 @@ import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { languageTags } from '#http/core/ui/i18n/languages.ts'
 import { countryCodes } from '#util/countries.ts'
-import { compact } from '#util/lists.ts'
 
 const letters = 'abcdefghijklmnopqrstuvwxyz'.split('')
 const twoLetterTags = letters.flatMap((first) => letters.map((second) => first + second))
@@ -58,7 +57,7 @@ export function localeInput(input: InputTypes, stored: string): Input<string> {
     )
     .default('')
   return input.group({ language, region }, asPair).convert<string>((given) => {
-    const locale = compact([given.language, given.region]).join('-')
+    const locale = [given.language, given.region].filter((part) => part !== '').join('-')
     return locale === '' || isSupported(locale) ? locale : new Invalid({ locale: t('Choose an option.') })
   }, splitLocale)
 }

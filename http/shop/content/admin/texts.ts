@@ -20,8 +20,6 @@ import { checkBrand } from '#http/core/ui/theme/checks.ts'
 import { isCatalogText, isLimited, writeBrand } from '#http/shop/content/permissions.ts'
 import { brandFormSizeBytesMax } from '#node/shop/theme/schema/brand.ts'
 import { isPaymentText } from '#node/shop/theme/schema/payment-texts.ts'
-import { pluck } from '#util/lists.ts'
-import type { ByName } from '#util/objects.ts'
 
 const path = '/admin/texts'
 const foundMax = 50
@@ -66,7 +64,7 @@ type Text = { readonly key: string; readonly builtIn: string; readonly own: stri
  * Returns the texts that extensions have declared, by their keys. Each text is in the shop's own language if
  * the extension has that language.
  */
-function listExtensionTexts(shop: AppContext): ByName<string> {
+function listExtensionTexts(shop: AppContext): Readonly<Record<string, string>> {
   const texts = merchantTexts.list(shop).flatMap(({ list }) => [...list(shop)])
   const entries = texts.flatMap(({ place, source, findBuiltIn }) =>
     findBuiltIn ? [[place, findBuiltIn(shop.i18n.locale) ?? source] as const] : [],
@@ -133,7 +131,7 @@ export const textPages = editPages({
   save: (values, submit) => {
     const { shop, revision } = submit
     const { texts: stored = {}, ...brand } = shop.node.themes.readBrand().value
-    const shown = new Set(pluck(findTexts(submit), 'key'))
+    const shown = new Set(findTexts(submit).map((text) => text.key))
     const texts = [
       ...Object.entries(stored).filter(([key]) => !shown.has(key)),
       ...Object.entries(values.texts).filter(([, text]) => text !== undefined),

@@ -12,7 +12,6 @@ import { productImage } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { imageTypes } from '#http/shop/images/uploads.ts'
 import type { FocalPoint } from '#util/image.ts'
-import { times, pluck } from '#util/lists.ts'
 import { focalPointPicker, readFocalPoint } from './focal-point.ts'
 
 /** Renders the inputs of one image. `remark` is an optional warning. */
@@ -126,7 +125,7 @@ const imageInputsMax = 300
  * `stored`.
  */
 export function readImages(form: FormValues, stored: readonly Image[]) {
-  const rows = times(imageInputsMax, (index) => {
+  const rows = Array.from({ length: imageInputsMax }, (_, index) => {
     const name = `picture.${index}`
     const read = (part: 'src' | 'alt'): string =>
       readText(form[`${name}.${part}`] ?? '', stored[index]?.[part] ?? '')
@@ -139,5 +138,5 @@ export function readImages(form: FormValues, stored: readonly Image[]) {
   const address = readText(form['picture.address'], '')
   if (address !== '') images.push({ src: address, alt: '' })
   const all = new Set(ordered.map(({ image }) => image.src))
-  return { images, removed: all.difference(new Set(pluck(images, 'src'))) }
+  return { images, removed: all.difference(new Set(images.map((image) => image.src))) }
 }

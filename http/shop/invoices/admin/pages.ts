@@ -45,7 +45,6 @@ import type { OrderReadResult } from '#node/shop/orders/requests.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import { SoukError } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
-import { compact } from '#util/lists.ts'
 import { reissueForm } from './reissue.ts'
 
 const kindLabels = { invoice: msg('Invoice'), 'credit-note': msg('Credit note') } as const
@@ -145,7 +144,7 @@ function documentNotices(shop: AppContext, invoice: Invoice): Html[] {
   const { number, buyer } = invoice
   const until = findBuyerRetainedUntil(shop, invoice)
   const problem = buyer?.vatId && findEInvoiceProblem(invoice, shop.node.catalog.currency().digits)
-  return compact([
+  return [
     until &&
       t('This customer was erased. Their name and address stay on {number} through December 31, {year}.', {
         number,
@@ -156,7 +155,9 @@ function documentNotices(shop: AppContext, invoice: Invoice): Html[] {
         number,
         problem: t(problem),
       }),
-  ]).map((text) => paragraph(text, 'notice invoice-notice no-print'))
+  ]
+    .filter((text): text is string => Boolean(text))
+    .map((text) => paragraph(text, 'notice invoice-notice no-print'))
 }
 
 function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: Html): View {

@@ -1,8 +1,8 @@
 /** Places the texts of a document on pages. Lengths are in points. */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { toQrPath } from '#http/shop/invoices/qr-path.ts'
 import type { Party, Sheet, SheetRow } from '#http/shop/invoices/sheet.ts'
-import { pluck, sum, sumBy, times } from '#util/lists.ts'
 import type { PdfLogo, PdfRequest } from './thread.ts'
 import { getLineHeight, Typesetter, type Line, type Style } from './typesetter.ts'
 
@@ -133,8 +133,8 @@ function toFactCells(flow: Flow, rows: readonly SheetRow[], from: number, to: nu
   ])
   return [from, middle + gap].map((x, side) => {
     const lines = pairs.flatMap((pair) => {
-      const length = Math.max(...pluck(pair, 'length'))
-      return times(length, (index) => pair[side]![index] ?? { text: '', style: plain })
+      const length = Math.max(...pair.map(({ length }) => length))
+      return Array.from({ length: length }, (_, index) => pair[side]![index] ?? { text: '', style: plain })
     })
     return { x, anchor: 'start', lines }
   })

@@ -4,7 +4,7 @@
  */
 
 import bidiPackage from 'bidi-js'
-import { sumBy } from '#util/lists.ts'
+import { sumBy } from 'es-toolkit/math'
 import { fonts, type Face } from './fonts.ts'
 
 /** How a text looks. `size` is in points. */

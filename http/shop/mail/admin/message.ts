@@ -14,7 +14,6 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View } from '#http/core/ui/layouts/layout.ts'
 import { inlineAttachments, pathMail, requireMail } from '#http/shop/mail/actions.ts'
 import type { Audience } from '#node/shop/mail/mail.ts'
-import { pluck } from '#util/lists.ts'
 
 /** The URL of an e-mail's page. */
 export function mailHref(event: number, audience: Audience): string {
@@ -43,7 +42,9 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
   const { order } = event
   const facts = descriptionList({
     [t('email|To')]: formatEmail(mail.to),
-    ...(mail.documents && { [t('Attached')]: pluck(mail.documents, 'filename').join(', ') }),
+    ...(mail.documents && {
+      [t('Attached')]: mail.documents.map((document) => document.filename).join(', '),
+    }),
     [t('Event')]: html`${event.type}, ${relativeTime(shop, event.at)}`,
     ...(order && {
       [t('Order')]: textLink(`/admin/orders/${order.id}`, order.number ?? t('View order')),

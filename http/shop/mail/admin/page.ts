@@ -29,7 +29,7 @@ import { deliveriesHtml, readerStateHtml } from '#http/shop/events/deliveries.ts
 import { eventIdField, mayReadMail } from '#http/shop/mail/actions.ts'
 import { defaultMailLimits, mailLimitMax, mailSetting, type Audience } from '#node/shop/mail/mail.ts'
 import type { MailStatus } from '#node/shop/mail/status.ts'
-import { descending, findBy } from '#util/lists.ts'
+import { descending } from '#util/comparators.ts'
 import { mailHref, mailMessagePages } from './message.ts'
 import { listMailProblems, remedies } from './problems.ts'
 
@@ -74,7 +74,7 @@ function discardHtml({ nodes }: MailStatus): Html {
 function statusHtml({ shop, staff }: AdminVisit, status: MailStatus): Html {
   if (!status.isOn) return offHtml(status)
   const { queues, problem } = status
-  const findState = (audience: Audience) => findBy(queues, 'audience', audience)?.state ?? null
+  const findState = (audience: Audience) => queues.find((queue) => queue.audience === audience)?.state ?? null
   const states = (['customer', 'merchant'] as const).map(
     (audience) => [t(audienceNames[audience]), readerStateHtml(shop, findState(audience), 'email')] as const,
   )

@@ -51,7 +51,6 @@ import {
   type TrackingResult,
 } from '#http/shop/orders/shipping/tracking-file.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { pluck } from '#util/lists.ts'
 import {
   formatCustomer,
   formatOrderNumber,
@@ -234,7 +233,7 @@ export const carrierPages = [
       .join(', ')
     if (others === '' && form['decimalMark'] !== undefined)
       return exportAddresses(selection, checkForm(markQuery, form), orders)
-    const ids = pluck(orders, 'id')
+    const ids = orders.map((order) => order.id)
     const contents = t('{count, plural, one {The file has # address.} other {The file has # addresses.}}', {
       count: orders.length,
     })

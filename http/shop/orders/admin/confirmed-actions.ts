@@ -3,6 +3,7 @@
  * canceling or deleting them.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
 import { listLimitMax } from '#http/core/limits.ts'
@@ -21,7 +22,6 @@ import { getConfirmationDeadline, findReasonToKeep } from '#node/shop/orders/led
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { conflict } from '#util/errors.ts'
-import { sumBy } from '#util/lists.ts'
 import {
   customerHtml,
   formatOrderNumber,

@@ -15,8 +15,6 @@ import { describeField, listDeclaredKeys, listFields, toControlName } from '#htt
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
 import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { pluck } from '#util/lists.ts'
-import { fromKeys } from '#util/objects.ts'
 import { nameOrder, orderHref } from './components.ts'
 import { packingNotice } from './holds.ts'
 
@@ -51,7 +49,7 @@ export function createFieldInputs(shop: AppContext): Record<string, Input<string
 export function orderMetadataCard({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
   // Offer no form for an order whose contact is erased, because no erasure would delete the new values.
   const editable = order.contact && hasPermission(staff, 'orders:write') ? listFields(shop, 'checkout') : []
-  const empty = fromKeys(pluck(editable, 'key'), () => '')
+  const empty = Object.fromEntries(editable.map((field) => field.key).map((key) => [key, '']))
   const rows = Object.entries({ ...empty, ...getStaffMetadata(order) })
     .map(([key, value]) => describeField(shop, 'checkout', key, value))
     .map(

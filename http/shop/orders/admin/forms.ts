@@ -3,7 +3,6 @@
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
-import { optionalString } from '#http/core/routes/field-schemas.ts'
 import { check, computeCommandId } from '#http/core/routes/input.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { hasErrors, type Errors, type FormValues } from '#http/core/ui/forms/fields.ts'
@@ -61,7 +60,7 @@ function buttonForm(schema: z.ZodType<Extract<Reading, { fields: unknown }>['fie
   return { read: ({ typed }) => ({ fields: omitUndefined(check(schema, typed, 'form')) }) }
 }
 
-const moneySchema = z.object({ amount: optionalString, reference: referenceField })
+const moneySchema = z.object({ amount: z.string().optional(), reference: referenceField })
 
 function readTransfer({ shop, order, typed }: Submission, ownReference?: string): Reading {
   const form = check(moneySchema, typed, 'form')

@@ -21,7 +21,6 @@ import { isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
-import { compact } from '#util/lists.ts'
 import { getAdminFormats } from './components.ts'
 
 /**
@@ -132,7 +131,7 @@ function describeGoods(
     restock !== undefined && (restock ? t('restocked') : t('not restocked')),
     ...unsent,
   ]
-  return capitalize(compact(parts).join(', '))
+  return capitalize(parts.filter(Boolean).join(', '))
 }
 
 /** Renders an order's changes, newest first, with their amounts and items. */

@@ -33,7 +33,6 @@ import {
 import { toQueryString } from '#http/core/ui/format.ts'
 import { toChoices, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { formatCount } from '#http/core/ui/layouts/menu-counts.ts'
 import { formatCurrentTotal, loadPathOrder } from '#http/shop/orders/actions.ts'
@@ -47,8 +46,6 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderSummary } from '#node/shop/orders/reads/summary-schemas.ts'
 import type { OrderPage, OrderPageQuery } from '#node/shop/orders/requests.ts'
 import { listUndeliveredLines } from '#node/shop/orders/shipments/fulfillment.ts'
-import { pluck } from '#util/lists.ts'
-import { filterKeys, hasFields } from '#util/objects.ts'
 import { carrierPath } from './carrier-files.ts'
 import {
   actionMenu,
@@ -181,7 +178,7 @@ function filterForm(filter: FormValues, rates: readonly { readonly name: string 
   const sorts = Object.entries({ newest: t('Newest first'), oldest: t('Oldest first') })
   const payments = toChoices({ '': msg('Any payment'), ...paymentLabels })
   const { status = '', payment, open, user, discount, from, to, shippingMethod = '', pickup } = filter
-  const names = new Set(['', ...pluck(rates, 'name'), shippingMethod])
+  const names = new Set(['', ...rates.map((rate) => rate.name), shippingMethod])
   const methods = [...names].map((name) => [name, name || t('All')] as const)
   const isNarrowed =
     Boolean(from ?? to ?? shippingMethod) || (payment !== undefined && payment !== 'refund-due')
@@ -301,7 +298,7 @@ function headActions({ shop, staff }: AdminVisit, filter: FormValues): Html {
 function emptyText({ next }: OrderPage, filter: FormValues): Html | string {
   if (next !== null) return t('No orders found so far. The next page searches further.')
   const { open, sort: _sort, ...others } = filter
-  if (open !== 'to-ship' || hasFields(others)) return t('No orders found.')
+  if (open !== 'to-ship' || Object.keys(others).length > 0) return t('No orders found.')
   return tLink(
     'Nothing to ship. <a>View orders that await payment</a>',
     listHref(filter, { open: 'awaiting-payment' }),
@@ -338,7 +335,9 @@ function doneNotices(query: FormValues): Html[] {
 /** Parses the filter cookie. Defaults to the orders to ship; an invalid filter is dropped. */
 function restoreFilter(text: string | undefined): FormValues {
   const given = Object.fromEntries(new URLSearchParams(text ?? 'open=to-ship&sort=oldest'))
-  const known = filterKeys(given, (name) => filterNames.includes(name) && given[name] !== '')
+  const known = Object.fromEntries(
+    Object.entries(given).filter(([name]) => filterNames.includes(name) && given[name] !== ''),
+  )
   return adminOrdersQuery.safeParse(known).success ? known : {}
 }
 
@@ -361,9 +360,11 @@ function toListQuery(shop: AppContext, staff: Staff, given: FormValues): OrderPa
 
 async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const { shop, context, staff } = visit
-  if (!hasFields(context.req.query()))
+  if (Object.keys(context.req.query()).length === 0)
     return seeOther(shop, listHref(restoreFilter(shop.cookies.read(context, filterCookie))))
-  const given = filterKeys(nonEmptyQuery(context), (name) => !Object.hasOwn(doneMessages, name))
+  const given = Object.fromEntries(
+    Object.entries(nonEmptyQuery(context)).filter(([name]) => !Object.hasOwn(doneMessages, name)),
+  )
   const [found, counts] = await Promise.all([
     shop.node.orders.list(toListQuery(shop, staff, given)),
     bestEffort(countOrders(shop.node)),
@@ -408,7 +409,7 @@ async function goToNeighbor({ shop, context, staff }: AdminVisit): Promise<Respo
   const isLater = oldest === (context.req.query('direction') !== 'previous')
   // Include the order's own millisecond in the period to search, because other orders may have been created
   // in the same millisecond. The end of a period is exclusive, so add 1 ms.
-  const end = toIsoTime(Date.parse(order.createdAt) + 1)
+  const end = new Date(Date.parse(order.createdAt) + 1).toISOString()
   const period = isLater
     ? { from: from > order.createdAt ? from : order.createdAt, to, oldest: true as const }
     : { from, to: to < end ? to : end }

@@ -24,7 +24,6 @@ import {
   isFullyShipped,
   isPickup,
 } from '#node/shop/orders/shipments/fulfillment.ts'
-import { compact, findBy } from '#util/lists.ts'
 import {
   ordersSubpage,
   addressHtml,
@@ -50,9 +49,9 @@ async function itemsTable(shop: AppContext, order: OrderRecord, state: FormState
     if (units === 0) return []
     const line = order.lines[index]!
     const siblings = shop.node.catalog.lines.listSiblings(line.variant)
-    const barcode = findBy(siblings, 'id', line.variant)?.barcode ?? null
+    const barcode = siblings.find((sibling) => sibling.id === line.variant)?.barcode ?? null
     const sku = getCurrentSku(shop, line)
-    const codes = compact([sku, barcode, toGtin(barcode)])
+    const codes = [sku, barcode, toGtin(barcode)].filter((code): code is string => Boolean(code))
     const alike = siblings.filter((one) => (barcode && one.barcode === barcode) || (sku && one.sku === sku))
     const remark =
       codes.length === 0
@@ -66,7 +65,7 @@ async function itemsTable(shop: AppContext, order: OrderRecord, state: FormState
         data-variant="${line.variant}"
         data-title="${line.title}"
         >${line.title}</span
-      >${smallText(compact([sku, barcode, line.isGift && t('Gift')]).join(' · '))}
+      >${smallText([sku, barcode, line.isGift && t('Gift')].filter(Boolean).join(' · '))}
       ${lineMetadataHtml(shop, order, index)} ${releaseWarning(shop, release)}
       ${remark && smallText(remark, 'error')}`
     return [[item, unitsInput({ ...state, typed: { [name]: '0', ...state.typed } }, name, line.title, units)]]
@@ -120,7 +119,7 @@ async function orderView(
   await shop.node.catalog.preloadInSlices(order.lines)
   const collection = collectionCard(visit, order)
   const requested = await scannedReturns.render(visit, order)
-  const returns = compact([...returnCards(visit, order), ...requested.flat()])
+  const returns = [...returnCards(visit, order), ...requested.flat()].filter((content) => content !== '')
   const head = html`<h2>${orderLink(order)} ${statusBadge(shop, order)}</h2>
     ${staleNotice({ stale })} ${collection} ${returns}`
   if (!isReadyToShip(shop, order) || !hasParcel(order) || isFullyShipped(order)) {

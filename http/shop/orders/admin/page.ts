@@ -63,7 +63,6 @@ import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { getReason } from '#node/shop/quotes/exemption.ts'
 import { getBuyerExemption } from '#node/shop/quotes/quote.ts'
 import type { OrderId } from '#util/ids.ts'
-import { compact } from '#util/lists.ts'
 import { addressLink } from './address.ts'
 import {
   actionMenu,
@@ -153,7 +152,9 @@ function buyerHtml({ i18n, branding: { admin } }: AppContext, order: OrderRecord
 function exemptionHtml({ quote }: OrderRecord): Html | '' {
   const exemption = getBuyerExemption(quote)
   if (exemption === undefined) return ''
-  const lines = compact([formatReason(getReason(exemption)), exemption.note, exemption.proof])
+  const lines = [formatReason(getReason(exemption)), exemption.note, exemption.proof].filter(
+    (line): line is string => Boolean(line),
+  )
   return paragraph(titledLines(t('No tax'), lines))
 }
 

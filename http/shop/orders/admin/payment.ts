@@ -49,7 +49,6 @@ import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { isPaidAtGateway, type PaymentRecord } from '#node/shop/payments/payment.ts'
 import { roundRefund } from '#node/shop/payments/rounding.ts'
-import { pluck, unique } from '#util/lists.ts'
 import { withCardRefunds } from './card-refunds.ts'
 import { stepForm, toTypedMoney, voidAnywayBox } from './components.ts'
 
@@ -334,7 +333,7 @@ function describePayment(order: OrderRecord): string {
 /** Returns the name of a payment method, with the providers through which the customer has paid. */
 function describeMethod(method: PaymentMethod, record: PaymentRecord | null): string {
   const used = record?.sessions.filter(({ status }) => status === 'paid' || status === 'processing') ?? []
-  const providers = unique(pluck(used, 'provider')).join(', ')
+  const providers = [...new Set(used.map(({ provider }) => provider))].join(', ')
   return method === 'online' && providers !== '' ? providers : t(methodLabels[method])
 }
 

@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { AppContext } from '#http/core/context.ts'
@@ -18,7 +19,6 @@ import {
   withDetail,
 } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { loadPathOrder } from '#http/shop/orders/actions.ts'
@@ -34,7 +34,6 @@ import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { isFullyShipped, listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listContents, listShipments, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { pluck, findBy, sumBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { addressHtml, explainNotPacked, formatOrderNumber, releaseWarning } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
@@ -193,7 +192,7 @@ function pickListView(shop: AppContext, { items, orders, leftOut, isComplete }: 
         ${t('Pick list')}
         ${smallText(t('{count, plural, one {# order} other {# orders}}', { count: orders }))}
       </h1>
-      ${paragraph(branding.admin.time(toIsoTime(now())))}
+      ${paragraph(branding.admin.time(new Date(now()).toISOString()))}
     </header>
     ${isComplete ? '' : quietNotice(incompleteText)} ${others !== '' && quietNotice(leftOutText)}
     ${items.length === 0 ? t('Nothing to ship.') : tables}
@@ -219,8 +218,8 @@ export const printPages = [
     const { shop, context, staff } = visit
     const form = await readForm(context)
     const sheets = orderSheets.list(shop)
-    const wanted = check(z.enum(['slip', ...pluck(sheets, 'name')]), form['sheet'], 'form: sheet')
-    const sheet = findBy(sheets, 'name', wanted)
+    const wanted = check(z.enum(['slip', ...sheets.map((sheet) => sheet.name)]), form['sheet'], 'form: sheet')
+    const sheet = sheets.find((sheet) => sheet.name === wanted)
     if (sheet !== undefined) requirePermission(staff, sheet.permission)
     const orders = await loadOrders(shop, selectedIds(form))
     if (sumBy(orders, ({ lines }) => lines.length) > printedLinesMax)

@@ -3,6 +3,7 @@
  * money sent back) that it asks for.
  */
 
+import { sum } from 'es-toolkit/math'
 import type { AppContext } from '#http/core/context.ts'
 import type { Errors, FormValues } from '#http/core/ui/forms/fields.ts'
 import { readTrimmed } from '#http/core/ui/forms/form-input.ts'
@@ -28,7 +29,6 @@ import { roundRefund } from '#node/shop/payments/rounding.ts'
 import { computeCredit, valueKept, type Credit } from '#node/shop/quotes/credits.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { sum } from '#util/lists.ts'
 import { readMoney } from './payment.ts'
 import { readRestock } from './returns.ts'
 

@@ -3,6 +3,7 @@
  * money that the shop then owes.
  */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import type { Staff } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -62,7 +63,6 @@ import { isFullyShipped, isPartiallyShipped } from '#node/shop/orders/shipments/
 import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
 import { sumTax } from '#node/shop/quotes/totals.ts'
-import { compact, sum, sumOf } from '#util/lists.ts'
 import { cardSharesHtml, describeStoreCredit } from './card-refunds.ts'
 import {
   cellAttributes,
@@ -164,11 +164,13 @@ function choicesHtml(shop: AppContext, order: OrderRecord, state: FormState): Ht
   const quote = getQuote(order)
   const money = createMoneyFormat(i18n, order)
   const details = order.lines.map(({ sku, unitPrice, isGift }, line) =>
-    compact([
+    [
       sku,
       isGift ? t('A gift. If it has not shipped, it is credited with the last paid item.') : money(unitPrice),
       quote.lines[line]!.discount > 0 && t('discounted'),
-    ]).join(' · '),
+    ]
+      .filter(Boolean)
+      .join(' · '),
   )
   const rows = getCurrent(order).lines.map(({ title, line }) => [
     withDetail([title, lineMetadataHtml(shop, order, line)], details[line]),
@@ -219,7 +221,7 @@ function manualField(
 }
 
 function listRows(order: OrderRecord, { goods, extra, rounding, refund }: RefundDraft): [string, number][] {
-  const items = sumOf(goods.lines, 'amount')
+  const items = sumBy(goods.lines, (line) => line.amount)
   const shipping = goods.shipping ?? 0
   const fee = goods.fee ?? 0
 

@@ -16,8 +16,8 @@ import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import type { Tracking } from '#node/shop/orders/shipments/tracking.ts'
+import { descending } from '#util/comparators.ts'
 import { conflict } from '#util/errors.ts'
-import { descending, findBy } from '#util/lists.ts'
 import {
   addressHtml,
   statusBadge,
@@ -65,7 +65,10 @@ export async function suggestCarrier(shop: AppContext, orders: readonly OrderRec
     .filter(({ carrier }) => carrier !== undefined)
     .sort(descending(({ at }) => Date.parse(at)))
   const suggest = (method: string): string =>
-    findBy(parcels, 'method', method)?.carrier ?? findCarrier(method) ?? parcels[0]?.carrier ?? ''
+    parcels.find((parcel) => parcel.method === method)?.carrier ??
+    findCarrier(method) ??
+    parcels[0]?.carrier ??
+    ''
   const [carrier = '', other] = new Set(orders.map(getMethod).map(suggest))
   return other === undefined ? carrier : ''
 }

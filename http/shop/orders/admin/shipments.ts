@@ -1,5 +1,6 @@
 /** The cards of an order's page that make, correct and cancel shipments. */
 
+import { sum } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
@@ -60,7 +61,6 @@ import {
   type Shipment,
 } from '#node/shop/orders/shipments/shipments.ts'
 import { trackingLengthMax } from '#node/shop/orders/shipments/tracking.ts'
-import { sum } from '#util/lists.ts'
 import { orderHref, stepForm, trackingHtml, unitsInput } from './components.ts'
 import { carrierField, carrierList, suggestCarrier } from './ship.ts'
 

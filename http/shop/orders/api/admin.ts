@@ -37,10 +37,9 @@ import { orderStatusSchema, orderStepSchema, type OrderStep } from '#node/shop/o
 import { isFullyShipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { conflict, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { omitUndefined, optionalBoolean } from '#util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { parseUserId, type OrderId } from '#util/ids.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
-import { hasFields } from '#util/objects.ts'
 
 /**
  * The body that changes an order's status. The order state machine rejects invalid transitions with
@@ -62,9 +61,10 @@ const orderStatusBody = z
           'For other amounts than the whole, use `payments` and `refunds`',
       ),
     shipment: shipmentFields.optional().describe('With `shipped`, also to correct a shipped order'),
-    ignoreHolds: optionalBoolean.describe(
-      'With `shipped`: record it although the order has `holds`, except `unverified-buyer`',
-    ),
+    ignoreHolds: z
+      .boolean()
+      .optional()
+      .describe('With `shipped`: record it although the order has `holds`, except `unverified-buyer`'),
     hasLeft: hasLeftField,
   })
   .refine(({ status, shipment }) => shipment === undefined || status === 'shipped', {
@@ -75,7 +75,7 @@ const orderStatusBody = z
     path: ['status'],
     message: 'missing',
   })
-  .refine(({ metadata, ...others }) => metadata === undefined || !hasFields(others), {
+  .refine(({ metadata, ...others }) => metadata === undefined || Object.keys(others).length === 0, {
     path: ['metadata'],
     message: 'send it in a request of its own',
   })
@@ -107,8 +107,11 @@ async function implicitRevision({ node }: AppContext, id: OrderId, { status, shi
 }
 
 const releaseBody = requestObject('Release', {
-  issueDocuments: optionalBoolean.describe('Issue the invoice and credit notes that were held back'),
-  notify: optionalBoolean.describe('Publish the events that were held back, with their emails and webhooks'),
+  issueDocuments: z.boolean().optional().describe('Issue the invoice and credit notes that were held back'),
+  notify: z
+    .boolean()
+    .optional()
+    .describe('Publish the events that were held back, with their emails and webhooks'),
 })
 
 const reviewResponse = responseObject('Review', {

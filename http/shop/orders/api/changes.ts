@@ -35,18 +35,19 @@ import { planGatewayRefund } from '#node/shop/payments/rounding.ts'
 import type { Currency } from '#util/currencies.ts'
 import { conflict, isSoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { nonNegativeInt, omitUndefined, positiveInt, optionalBoolean } from '#util/id-schemas.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 
 // An amount of at least one minor unit. Unlike a product's price it has no upper limit, because an order's
 // total can exceed the highest allowed price.
-const amountField = createMoneyCodec(priceBody.extend({ amount: positiveInt }))
-const restockField = optionalBoolean.describe(
-  'Whether the units go back into stock. By default those do that have not shipped',
-)
+const amountField = createMoneyCodec(priceBody.extend({ amount: z.int().min(1) }))
+const restockField = z
+  .boolean()
+  .optional()
+  .describe('Whether the units go back into stock. By default those do that have not shipped')
 const lineField = z
   .strictObject({
-    line: nonNegativeInt.describe('An index into the order’s `lines`, from 0'),
-    quantity: positiveInt.optional().describe('The units that come back'),
+    line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
+    quantity: z.int().min(1).optional().describe('The units that come back'),
     amount: amountField
       .optional()
       .describe('A price reduction on the units that the customer keeps. It includes tax only if prices do'),
@@ -61,7 +62,7 @@ const goodsFields = {
     .max(orderLinesMax)
     .optional()
     .describe('The units or amounts to take off the order’s lines'),
-  shipping: optionalBoolean.describe('Whether to take all that is left of the shipping off the order'),
+  shipping: z.boolean().optional().describe('Whether to take all that is left of the shipping off the order'),
   shippingAmount: amountField
     .optional()
     .describe('A part of the shipping instead. It includes tax only if prices do'),
@@ -71,18 +72,25 @@ const goodsFields = {
       'A restocking fee for a shipped order: the part of `lines` and `shipping` that the shop keeps. ' +
         'It includes tax only if prices do',
     ),
-  alreadyCredited: optionalBoolean.describe(
-    'Earlier amounts that named nothing, such as a refund in a provider’s dashboard, ' +
-      'were for `lines` and the shipping. Only the rest of their value is credited',
-  ),
+  alreadyCredited: z
+    .boolean()
+    .optional()
+    .describe(
+      'Earlier amounts that named nothing, such as a refund in a provider’s dashboard, ' +
+        'were for `lines` and the shipping. Only the rest of their value is credited',
+    ),
   restock: restockField,
-  awaitsReturn: optionalBoolean.describe(
-    'The shipped units among `lines` have yet to come back. See `awaitedReturns`',
-  ),
-  isReturn: optionalBoolean.describe(
-    'For a partially shipped order: `lines` come back from a shipment. ' +
-      'Otherwise the units that have yet to ship are taken off first',
-  ),
+  awaitsReturn: z
+    .boolean()
+    .optional()
+    .describe('The shipped units among `lines` have yet to come back. See `awaitedReturns`'),
+  isReturn: z
+    .boolean()
+    .optional()
+    .describe(
+      'For a partially shipped order: `lines` come back from a shipment. ' +
+        'Otherwise the units that have yet to ship are taken off first',
+    ),
 }
 
 const paymentBody = requestObject('NewPayment', {
@@ -96,12 +104,16 @@ const refundFields = {
     'The id of the refund at the provider or bank, or your own id for a refund at a gateway. ' +
       'It makes retries idempotent',
   ),
-  manual: optionalBoolean.describe(
-    'Only record money that you have sent back yourself, although the order was paid through a gateway',
-  ),
-  isStoreCredit: optionalBoolean.describe(
-    'With the customer’s consent: e-mail a new gift card, instead of paying money back',
-  ),
+  manual: z
+    .boolean()
+    .optional()
+    .describe(
+      'Only record money that you have sent back yourself, although the order was paid through a gateway',
+    ),
+  isStoreCredit: z
+    .boolean()
+    .optional()
+    .describe('With the customer’s consent: e-mail a new gift card, instead of paying money back'),
   ...goodsFields,
   amount: amountField
     .optional()
@@ -128,23 +140,24 @@ const voidBody = requestObject('Void', {
   reference: referenceBody.describe('The reference that it was recorded with'),
 })
 const reopenBody = requestObject('Reopening', {
-  ignoreLimits: optionalBoolean.describe('Proceed although its stock is sold, or its code is used up'),
+  ignoreLimits: z.boolean().optional().describe('Proceed although its stock is sold, or its code is used up'),
 })
 const cancelBody = requestObject('Cancellation', {
   restock: restockField,
-  voidsReturn: optionalBoolean.describe(
-    'For an exchange: the customer keeps the items that it replaces. Otherwise they stay credited',
-  ),
+  voidsReturn: z
+    .boolean()
+    .optional()
+    .describe('For an exchange: the customer keeps the items that it replaces. Otherwise they stay credited'),
   ...reopenBody.shape,
 })
 const refundVoidBody = requestObject('RefundVoid', {
   ...voidBody.shape,
   ...reopenBody.shape,
-  keepsCredit: optionalBoolean.describe('The customer is still owed the money, so its credit stays'),
+  keepsCredit: z.boolean().optional().describe('The customer is still owed the money, so its credit stays'),
 })
 const entryVoidBody = requestObject('EntryVoid', {
   ...reopenBody.shape,
-  entry: nonNegativeInt.describe('An index into the order’s `history`, from 0'),
+  entry: z.int().min(0).describe('An index into the order’s `history`, from 0'),
 })
 
 const previewResponse = responseObject('RefundPreview', {

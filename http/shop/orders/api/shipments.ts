@@ -6,7 +6,6 @@ import { tableChoiceSchema, workbookType } from '#http/core/csv/choices.ts'
 import { createColumnsSchema } from '#http/core/csv/columns.ts'
 import { formatReading, readingFields } from '#http/core/csv/small-table.ts'
 import { administrator, type AdminRequest, textResponse } from '#http/core/routes/endpoint.ts'
-import { optionalString, nullableString, stringList } from '#http/core/routes/field-schemas.ts'
 import { pathId, readUpload, requireType } from '#http/core/routes/input.ts'
 import { lookupProblems } from '#http/core/routes/problems.ts'
 import { dryRunQuery, flagSchema, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -33,16 +32,15 @@ import {
 } from '#http/shop/orders/shipping/tracking-file.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import { conflict } from '#util/errors.ts'
-import { nonNegativeInt, omitUndefined, positiveInt, optionalBoolean } from '#util/id-schemas.ts'
-import { pluck } from '#util/lists.ts'
+import { omitUndefined } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { commit, commitBody, readAuthorship } from './changes.ts'
 
 const unitsField = z
   .array(
     z.strictObject({
-      line: nonNegativeInt.describe('An index into the order’s `lines`, from 0'),
-      quantity: positiveInt,
+      line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
+      quantity: z.int().min(1),
     }),
   )
   .min(1)
@@ -51,7 +49,7 @@ const unitsField = z
 
 const returnFields = {
   reference: referenceBody.describe('Your id for this change. It makes retries idempotent'),
-  entry: nonNegativeInt.optional().describe('The `entry` of one of `awaitedReturns`. Default: the oldest'),
+  entry: z.int().min(0).optional().describe('The `entry` of one of `awaitedReturns`. Default: the oldest'),
   lines: unitsField.describe('Default: all that is awaited of that return'),
 }
 
@@ -59,9 +57,10 @@ const shipmentBody = requestObject('NewShipment', {
   reference: referenceBody.describe('Your id for this shipment. It makes retries idempotent'),
   lines: unitsField.describe('Default: all that is left to ship'),
   ...shipmentFields.shape,
-  ignoreHolds: optionalBoolean.describe(
-    'Record it although the order has `holds`, except `unverified-buyer`',
-  ),
+  ignoreHolds: z
+    .boolean()
+    .optional()
+    .describe('Record it although the order has `holds`, except `unverified-buyer`'),
   hasLeft: hasLeftField,
 })
 
@@ -78,13 +77,13 @@ const pickListResponse = responseObject('PickList', {
     z.object({
       ...unitFields,
       backordered: z.int().describe('Units that were not in stock when ordered'),
-      pickup: optionalString.describe('The shipping method of pickups. Their units are listed apart'),
+      pickup: z.string().optional().describe('The shipping method of pickups. Their units are listed apart'),
       releaseDate: z.iso.date().optional().describe('Its release date, if that is still to come'),
       orders: z.record(z.string(), z.int()).describe('The units for each order, by its number'),
     }),
   ),
   orders: z.int(),
-  leftOut: stringList.describe('The ids of the selected orders that are not ready to ship'),
+  leftOut: z.array(z.string()).describe('The ids of the selected orders that are not ready to ship'),
   isComplete: z.boolean().describe('False if it has only the oldest 2,000 orders'),
 })
 
@@ -92,7 +91,7 @@ const trackingResponse = responseObject('TrackingImport', {
   rows: z.array(
     z.object({
       ...trackingRowSchema.shape,
-      order: nullableString.describe('The order’s id'),
+      order: z.string().nullable().describe('The order’s id'),
       outcome: z
         .enum(Object.keys(trackingOutcomes))
         .describe('Only `shipped`, `recorded` and `added` change the order'),
@@ -189,7 +188,7 @@ export const shipmentRoutes = [
     problems: lookupProblems,
     handler: async ({ shop, query }) => {
       const list = await createPickList(shop, await loadSelection(shop, query.orders))
-      return { ...list, leftOut: pluck(list.leftOut, 'id') }
+      return { ...list, leftOut: list.leftOut.map(({ id }) => id) }
     },
   }),
   packer.get('/api/admin/shipments/addresses', {

@@ -50,9 +50,7 @@ import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { hasParcel, isPickup } from '#node/shop/orders/shipments/fulfillment.ts'
 import { sumFailedRefunds } from '#node/shop/payments/failed-refunds.ts'
-import { compact, findBy } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
-import { filterKeys } from '#util/objects.ts'
 import { noPrimary } from '#util/timing.ts'
 import {
   getCurrentState,
@@ -72,7 +70,7 @@ import { earlierBalances, refundDue, explainChange } from './order-state.ts'
  */
 function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly OrderRecord[]): Block[] {
   if (first === undefined) return []
-  const { entry, credit } = findBy(listExchanges(first), 'order', order.id)!
+  const { entry, credit } = listExchanges(first).find((exchange) => exchange.order === order.id)!
   const then = getOrderAtRevision(first, entry + 1)
   const money = createMoneyFormat(i18n, order)
   const value = credit.total
@@ -209,10 +207,12 @@ function refused(shop: AppContext, order: OrderRecord): Content {
 /** Returns only the entries of a line's metadata that are valid values of declared fields, and have no link. */
 function keepDeclared(shop: AppContext, metadata: Metadata): Metadata {
   const fields = listFields(shop, 'line')
-  return filterKeys(
-    metadata,
-    (key) =>
-      findBy(fields, 'key', key)?.check(shop.i18n, metadata[key]!) === null && !hasLink(metadata[key]!),
+  return Object.fromEntries(
+    Object.entries(metadata).filter(
+      ([key]) =>
+        fields.find((field) => field.key === key)?.check(shop.i18n, metadata[key]!) === null &&
+        !hasLink(metadata[key]!),
+    ),
   )
 }
 
@@ -245,7 +245,7 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
   const { contact = {}, total, currency } = order
   const values = { number: order.number ?? '', total: i18n.money(total, currency) }
   const confirmBy = getConfirmationDeadline(order)
-  const customer = compact([contact.name, formatEmail(contact.email ?? ''), contact.phone]).join('\n')
+  const customer = [contact.name, formatEmail(contact.email ?? ''), contact.phone].filter(Boolean).join('\n')
   return {
     customer: contact.email,
     subject: i18n.t('mail.merchant.orderSubject', values),

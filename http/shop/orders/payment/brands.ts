@@ -12,7 +12,6 @@ import { listPayments, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
-import { unique } from '#util/lists.ts'
 
 const cardNetworks: ReadonlySet<string> = new Set([
   'American Express',
@@ -30,7 +29,7 @@ export function nameBrands(i18n: I18n, gateways: readonly GatewayDefinition[]): 
   const names = gateways.flatMap(({ brands }) =>
     brands.map((brand) => (cardNetworks.has(brand) ? i18n.t('pay.card') : brand)),
   )
-  return unique(names).join(', ') || i18n.t('pay.method.online')
+  return [...new Set(names)].join(', ') || i18n.t('pay.method.online')
 }
 
 /** Returns the label of the button that pays at a gateway, such as "Pay with PayPal". */

@@ -3,6 +3,7 @@
  * gateways.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
 import { pathId, computeCommandId } from '#http/core/routes/input.ts'
@@ -18,7 +19,6 @@ import {
   type PaymentRecord,
 } from '#node/shop/payments/payment.ts'
 import { ignoreExpected } from '#util/errors.ts'
-import { sumOf, unique } from '#util/lists.ts'
 
 /**
  * Returns the record of an order's sessions, refunds and disputes at payment gateways. Returns null if the
@@ -50,7 +50,7 @@ export function getRefundable(record: PaymentRecord | null): Refundable {
   if (record === null) return { amount: 0, provider: '' }
   const payments = listRefundable(record)
   const names = payments.map(({ payment }) => findSession(record, payment)!.provider)
-  return { amount: sumOf(payments, 'amount'), provider: unique(names).join(', ') }
+  return { amount: sumBy(payments, (payment) => payment.amount), provider: [...new Set(names)].join(', ') }
 }
 
 /**

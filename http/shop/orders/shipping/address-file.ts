@@ -1,5 +1,6 @@
 /** The file of addresses from which a carrier's software prints labels. */
 
+import { sumBy } from 'es-toolkit/math'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } from '#http/core/csv/report.ts'
 import { formatPages } from '#http/core/routes/responses.ts'
@@ -9,7 +10,6 @@ import type { OrderPage } from '#node/shop/orders/requests.ts'
 import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
 import { isFullyShipped, listUnshippedLines, needsDelivery } from '#node/shop/orders/shipments/fulfillment.ts'
 import { conflict } from '#util/errors.ts'
-import { compact, sumBy, sumOf } from '#util/lists.ts'
 import { customsColumns, listCustomsItems, needsCustoms, type CustomsItem } from './customs.ts'
 import { splitStreet } from './house-number.ts'
 import { isReadyToShip, readOrdersToShip, awaitsRelease } from './ready.ts'
@@ -74,7 +74,7 @@ const columns: Columns<ReturnType<typeof toRow> & { readonly item?: CustomsItem 
   Email: ({ contact }) => contact.email,
   Phone: ({ contact }) => toPrinted(contact.phone?.replace(/^\+/, '00')),
   'Shipping method': ({ method }) => method?.name,
-  Units: ({ lines }) => ({ value: String(sumOf(lines, 'quantity')) }),
+  Units: ({ lines }) => ({ value: String(sumBy(lines, (line) => line.quantity)) }),
   // Leave the weight empty if any item's weight is unknown. A partial sum would make the merchant buy too
   // little postage.
   'Weight (kg)': ({ grams }) => (Number.isNaN(grams) ? null : { value: (grams / 1_000).toFixed(3) }),
@@ -82,11 +82,13 @@ const columns: Columns<ReturnType<typeof toRow> & { readonly item?: CustomsItem 
   Currency: ({ order }) => order.currency,
   'House number addition': ({ parts }) => toPrinted(parts?.addition),
   Warning: ({ parts, grams, item }) =>
-    compact([
+    [
       parts === null && 'Check the house number',
       Number.isNaN(grams) && 'Enter the weight',
       item && !(item.value && item.customsCode && item.originCountry) && 'Complete the customs data',
-    ]).join('. '),
+    ]
+      .filter((part) => typeof part === 'string')
+      .join('. '),
   // An extension's `code` names either a service or a pickup point. Each gets a column, because a carrier's
   // software sends a parcel to a pickup point whenever that field is filled in.
   'Service code': ({ method }) => (method?.isPickupPoint ? null : toPrinted(method?.code)),

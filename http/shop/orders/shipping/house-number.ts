@@ -3,8 +3,6 @@
  * sends a parcel to the wrong door, so no number is returned unless the whole line matches a known pattern.
  */
 
-import { compact } from '#util/lists.ts'
-
 /** A street line in parts. The `addition` is what follows the number, such as an apartment. */
 export type StreetParts = { readonly street: string; readonly number: string; readonly addition: string }
 
@@ -148,7 +146,7 @@ function splitFirst(line: string, country: string): StreetParts | null {
   if (eitherOrder.has(country) && !startsInFrench.test(street) && (country !== '' || /\d/.test(street)))
     return null
   if (country === 'FR' && /^(?:\d+e|\d{5})$/.test(number)) return null
-  return { street, number, addition: compact([suffix, trim(before), after]).join(', ') }
+  return { street, number, addition: [suffix, trim(before), after].filter((part) => part !== '').join(', ') }
 }
 
 function splitLine(text: string, country: string): StreetParts | null {

@@ -12,11 +12,11 @@ import {
   listUnshippedLines,
   isPickup,
 } from '#node/shop/orders/shipments/fulfillment.ts'
+import { ascending } from '#util/comparators.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
-import { ascending, pluck, unique } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 
 /**
@@ -61,9 +61,9 @@ export function getCurrentSku(
 export async function loadOrders(shop: AppContext, ids: readonly string[]): Promise<OrderRecord[]> {
   if (ids.length > listLimitMax)
     throw invalidRequest(withValues('select at most {count} orders at a time', { count: listLimitMax }))
-  const wanted = unique(ids).map((id) => check(orderIdSchema, id, 'form: pick'))
+  const wanted = [...new Set(ids)].map((id) => check(orderIdSchema, id, 'form: pick'))
   const found = await mapConcurrently(wanted, concurrentReadsMax, (id) => shop.node.orders.get(id))
-  return pluck(found, 'order').toSorted(ascending(({ createdAt }) => Date.parse(createdAt)))
+  return found.map((result) => result.order).toSorted(ascending(({ createdAt }) => Date.parse(createdAt)))
 }
 
 /**

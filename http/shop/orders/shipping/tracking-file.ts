@@ -32,10 +32,10 @@ import {
   listTrackingNumbers,
 } from '#node/shop/orders/shipments/shipments.ts'
 import { trackingLengthMax, trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
+import { ascending } from '#util/comparators.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import { isCleanText } from '#util/ids.ts'
-import { ascending } from '#util/lists.ts'
 import { truncate } from '#util/unicode.ts'
 import { isReadyToShip } from './ready.ts'
 

@@ -58,7 +58,6 @@ import {
 } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listUnsentGifts, omitGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { hasShipment, listShipments } from '#node/shop/orders/shipments/shipments.ts'
-import { compact, indexBy, findBy } from '#util/lists.ts'
 import { shortageText, unpaidLimitText } from './explanations.ts'
 import { shipmentsHtml } from './shipments.ts'
 
@@ -133,7 +132,7 @@ export function listRefusalDetails(i18n: I18n, order: OrderRecord): string[] {
   if (discountRefusal !== undefined) return [discountRefusalText(i18n, discountRefusal, currency)]
   if (unpaidLimit !== undefined) return [unpaidLimitText(i18n, unpaidLimit)]
   if (newTotal !== undefined) return [i18n.t('order.newTotal', { total: i18n.money(newTotal, currency) })]
-  const titled = indexBy(lines, 'variant')
+  const titled = new Map(lines.map((line) => [line.variant, line]))
   return shortages
     .filter(({ available, requested }) => (available ?? 0) < requested)
     .map((shortage) => shortageText(i18n, itemTitle(i18n, titled.get(shortage.variant)), shortage))
@@ -203,10 +202,12 @@ export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
   const method = order.quote?.shippingMethod
   if (!method) return ''
   const sold = withSoldTexts(i18n, order)
-  return compact([
+  return [
     sold.translate(method.name, 'shipping'),
     deliveryText(sold, isDelayed(order) ? { ...method, deliveryDays: null } : method),
-  ]).join(' · ')
+  ]
+    .filter((part) => part !== '')
+    .join(' · ')
 }
 
 /**
@@ -285,7 +286,7 @@ function formatUnits(lines: OrderLine[]): string {
  * Returns the items that were returned for an exchange by the event at `index`, as text such as `2 × Mug`.
  */
 export function formatCredited(order: OrderRecord, index: number): string {
-  const { credit } = findBy(listExchanges(order), 'entry', index)!
+  const { credit } = listExchanges(order).find((exchange) => exchange.entry === index)!
   const returned = omitGifts(credit.lines, listUnsentGifts(order, index))
   return formatUnits(pickLines(getOrderAtRevision(order, index + 1), returned))
 }
@@ -374,7 +375,7 @@ export function orderHistory(i18n: I18n, stored: OrderRecord): Html {
 export function destinationLines(i18n: I18n, { contact = {}, quote }: OrderRecord): string[] {
   const { name, code = '', isPickupPoint } = quote?.shippingMethod ?? { name: '' }
   if (!isPickupPoint) return recipientLines(i18n, contact)
-  return compact([contact.name ?? '', i18n.t('order.pickupPoint', { name, code })])
+  return [contact.name ?? '', i18n.t('order.pickupPoint', { name, code })].filter((text) => text !== '')
 }
 
 /**
@@ -402,7 +403,9 @@ export function listAddresses(i18n: I18n, order: OrderRecord) {
 export function orderContact(i18n: I18n, order: OrderRecord): Html {
   const { contact, note } = order
   const { email, phone, vatId } = contact ?? {}
-  const contacts = compact([email && formatEmail(email), phone])
+  const contacts = [email && formatEmail(email), phone].filter((contact): contact is string =>
+    Boolean(contact),
+  )
   const addresses = listAddresses(i18n, order).map(
     ({ title, lines }) =>
       html`<h2>${title}</h2>

@@ -53,7 +53,6 @@ import { hasShipment } from '#node/shop/orders/shipments/shipments.ts'
 import { notFound } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { isGuest, parseOrderId } from '#util/ids.ts'
-import { compact } from '#util/lists.ts'
 import { openLinkedOrder, openOwnOrder, orderPath, withoutReferrer, type OrderAccess } from './access.ts'
 import {
   orderContact,
@@ -313,7 +312,7 @@ function statusRemark(shop: AppContext, order: OrderRecord): Html[] {
     deadline && i18n.t('order.payBy', { time: i18n.time(deadline) }),
     isSale(order.status) && shippingMethodText(i18n, order),
   ]
-  return compact(texts).map((text) => html`<br />${smallText(text)}`)
+  return texts.filter((text): text is string => Boolean(text)).map((text) => html`<br />${smallText(text)}`)
 }
 
 async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promise<View> {

@@ -15,7 +15,6 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { isResumable } from '#node/shop/orders/ledger/due.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isGuest, type OrderId, type VariantId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 
 /**
  * The page that shows the reminders and, if a new order was just refused there, the reasons. One of the
@@ -76,7 +75,7 @@ export async function unpaidOrderNotices(shop: AppContext, cart: CartView, situa
   const { payments, stock } = shop.node
   const { shortages = [], isLimited = false, codeOrder } = situation
   const soldOut = cart.items.filter(({ variant }) => stock.isSoldOut(variant))
-  const lacking = new Set(pluck([...soldOut, ...shortages], 'variant'))
+  const lacking = new Set([...soldOut, ...shortages].map(({ variant }) => variant))
   if (!payments.hasProvider && lacking.size === 0 && !isLimited && codeOrder === undefined) return ''
   const isHolding = (order: OrderRecord): boolean =>
     getCurrent(order).lines.some(({ variant }) => lacking.has(variant))

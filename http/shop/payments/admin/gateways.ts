@@ -11,7 +11,6 @@ import { dashboardProblems } from '#http/shop/dashboard/slots.ts'
 import { orderHref } from '#http/shop/orders/admin/components.ts'
 import { reviewPath } from '#http/shop/orders/admin/holds.ts'
 import type { Connection, Failure, GatewayStatus } from '#node/shop/payments/payment.ts'
-import { compact, pluck, unique } from '#util/lists.ts'
 
 const ordersShown = 5
 
@@ -67,7 +66,8 @@ const remedies = {
   unconfirmed: msg('Their provider is no longer connected, or doesn’t know them. Look them up there.'),
 }
 
-const listNames = (nodes: readonly { node: string }[]): string => unique(pluck(nodes, 'node')).join(', ')
+const listNames = (nodes: readonly { node: string }[]): string =>
+  [...new Set(nodes.map(({ node }) => node))].join(', ')
 
 function problemHtml(title: string, remedy: string, detail = ''): Html {
   return html`<li>
@@ -108,11 +108,11 @@ function listGatewayProblems(
       ? t('{provider} is in test mode on {nodes}', { provider, nodes: listNames(testing) })
       : t('{provider} is in test mode', { provider })
   const noKey = t('{provider} is not connected on {nodes}', { provider, nodes: listNames(lacking) })
-  return compact([
+  return [
     ...listFailures(provider, connections),
     lacking.length > 0 && problemHtml(noKey, t(remedies.noKey)),
     testing.length > 0 && problemHtml(testMode, t(remedies.testMode)),
-  ])
+  ].filter((item) => item !== false)
 }
 
 function listUnmatched({ backlog }: GatewayStatus): Html[] {
@@ -131,7 +131,7 @@ function listOrders({ i18n, node }: AppContext, { backlog }: GatewayStatus): Htm
   const { code } = node.catalog.currency()
   if (backlog === null) return []
   const { failedRefunds, pendingRefunds, openDisputes, unclearPayments, waitingPayments } = backlog
-  const testing = new Set(pluck(node.gateways.listInTestMode(), 'id'))
+  const testing = new Set(node.gateways.listInTestMode().map((definition) => definition.id))
   const list = (orders: typeof failedRefunds, text: string): Html[] =>
     orders.slice(0, ordersShown).map(({ order, number, amount, currency = code, provider }) => {
       const values = { amount: i18n.money(amount, currency), number, provider, a: linkTo(orderHref(order)) }
@@ -250,7 +250,7 @@ export async function gatewaySections(shop: AppContext): Promise<Html> {
  * problem would appear twice.
  */
 function omitTroubles({ node }: AppContext, status: GatewayStatus): GatewayStatus {
-  const troubled = new Set(pluck(node.troubles.list(), 'subject'))
+  const troubled = new Set(node.troubles.list().map((trouble) => trouble.subject))
   const omit = (one: Connection): Connection => (troubled.has(one.gateway) ? { ...one, problems: [] } : one)
   return { ...status, nodes: status.nodes.map((one) => ({ ...one, gateways: one.gateways.map(omit) })) }
 }

@@ -15,7 +15,6 @@ import { methodLabels } from '#http/shop/orders/admin/payment.ts'
 import { lacksBic } from '#http/shop/orders/payment/epc-qr.ts'
 import { preparePaymentSettings } from '#http/shop/payments/settings.ts'
 import { instructionsLengthMax } from '#node/shop/orders/payment-methods.ts'
-import { pluck, unique } from '#util/lists.ts'
 import { gatewaySections } from './gateways.ts'
 
 /**
@@ -23,7 +22,10 @@ import { gatewaySections } from './gateways.ts'
  * them with command-line flags.
  */
 async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
-  const provider = pluck(shop.node.gateways.listOffered(), 'name').join(', ')
+  const provider = shop.node.gateways
+    .listOffered()
+    .map((definition) => definition.name)
+    .join(', ')
   const status =
     provider === ''
       ? t('Not connected.')
@@ -43,7 +45,7 @@ function currenciesHtml({ node }: AppContext): Html | '' {
         .listMethods({ currency })
         .flatMap((method) =>
           method === 'online'
-            ? pluck(node.gateways.listOffered({ currency }), 'name')
+            ? node.gateways.listOffered({ currency }).map((definition) => definition.name)
             : t(methodLabels[method]),
         )
       const none = node.payments.isPayable({ currency })
@@ -138,7 +140,7 @@ function methodInputs(input: InputTypes) {
       countries: input
         .text(t('Only for these countries'), { lengthMax: 1_000, hint: countriesHint })
         .convert<string[]>(
-          (text) => unique(text.toUpperCase().match(/[^\s,;]+/g) ?? [text]),
+          (text) => [...new Set(text.toUpperCase().match(/[^\s,;]+/g) ?? [text])],
           (codes) => codes.join(', '),
         )
         .default(undefined),

@@ -28,7 +28,6 @@ import {
   type Session,
   type PaymentRecord,
 } from '#node/shop/payments/payment.ts'
-import { pluck, unique } from '#util/lists.ts'
 
 const sessionLabels = {
   open: msg('Payment page opened'),
@@ -209,7 +208,7 @@ export function gatewayCard({ shop }: AdminVisit, { order, paymentRecord: record
     </ol>
     ${record.refunds.some((refund) => canWithdraw(refund, order, isRemoved(refund))) && withdrawal}`
   const shown = record.sessions.filter(({ status }) => status !== 'expired')
-  return section(unique(pluck(shown, 'provider')).join(', '), card)
+  return section([...new Set(shown.map(({ provider }) => provider))].join(', '), card)
 }
 
 /** The route of the button that withdraws an order's queued refunds. */

@@ -16,7 +16,6 @@ import { Input, Invalid } from '#http/core/ui/forms/input.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { otherCountries } from '#node/shop/quotes/places.ts'
-import { unique } from '#util/lists.ts'
 import { countryName, euCountries, listCountryChoices } from './places.ts'
 
 /** The script of the country picker. */
@@ -30,7 +29,7 @@ const prefix = 'country.'
  */
 export function readCountries(typed: FormValues, home: string | null): string[] {
   const eu = typed['eu'] === undefined ? [] : [...euCountries].filter((country) => country !== home)
-  return unique([...listChecked(typed, prefix), ...eu]).sort()
+  return [...new Set([...listChecked(typed, prefix), ...eu])].sort()
 }
 
 /**

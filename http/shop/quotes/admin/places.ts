@@ -9,7 +9,6 @@ import { getAddressRules } from '#http/shop/addresses/rules.ts'
 import { otherCountries } from '#node/shop/quotes/places.ts'
 import { countryCodes } from '#util/countries.ts'
 import { memberStates } from '#util/european-union.ts'
-import { compact } from '#util/lists.ts'
 
 /** The member states of the European Union. */
 export const euCountries: ReadonlySet<string> = new Set(memberStates)
@@ -55,7 +54,7 @@ export function regionLabel(country: string): string {
 
 /** Joins the phrases that are present with commas, and capitalizes the result. */
 export function formatPhrases(phrases: readonly (string | false | null | undefined)[]): string {
-  return capitalize(compact(phrases).join(', '))
+  return capitalize(phrases.filter(Boolean).join(', '))
 }
 
 /** Returns the country if the list stands for exactly one. */

@@ -31,7 +31,6 @@ import {
   type ShippingRate,
   shippingMethodLengthMax,
 } from '#node/shop/quotes/shipping.ts'
-import { compact } from '#util/lists.ts'
 import { countriesInput, countryPickerScript, readCountries } from './country-picker.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { formatPlace, placeListInput } from './place-list.ts'
@@ -82,7 +81,7 @@ function rateRow(shop: AppContext, rate: ShippingRate): Cells {
   return [
     withDetail(
       textLink(`${path}/${fingerprint(rate)}`, name),
-      compact([rate.pickup && t('Pickup'), describeDelivery(rate)]).join(' · '),
+      [rate.pickup && t('Pickup'), describeDelivery(rate)].filter(Boolean).join(' · '),
     ),
     describeConditions(shop, rate),
     html`${price === 0 ? t('price|Free') : formatMoney(shop, price)} ${freeNote}`,

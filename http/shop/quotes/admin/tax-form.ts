@@ -10,7 +10,6 @@ import { exemptionNoteLengthMax, type getReason } from '#node/shop/quotes/exempt
 import { otherCountries } from '#node/shop/quotes/places.ts'
 import { sumPercents } from '#node/shop/quotes/rounding.ts'
 import { taxNameLengthMax, type TaxPart, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
-import { times } from '#util/lists.ts'
 import { describeCountries, listRegionChoices, regionLabel } from './places.ts'
 
 /** The labels for the reasons why no tax is charged. Translate a label with `t` before showing it. */
@@ -91,7 +90,9 @@ function placeInputs(input: InputTypes, country: string, stored: TaxRate | undef
 
 function rateInputs(input: InputTypes, shop: AppContext, country: string, stored: TaxRate | undefined) {
   const further = stored?.parts?.slice(1) ?? []
-  const furtherInputs = times(Math.max(1, further.length), (index) => furtherTaxInput(input, index + 2))
+  const furtherInputs = Array.from({ length: Math.max(1, further.length) }, (_, index) =>
+    furtherTaxInput(input, index + 2),
+  )
   return {
     // This form has no input for the country, so show errors about the country beside the percentage. The
     // only such error is that this tax rate overlaps another.

@@ -32,10 +32,10 @@ import { compactPostalCode, otherCountries } from '#node/shop/quotes/places.ts'
 import { findPostalRates } from '#node/shop/quotes/postal-rates.ts'
 import { isCurrent, isLocal, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { listCountryRates } from '#node/shop/quotes/tax.ts'
+import { ascending } from '#util/comparators.ts'
 import { isCountry } from '#util/countries.ts'
 import { notFound } from '#util/errors.ts'
 import { isInEuropeanUnion } from '#util/european-union.ts'
-import { ascending, compact, pluck, findBy } from '#util/lists.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { euVatPages, euVatPath } from './eu-vat.ts'
 import { describeCountries, listCountryChoices } from './places.ts'
@@ -70,7 +70,7 @@ function listScheduled({ taxRates }: CheckoutSettings, country: string): TaxRate
 function countryRow(shop: AppContext, settings: CheckoutSettings, country: string): Cells {
   const rates = listCountryRates(settings, country)
   const whole = rates.filter((rate) => !isLocal(rate))
-  const standard = findBy(whole, 'taxClass', null)
+  const standard = whole.find((item) => item.taxClass === null)
   const others = [
     ...whole.flatMap(({ taxClass, rate }) =>
       taxClass === null ? [] : `${taxClass} ${shop.i18n.percent(rate)}`,
@@ -84,7 +84,7 @@ function countryRow(shop: AppContext, settings: CheckoutSettings, country: strin
   ]
   return [
     textLink(countryPath(country), nameCountry(country)),
-    compact(others).join(', '),
+    others.filter(Boolean).join(', '),
     standard === undefined ? t('rate|None') : rateHtml(shop, standard),
   ]
 }
@@ -148,7 +148,10 @@ function postalRatesHtml({ postalRates }: CheckoutSettings): Html | '' {
 
 function overview(shop: AppContext, message: Content): View {
   const settings = shop.node.quotes.checkoutSettings
-  const countries = [...pluck(settings.taxRates, 'country'), ...(settings.postalRates?.countries ?? [])]
+  const countries = [
+    ...settings.taxRates.map((rate) => rate.country),
+    ...(settings.postalRates?.countries ?? []),
+  ]
   const rows = sortCountries(countries).map((country) => countryRow(shop, settings, country))
   const choices: Choice[] = [...listCountryChoices(), [otherCountries, nameCountry(otherCountries)]]
   const a = linkTo('/admin/checkout')

@@ -10,7 +10,7 @@ import { findShippingRates, type ShippingRate } from '#node/shop/quotes/shipping
 import { foldCase, isCurrent, isLocal, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { findOtherMemberState } from '#node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '#node/shop/quotes/validation.ts'
-import { ascending, compact, pluck } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
 import { countryName, describeCountries } from './places.ts'
 
 /**
@@ -72,9 +72,9 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
   const members = whole.filter(
     ({ country, taxClass }) => taxClass === null && findOtherMemberState(settings, country),
   )
-  const warnings = compact([describeLocationGap(settings)])
+  const warnings = [describeLocationGap(settings)].filter((warning) => warning !== '')
   const warn = (rates: readonly TaxRate[], text: string, taxClass = ''): void => {
-    const codes = pluck(rates, 'country')
+    const codes = rates.map((rate) => rate.country)
     if (codes.length > 0) warnings.push(t(text, { countries: describeCountries(codes, home), taxClass }))
   }
   if (euVat === 'home')
@@ -85,7 +85,7 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
     const byClass = Map.groupBy(whole, ({ taxClass }) => taxClass && foldCase(taxClass))
     for (const { country, taxClass } of whole) {
       if (country !== home || taxClass === null) continue
-      const reduced = new Set(pluck(byClass.get(foldCase(taxClass))!, 'country'))
+      const reduced = new Set(byClass.get(foldCase(taxClass))!.map(({ country }) => country))
       warn(
         members.filter((rate) => !reduced.has(rate.country)),
         msg('{countries}: the class {taxClass} has no rate, so it is taxed at the standard rate.'),

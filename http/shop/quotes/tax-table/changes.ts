@@ -1,7 +1,6 @@
 /** Lists the rates that a tax table adds, changes and deletes, for its preview. */
 
 import type { AppContext } from '#http/core/context.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { findPostalRates, toPostalLine } from '#node/shop/quotes/postal-rates.ts'
 import { startDueRates, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
 import { forEachInTurns } from './read.ts'
@@ -51,7 +50,7 @@ export async function listChanges(
   { before, apply, postalRates, result }: Plan,
 ): Promise<Changes> {
   const old = await indexRates(before.settings.taxRates, before.postalRates)
-  const rates = startDueRates(apply(before.settings).taxRates, toIsoTime(shop.now()))
+  const rates = startDueRates(apply(before.settings).taxRates, new Date(shop.now()).toISOString())
   const next = await indexRates(rates, postalRates ?? before.postalRates)
   const changes: Changes = { created: 0, updated: 0, deleted: 0, unchanged: 0, listed: [] }
   const add = (change: 'created' | 'updated' | 'deleted', from?: Entry, to?: Entry): void => {

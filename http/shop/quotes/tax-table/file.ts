@@ -10,7 +10,6 @@ import { openTable, type Table } from '#http/core/csv/open.ts'
 import { listIgnored, readAllRows, type FileChoice } from '#http/core/csv/small-table.ts'
 import { Header, Row } from '#http/core/csv/table.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import { invalidField } from '#util/field-errors.ts'
 import {
   hasNumber,
@@ -113,7 +112,7 @@ export async function readTaxFile(shop: AppContext, file: TaxFile, field: string
   }
   const blocks = await splitBlocks(isUntitled ? null : header, all)
   const table = await readBlocks(blocks, file, field)
-  const today = toIsoTime(shop.now()).slice(0, 10)
+  const today = new Date(shop.now()).toISOString().slice(0, 10)
   if (!chosen.has('firstDay'))
     for (const block of blocks) await requireNoFutureDay(block, file.dates, today, field)
   return table

@@ -5,6 +5,7 @@
 
 import { hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
+import { sumBy } from 'es-toolkit/math'
 import type { AppContext } from '#http/core/context.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
@@ -20,7 +21,6 @@ import {
 import type { TaxRules } from '#node/shop/quotes/tax.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { sumOf, unique } from '#util/lists.ts'
 import { requireRevision } from '#util/revisions.ts'
 import { forEachInTurns, type TaxTable } from './read.ts'
 
@@ -74,8 +74,8 @@ async function rebuild(
       field,
       t('the rates by postal code are too large; shorten or remove their names and cities'),
     )
-  const count = sumOf(groups.values(), 'length')
-  const countries = unique(starts.map((start) => start.slice(0, 2)))
+  const count = sumBy([...groups.values()], (group) => group.length)
+  const countries = [...new Set(starts.map((start) => start.slice(0, 2)))]
   return { text, summary: count === 0 ? null : { count, countries, hash: hash('sha256', text) } }
 }
 

@@ -9,7 +9,6 @@ import { mayLackZero } from '#http/shop/addresses/tax-places.ts'
 import { otherCountries, rangeMark } from '#node/shop/quotes/places.ts'
 import { formatPercent, parsePercent, scale, sumPercents, wholePercent } from '#node/shop/quotes/rounding.ts'
 import { foldCity, type TaxPart, type TaxRate } from '#node/shop/quotes/tax-rate.ts'
-import { times } from '#util/lists.ts'
 
 /**
  * A parsed tax rate with its line number in the table. Only a row in WooCommerce's format has a `priority`.
@@ -36,7 +35,7 @@ function coverRange(first: string, last: string, start = ''): string[] {
   const most = start.padEnd(first.length, '9')
   if (most < first || least > last) return []
   if (least >= first && most <= last && start !== '') return [start]
-  return times(10, (digit) => coverRange(first, last, `${start}${digit}`)).flat()
+  return Array.from({ length: 10 }, (_, digit) => coverRange(first, last, `${start}${digit}`)).flat()
 }
 
 /**

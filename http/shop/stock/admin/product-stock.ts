@@ -19,7 +19,6 @@ import { listVariants, readLevels, readConflicts } from '#http/shop/stock/action
 import type { Product } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle } from '#node/shop/catalog/variant.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
-import { findBy } from '#util/lists.ts'
 import { checkRows, readRows, stockTable, toRow, type StockRow, withConflicts } from './rows.ts'
 import { stockHref, timeoutMs } from './summaries.ts'
 
@@ -53,7 +52,7 @@ async function productStock(visit: AdminVisit, product: Product, typed: readonly
     bestEffort(readLevels(visit.shop, listVariants(product).slice(0, variantsShown)), timeoutMs)
   const rows = typed.length > 0 ? typed : (await load())?.map(toRow)
   const name = ({ item }: StockRow): string => {
-    const title = findBy(variants, 'id', item.variant)?.title ?? ''
+    const title = variants.find((variant) => variant.id === item.variant)?.title ?? ''
     return title === '' || title === singleVariantTitle ? product.title : title
   }
   const rest = variants.length - (rows?.length ?? variants.length)

@@ -1,5 +1,6 @@
 /** Summaries of stock for other admin pages: the product list and the dashboard. */
 
+import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
@@ -10,7 +11,6 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { canSell, stockChangesMax, type StockLevel } from '#node/shop/stock/stock.ts'
-import { compact, pluck, sumBy } from '#util/lists.ts'
 import { stockBadge } from './rows.ts'
 
 /** The product list shows the total stock only for products with up to this many variants. */
@@ -25,7 +25,7 @@ export function stockHref(handle: string): string {
 }
 
 function totalHtml(levels: readonly (StockLevel | null)[]): Html {
-  const tracked = compact(levels)
+  const tracked = levels.filter((level) => level !== null)
   if (tracked.length === 0) return html`<span class="muted">${t('Not tracked')}</span>`
   const soldOutCount = tracked.filter((level) => !canSell(level)).length
   if (soldOutCount === levels.length) return html`${stockBadge(tracked[0]!)}`
@@ -41,7 +41,7 @@ function totalHtml(levels: readonly (StockLevel | null)[]): Html {
  */
 export async function listStockCells({ node }: AppContext, products: readonly Product[]): Promise<Html[]> {
   const summed = products.filter(({ variants }) => variants.length <= summedVariantsMax)
-  const ids = summed.flatMap(({ variants }) => pluck(variants, 'id'))
+  const ids = summed.flatMap(({ variants }) => variants.map((variant) => variant.id))
   const found = await bestEffort(node.stock.getLevels(ids))
   const levels = new Map(found?.map(({ variant, level }) => [variant, level]))
   return products.map(({ handle, variants }) =>

@@ -26,8 +26,6 @@ import {
 } from '#http/shop/theme/draft.ts'
 import { themeBody, type ThemeField } from '#node/shop/theme/schema/theme.ts'
 import { SoukError } from '#util/errors.ts'
-import { unique } from '#util/lists.ts'
-import { hasFields, type ByName } from '#util/objects.ts'
 import { toPreviewHref } from './preview.ts'
 
 /** The script that adds and reorders rows, and saves the draft. */
@@ -58,7 +56,7 @@ export const notices = {
   discarded: msg('Unpublished changes discarded.'),
 }
 
-const partNames: ByName<string> = {
+const partNames: Readonly<Record<string, string>> = {
   home: msg('Home page'),
   pages: msg('Pages'),
   announcement: msg('Announcement bar'),
@@ -77,7 +75,7 @@ const partNames: ByName<string> = {
 
 /** Returns the display names of the theme's parts that these fields belong to, such as "Menu, Footer". */
 export function nameParts(fields: readonly string[]): string {
-  return unique(fields.map((field) => t(partNames[field] ?? tabTitles['/admin/theme']))).join(', ')
+  return [...new Set(fields.map((field) => t(partNames[field] ?? tabTitles['/admin/theme'])))].join(', ')
 }
 
 /** Renders warnings, or nothing if there are none. */
@@ -221,7 +219,7 @@ export async function saveDraft(
   const path = await save()
   if (seen === undefined) return `${path}?done=saved`
   const publish = async (): Promise<string> => {
-    if (seen !== String(before.revision) && hasFields(before.changes))
+    if (seen !== String(before.revision) && Object.keys(before.changes).length > 0)
       throw new SoukError('precondition-failed', 'the draft has changed since you saw it')
     await publishDraft(submit, readDraft(submit.shop).revision)
     return `${path}?done=published`

@@ -12,7 +12,6 @@ import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { hrefSchema, type Link } from '#node/shop/theme/schema/sections.ts'
 import { themeLimits } from '#node/shop/theme/schema/theme.ts'
 import { lengthsMax } from '#util/content-fields.ts'
-import { findBy } from '#util/lists.ts'
 
 const targetsId = 'link-targets'
 /** How many empty rows a list of links offers for new entries. With JavaScript, staff can add more. */
@@ -54,8 +53,8 @@ type LinkNames = { readonly toName: (href: string) => string; readonly toHref: (
 function createLinkNames(shop: SharedContext): LinkNames {
   const targets = listTargets(shop)
   return {
-    toName: (href) => findBy(targets, 'href', href)?.name ?? href,
-    toHref: (text) => findBy(targets, 'name', text)?.href ?? text,
+    toName: (href) => targets.find((target) => target.href === href)?.name ?? href,
+    toHref: (text) => targets.find((target) => target.name === text)?.href ?? text,
   }
 }
 

@@ -15,7 +15,6 @@ import { pageHtml, type View } from '#http/core/ui/layouts/layout.ts'
 import { storefrontLayout } from '#http/core/ui/layouts/storefront-layout.ts'
 import { readDraft } from '#http/shop/theme/draft.ts'
 import { isSoukError } from '#util/errors.ts'
-import { fromKeys } from '#util/objects.ts'
 
 const previewPath = '/admin/theme/preview'
 const assetsPath = '/admin/theme/assets'
@@ -65,7 +64,9 @@ async function runPage({ routes }: AppContext, shop: SharedContext, url: URL) {
       const groups = Object.entries(match.pathname.groups)
       const params = Object.fromEntries(groups.map(([name, value = '']) => [name, decodeURIComponent(value)]))
       const { searchParams } = url
-      const queries = fromKeys(searchParams.keys(), (name) => searchParams.getAll(name))
+      const queries = Object.fromEntries(
+        Array.from(searchParams.keys(), (name) => [name, searchParams.getAll(name)]),
+      )
       const visit = { shop, params, query: Object.fromEntries(searchParams), queries }
       await prepare?.(visit)
       return handler(visit)

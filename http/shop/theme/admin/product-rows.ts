@@ -13,7 +13,6 @@ import { productPath } from '#http/shop/catalog/paths.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { type Theme, themeLimits } from '#node/shop/theme/schema/theme.ts'
 import { lengthsMax } from '#util/content-fields.ts'
-import { times } from '#util/lists.ts'
 import { draftFields, editorForm, pageLinks, productRowsPath as path } from './frame.ts'
 
 const rowFields = ['productRows'] as const
@@ -31,7 +30,7 @@ function rowsInput(input: InputTypes, { node }: AppContext, stored: Theme['produ
     const tag = input.text(t('Only with the tag'), { ...options, placeholder: t('All products') })
     return input.group({ page, tag: tag.default('') }, asPair).optional()
   }
-  const rows = times(themeLimits.productRows, (index) => [index, row(index)] as const)
+  const rows = Array.from({ length: themeLimits.productRows }, (_, index) => [index, row(index)] as const)
   return input.group(Object.fromEntries(rows)).convert<Theme['productRows']>(
     (values) => Object.values(values).filter((value) => value !== null),
     (values) => Object.fromEntries(values.entries()),

@@ -12,7 +12,6 @@ import { findProduct } from '#http/shop/catalog/admin/products-input.ts'
 import { coverInput } from '#http/shop/collections/admin/cover.ts'
 import { type Section, sectionItemsMax } from '#node/shop/theme/schema/sections.ts'
 import { lengthsMax } from '#util/content-fields.ts'
-import { times } from '#util/lists.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'
 
 /** The name of each type of section. */
@@ -34,7 +33,8 @@ type List = {
 
 /** Returns the input of a list of handles, with a row for each. */
 function listInput({ legend, control, parse }: List): Input<string[]> {
-  const listNames = (name: string): string[] => times(sectionItemsMax, (index) => `${name}.${index}`)
+  const listNames = (name: string): string[] =>
+    Array.from({ length: sectionItemsMax }, (_, index) => `${name}.${index}`)
   const render = (form: FormState, name: string): Html => {
     const names = listNames(name)
     const rows = names

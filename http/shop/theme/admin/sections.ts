@@ -31,7 +31,6 @@ import {
 } from '#node/shop/theme/schema/sections.ts'
 import { notFound, requireFound } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { findBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { requireRevision } from '#util/revisions.ts'
 import {
@@ -121,7 +120,7 @@ function moveSection(visit: AdminVisit): Promise<View | Response> {
   const move = async (): Promise<string> => {
     const { id, position = '' } = await readForm(visit.context)
     await editSections(visit, (sections) => {
-      const moved = findBy(sections, 'id', id)
+      const moved = sections.find((section) => section.id === id)
       if (moved === undefined || !/^[1-9]\d?$/.test(position)) throw notFound('there is no such section')
       return sections.filter((section) => section !== moved).toSpliced(Number(position) - 1, 0, moved)
     })
@@ -153,7 +152,7 @@ async function saveSection(
   let { id } = next
   await editSections(submit, (sections) => {
     if (submit.stored !== null) {
-      requireRevision(findBy(sections, 'id', id) ?? null, next, submit.revision)
+      requireRevision(sections.find((section) => section.id === id) ?? null, next, submit.revision)
       return sections.map((one) => (one.id === id ? next : one))
     }
     // Don't add the section if the last section is identical, since that is a retry of a submission whose

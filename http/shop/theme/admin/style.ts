@@ -16,7 +16,6 @@ import { listColorProblems } from '#http/shop/theme/problems.ts'
 import { presets } from '#node/shop/theme/schema/presets.ts'
 import type { Theme } from '#node/shop/theme/schema/theme.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { pluck } from '#util/lists.ts'
 import { draftFields, editorForm, warningList } from './frame.ts'
 
 const path = '/admin/theme'
@@ -78,7 +77,7 @@ function listFonts({ fonts }: Theme, current: string, isForHeadings: boolean): C
   const builtIn = [...builtInFonts]
     .filter(([name, font]) => isForHeadings || !font.isForHeadings || name === current)
     .map(([name]) => name)
-  return [...builtIn, ...pluck(fonts, 'name')].map((name) => [name, labels.get(name) ?? name])
+  return [...builtIn, ...fonts.map((font) => font.name)].map((name) => [name, labels.get(name) ?? name])
 }
 
 function inkInput(input: InputTypes, theme: Theme) {

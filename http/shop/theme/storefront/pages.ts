@@ -17,7 +17,6 @@ import { contentPageHref } from '#http/shop/content/storefront.ts'
 import { type Hero, isHero, type Section } from '#node/shop/theme/schema/sections.ts'
 import { defaultTheme, type Theme } from '#node/shop/theme/schema/theme.ts'
 import { requireFound } from '#util/errors.ts'
-import { findBy } from '#util/lists.ts'
 import { heroSection, isList, renderSections } from './sections.ts'
 
 /**
@@ -27,7 +26,7 @@ const listParameters = [...Object.keys(productsQuery.shape), 'from', 'to']
 
 /** Returns the sections of the content page `name`, or of the home page for null. */
 export function getSections({ home, pages }: Theme, name: string | null): Section[] {
-  return name === null ? home : (findBy(pages, 'name', name)?.sections ?? [])
+  return name === null ? home : (pages.find((page) => page.name === name)?.sections ?? [])
 }
 
 function splitHero(sections: readonly Section[]): [hero: Hero | null, rest: Section[]] {

@@ -1,7 +1,6 @@
 import { html } from 'hono/html'
 import { safeDescription } from '#http/core/ui/description/sanitize.ts'
 import { productBlocks } from '#http/shop/catalog/slots.ts'
-import { pluck, unique } from '#util/lists.ts'
 
 /** Adds collapsible rows below a product's description. Each shows a content page, such as a size guide. */
 export const productRows = productBlocks.fill({
@@ -9,7 +8,9 @@ export const productRows = productBlocks.fill({
   render({ node, branding, i18n }, { product }) {
     const tags = new Set(product.tags.map((tag) => tag.toLowerCase()))
     const rows = branding.theme.productRows.filter(({ tag }) => tag === '' || tags.has(tag.toLowerCase()))
-    const pages = unique(pluck(rows, 'page')).flatMap((name) => node.content.findPage(name) ?? [])
+    const pages = [...new Set(rows.map((row) => row.page))].flatMap(
+      (name) => node.content.findPage(name) ?? [],
+    )
     return html`${pages.map(
       ({ title, text }) =>
         html`<details class="product-row">

@@ -16,7 +16,6 @@ import type { ProductPage } from '#node/shop/search/product-query.ts'
 import { type Hero, type Section, sectionItemsMax, type SectionOf } from '#node/shop/theme/schema/sections.ts'
 import { pageLengthMax } from '#util/batches.ts'
 import type { Handle } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { isDeadLink } from './navigation.ts'
 
 function frame({ type, id }: Section, classes: string, content: Html): Html {
@@ -140,7 +139,7 @@ function collectionListSection(
   const handles =
     section.collections.length > 0
       ? section.collections
-      : pluck(shop.node.collections.published.slice(0, sectionItemsMax), 'handle')
+      : shop.node.collections.published.slice(0, sectionItemsMax).map((summary) => summary.handle)
   const tiles = handles
     .flatMap((handle) => findPublished(shop, handle))
     .filter((collection) => admit(0) && find(collection).items.some(({ length }) => admit(length)))

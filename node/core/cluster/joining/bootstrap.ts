@@ -17,7 +17,6 @@
  */
 
 import type { MemberId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 
 /** The result of dialing one `--join` address. */
 export type DialResult =
@@ -95,13 +94,13 @@ export class Bootstrap {
 
   /** Returns the sorted ids of the known nodes that are in no cluster yet, including this node. */
   #emptyNodes(): MemberId[] {
-    return unique([this.#options.self, ...this.#findPeers('empty')]).sort()
+    return [...new Set([this.#options.self, ...this.#findPeers('empty')])].sort()
   }
 
   /** Returns the ids of the peers with this dial result. Several addresses may lead to one peer. */
   #findPeers(kind: 'empty' | 'member'): MemberId[] {
     const results = [...this.#dialResults.values()]
-    return unique(results.flatMap((result) => (result.kind === kind ? [result.id] : [])))
+    return [...new Set(results.flatMap((result) => (result.kind === kind ? [result.id] : [])))]
   }
 
   /**

@@ -5,7 +5,6 @@ import { fullPacketPadding } from '#node/core/network/frames.ts'
 import type { RpcRouter } from '#node/core/network/rpc.ts'
 import type { Environment } from '#util/environment.ts'
 import type { MemberId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 import { WaitMeter } from '#util/wait-meter.ts'
 import { calmProbeIntervalMs, DelaySamples, lowerMedian } from './samples.ts'
 
@@ -67,7 +66,7 @@ export class RoundTrips {
   sample(peers: readonly MemberId[]): Map<MemberId, number> {
     const { primaryTracker, selfId } = this.#options
     const voters = peers.filter((id) => primaryTracker.voters().includes(id))
-    const probed = unique([...voters, ...peers]).slice(0, Math.max(probedPeersMin, voters.length))
+    const probed = [...new Set([...voters, ...peers])].slice(0, Math.max(probedPeersMin, voters.length))
     this.#links = new Map(probed.map((id) => [id, this.#links.get(id) ?? this.#createLink()]))
     this.#updateZoneDistances()
     for (const { meter, samples, hasFailed, distanceMs } of this.#links.values())

@@ -5,7 +5,6 @@ import { siblingNodesMax } from '#node/core/cluster/messages.ts'
 import type { PeerInfo, Transport } from '#node/core/network/port.ts'
 import type { Environment } from '#util/environment.ts'
 import { isSoukError } from '#util/errors.ts'
-import { unique } from '#util/lists.ts'
 import { every } from '#util/timing.ts'
 import type { TimelineFence } from './fencing.ts'
 
@@ -68,7 +67,7 @@ export class SiblingDetector {
     const { members, failureDetector } = this.#options
     const alive = members.list().filter(({ id }) => failureDetector.alive(id))
     const reported = alive.flatMap(({ id }) => failureDetector.lastHeartbeat(id)?.siblings ?? [])
-    return unique(reported).toSorted().slice(0, siblingNodesMax)
+    return [...new Set(reported)].toSorted().slice(0, siblingNodesMax)
   }
 
   /**
@@ -114,7 +113,7 @@ export class SiblingDetector {
       ...(timelines.current() === null ? [] : nodeConfig.join),
     ]
     const taken = new Set([nodeConfig.p2p, ...members.list().map(({ p2p }) => p2p)])
-    return unique(known).filter((address) => !taken.has(address))
+    return [...new Set(known)].filter((address) => !taken.has(address))
   }
 
   /**

@@ -1,7 +1,6 @@
 import { encodeFrame } from '#node/core/network/frames.ts'
 import type { PeerTable } from '#node/core/network/peer-table.ts'
 import type { MemberId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 
 /**
  * The largest gossip message that is sent directly to each peer. A heartbeat fits. Larger messages use
@@ -26,7 +25,7 @@ export function publishOnLanes(
 ): boolean {
   if (table.handlers?.protocol.topics[topic]?.isGossipsubOnly === true) return false
   const peers = to === undefined ? [...unconnected, ...table.connected().map(({ id }) => id)] : [to]
-  const links = unique(peers).map((peer) => table.openLink(peer, 'main'))
+  const links = [...new Set(peers)].map((peer) => table.openLink(peer, 'main'))
   if (links.includes(null)) return false
   const frame = { kind: 'gossip', topic, message } as const
   const sizeBytes = encodeFrame(frame)?.length ?? Infinity

@@ -10,7 +10,6 @@ import { select, type Declaration, type Layout } from '#node/core/state/layout.t
 import type { Clock } from '#util/clock.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Digest } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { TimeSlice } from '#util/timing.ts'
 
 /** The values of a primary key. */
@@ -146,7 +145,7 @@ export class RowRanges {
     if (listed) return { columns: listed, keys: listed.slice(0, 1) }
     const columns = this.#connection.all<Column>(`PRAGMA table_info(${quote(name)})`)
     const keys = columns.filter(({ pk }) => pk > 0).sort((one, other) => one.pk - other.pk)
-    return { columns: pluck(columns, 'name'), keys: pluck(keys, 'name') }
+    return { columns: columns.map((column) => column.name), keys: keys.map((column) => column.name) }
   }
 }
 

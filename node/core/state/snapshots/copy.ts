@@ -9,7 +9,6 @@ import { select, type Declaration, type Layout } from '#node/core/state/layout.t
 import { CoreRows } from '#node/core/state/rows.ts'
 import { RunningDigest } from '#util/digest.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
-import type { ByName } from '#util/objects.ts'
 import { snapshotRejected } from './format.ts'
 
 /** The kinds of snapshot that members exchange. */
@@ -23,7 +22,7 @@ type SnapshotState = {
   readonly membersVersion: LogIndex
 }
 /** The metadata of a snapshot. `stats` has the results of the modules' `snapshotStats`. */
-export type SnapshotMetadata = SnapshotState & { readonly stats: ByName<number> }
+export type SnapshotMetadata = SnapshotState & { readonly stats: Readonly<Record<string, number>> }
 /** The state of a node's database, or of a snapshot that could replace it. */
 export type ShopState = SnapshotState & {
   readonly clusterId: ClusterId | null

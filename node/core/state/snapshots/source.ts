@@ -4,7 +4,6 @@ import { translateError, type Connection } from '#node/core/sqlite/connection.ts
 import { flushWhile, removeInSteps } from '#node/core/state/large-files.ts'
 import type { Layout } from '#node/core/state/layout.ts'
 import { closing } from '#util/closing.ts'
-import { clamp } from '#util/numbers.ts'
 import { stripSnapshot, type CopyKind, type SnapshotMetadata } from './copy.ts'
 import { splitIntoBlocks, compressBlocks } from './format.ts'
 import {
@@ -66,7 +65,7 @@ export async function fileSnapshot(job: MakeJob, threads: SnapshotThreads): Prom
     ...state,
     sizeBytes,
     read: async (offset, sizeBytesMax) => {
-      const bytes = Buffer.alloc(clamp(sizeBytesMax, 0, sizeBytes - offset))
+      const bytes = Buffer.alloc(Math.max(0, Math.min(sizeBytesMax, sizeBytes - offset)))
       try {
         return bytes.subarray(0, (await file.read(bytes, 0, bytes.length, offset)).bytesRead)
       } catch (error) {

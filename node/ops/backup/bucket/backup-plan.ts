@@ -3,9 +3,9 @@
  * changed carts, and relies on the uploaded log for all other changes.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import { dayMs } from '#util/durations.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
 import { readSizeBytes, type Stored, type StoredObject, type StoredTimeline } from './keys.ts'
 
 /**

@@ -5,11 +5,11 @@
 
 import { hash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
+import { sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
 import { summarySchema } from '#node/ops/backup/file.ts'
 import { cartCopySchema, type CartCopy } from '#node/ops/backup/messages.ts'
 import { text } from '#util/id-schemas.ts'
-import { sumOf } from '#util/lists.ts'
 
 /**
  * The average number of users whose carts form one chunk. Larger chunks need fewer digests, but a change to
@@ -46,7 +46,8 @@ export class CartChunker {
     const chunks: CartChunk[] = []
     for (const [user, replicas] of Map.groupBy(batch, (copy) => copy.user)) {
       this.#copies.push(...replicas)
-      for (const { state, edits } of replicas) this.#sizeBytes += state.length + sumOf(edits, 'length')
+      for (const { state, edits } of replicas)
+        this.#sizeBytes += state.length + sumBy(edits, (edit) => edit.length)
       if (crc32(user) % usersPerChunkMean === 0 || this.#sizeBytes >= chunkSizeBytesMax)
         chunks.push(...this.flush())
     }

@@ -1,7 +1,7 @@
 import type { Core } from '#node/core/core.ts'
 import { directoryHeartbeat } from '#node/ops/backup/messages.ts'
+import { descending } from '#util/comparators.ts'
 import type { NodeName } from '#util/ids.ts'
-import { descending } from '#util/lists.ts'
 import { every } from '#util/timing.ts'
 import type { BucketPeers } from './peers.ts'
 import type { BackupDirectory, BucketSettings } from './port.ts'

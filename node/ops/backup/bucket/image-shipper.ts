@@ -1,6 +1,5 @@
 import { mapConcurrently } from '#util/concurrency.ts'
 import { imageNameSchema, type ImageName } from '#util/image.ts'
-import { pluck } from '#util/lists.ts'
 import { TimeSlice, yieldToEventLoop } from '#util/timing.ts'
 import { getTimelineId, upload, visitItems, type BucketContext } from './context.ts'
 import { formatImageStem, type StoredImage, type StoredObject } from './keys.ts'
@@ -45,14 +44,18 @@ export function createImageShipper(context: BucketContext) {
       while (cursor !== imageInventory.cursor()) {
         const page = imageInventory.page(cursor)
         const readAtMs = clock.monotonicMs()
-        await mapConcurrently(new Set(pluck(page.images, 'name')), concurrentRequestsMax, async (name) => {
-          // Skip an image that is already in the bucket, or that no member has. If a missing image returns,
-          // the inventory lists it again, and it is uploaded then.
-          const file = seenTimesMs.has(name) ? null : await images.file(name)
-          if (file === null) return
-          await upload(context, formatImageStem(getTimelineId(context).origin, name), file)
-          seenTimesMs.set(name, clock.monotonicMs())
-        })
+        await mapConcurrently(
+          new Set(page.images.map((image) => image.name)),
+          concurrentRequestsMax,
+          async (name) => {
+            // Skip an image that is already in the bucket, or that no member has. If a missing image returns,
+            // the inventory lists it again, and it is uploaded then.
+            const file = seenTimesMs.has(name) ? null : await images.file(name)
+            if (file === null) return
+            await upload(context, formatImageStem(getTimelineId(context).origin, name), file)
+            seenTimesMs.set(name, clock.monotonicMs())
+          },
+        )
         cursor = page.cursor
         if (page.isLast) tasks.setWaitingSince('images', readAtMs)
         await yieldToEventLoop(clock)

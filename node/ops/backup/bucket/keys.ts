@@ -21,8 +21,6 @@ import { conflict } from '#util/errors.ts'
 import { findGeneration, type Generations } from '#util/generations.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
 import type { ImageName } from '#util/image.ts'
-import { pluck } from '#util/lists.ts'
-import { fromKeys, type ByName } from '#util/objects.ts'
 import { ignoreRefused, type Bucket, type ListedObject } from './port.ts'
 
 /** The numbers in the key of each kind of object. The first is always a log index. */
@@ -141,7 +139,7 @@ export function formatFolder({ origin, cluster }: TimelineId, kind: Kind): strin
   return `${root}${origin}/${kind === 'history' ? 'fencing/' : ''}${cluster}/${kind}/`
 }
 
-function getStampIndex(fields: ByName<number | undefined>): LogIndex {
+function getStampIndex(fields: Readonly<Record<string, number | undefined>>): LogIndex {
   return Math.max(fields['through'] ?? fields['index'] ?? 0, fields['changedIndex'] ?? 0)
 }
 
@@ -177,7 +175,7 @@ export function describeEncryption(key: string): string | null {
  * @throws `conflict` if an object is encrypted with another key.
  */
 export function checkEncryption(timelines: readonly StoredTimeline[], images: readonly StoredImage[]): void {
-  const lists = [...pluck(timelines, 'full'), images]
+  const lists = [...timelines.map((timeline) => timeline.full), images]
   if (!lists.some((objects) => objects.some(({ key }) => key.endsWith('.age')))) return
   throw conflict(
     '--backup-to is encrypted with a key that this host lacks; give it that ' +
@@ -284,7 +282,7 @@ function createTimeline(
     origin,
     cluster,
     listedAfter,
-    ...fromKeys(kinds, (kind) => list(kind)),
+    ...Object.fromEntries(kinds.map((kind) => [kind, list(kind)])),
   } as StoredTimeline
 }
 

@@ -8,9 +8,9 @@
  */
 
 import { belongsTo, splitHistories, type History } from '#node/ops/backup/history/histories.ts'
+import { ascending } from '#util/comparators.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
 import type { ClusterId, LogIndex } from '#util/ids.ts'
-import { ascending, indexBy, pluck, unique } from '#util/lists.ts'
 import {
   createEmptyTimeline,
   filterObjects,
@@ -74,7 +74,7 @@ export async function take<Item>(items: AsyncIterable<Item>, count: number): Pro
 
 /** Returns objects in log order, without duplicates. */
 function sortByKey<Item extends Pick<StoredObject, 'key'>>(objects: readonly Item[]): Item[] {
-  const distinct = indexBy(objects, 'key')
+  const distinct = new Map(objects.map((object) => [object.key, object]))
   return [...distinct.values()].sort(ascending(({ key }) => key))
 }
 
@@ -254,9 +254,9 @@ async function listTimeline(bucket: Bucket, id: TimelineId, scope: ListingScope)
   // skipped, because retention would have kept an older backup for a fork there.
   const oldestIndex = (full.find(({ isDeleted }) => !isDeleted) ?? full[0])?.index ?? 0
   const starts = (await splitHistories(bucket, timeline))
-    .flatMap(({ generations }) => pluck(generations, 'index'))
+    .flatMap(({ generations }) => generations.map((generation) => generation.index))
     .filter((index) => index > oldestIndex && index <= listedAfter)
-  const branches = await listContaining(bucket, id, unique(starts).sort(ascending((index) => index)))
+  const branches = await listContaining(bucket, id, [...new Set(starts)].sort(ascending((index) => index)))
   return { ...timeline, log: sortByKey(timeline.log.concat(branches.filter(isWanted))) }
 }
 

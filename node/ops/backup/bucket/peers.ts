@@ -1,7 +1,7 @@
 import type { Core } from '#node/core/core.ts'
 import { abandonedMax, bucketHeartbeat, type BucketReport } from '#node/ops/backup/messages.ts'
+import { descending } from '#util/comparators.ts'
 import type { MemberId } from '#util/ids.ts'
-import { descending, unique } from '#util/lists.ts'
 import type { Bucket } from './port.ts'
 import type { BucketProgress } from './progress.ts'
 import { hashBucketUrl, toBucketStatus, type BucketStatus } from './status.ts'
@@ -94,7 +94,7 @@ export class BucketPeers {
    * discarded.
    */
   listAbandoned(): string[] {
-    return unique(this.#listVoters().flatMap((id) => this.#readReport(id)?.abandoned ?? []))
+    return [...new Set(this.#listVoters().flatMap((id) => this.#readReport(id)?.abandoned ?? []))]
   }
 
   /** Returns the voters with the primary first, because it knows first that an entry is committed. */

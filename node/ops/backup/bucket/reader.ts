@@ -1,10 +1,10 @@
+import { chunk } from 'es-toolkit/array'
 import type { ClusterIndexes } from '#node/core/cluster/timelines/timeline.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { FencingRecord } from '#node/core/network/handshake.ts'
 import { formatName, type History } from '#node/ops/backup/history/histories.ts'
-import { chunks } from '#util/batches.ts'
+import { ascending } from '#util/comparators.ts'
 import { notFound, conflict, requireFound } from '#util/errors.ts'
-import { ascending } from '#util/lists.ts'
 import {
   listObjects,
   describeEncryption,
@@ -66,7 +66,7 @@ export class BucketReader {
 
 /** Yields each segment with its entries, or with a text that names its damage. */
 export async function* readSegments(reader: BucketReader, segments: readonly Stored<'log'>[]) {
-  for (const batch of chunks(segments, readAhead)) {
+  for (const batch of chunk(segments, readAhead)) {
     const contents = await Promise.all(batch.map((segment) => reader.read([segment])))
     for (const [position, bytes] of contents.entries())
       yield {

@@ -3,7 +3,6 @@
 import type { ClusterIndexes } from '#node/core/cluster/timelines/timeline.ts'
 import { dayMs } from '#util/durations.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import type { TimeSlice } from '#util/timing.ts'
 import { findCartList } from './backup-plan.ts'
 import {
@@ -68,7 +67,7 @@ export function findSpan({ full, part, log }: StoredTimeline): { startMs: number
  * the log keeps it from being restored.
  */
 export function findLastChange({ full, log }: StoredTimeline): LogIndex {
-  const indexes = [...pluck(full, 'changedIndex'), ...pluck(log, 'through')]
+  const indexes = [...full.map((stored) => stored.changedIndex), ...log.map((stored) => stored.through)]
   return indexes.reduce((one, other) => Math.max(one, other), 0)
 }
 
@@ -105,9 +104,9 @@ function findExpiredLists(
   kept: readonly Stored<'full'>[],
   newest: Stored<'full'>,
 ): Stored<'carts'>[] {
-  const uploads = new Set(pluck(kept, 'upload'))
+  const uploads = new Set(kept.map((stored) => stored.upload))
   const needed = new Set([...recent.filter(({ upload }) => uploads.has(upload)), findCartList(own, newest)])
-  const listed = new Set(pluck(own.full, 'upload'))
+  const listed = new Set(own.full.map((stored) => stored.upload))
   // If the manifest of a cart list's full backup isn't in the listing, delete the list only if it is older
   // than the newest full backup. A newer list may belong to a backup that was completed during the listing,
   // which isn't atomic.
@@ -165,7 +164,7 @@ export function findExpired({
   // their number alone would keep the erased data indefinitely.
   const erasedIndex = complete.findLast(({ atMs }) => isOld(atMs))?.erasedIndex ?? 0
   const recent = listBackups(own, complete).slice(-keep)
-  const recentUploads = new Set(pluck(recent, 'upload'))
+  const recentUploads = new Set(recent.map((backup) => backup.upload))
   const kept = complete.filter(({ index, upload }) => index >= erasedIndex && recentUploads.has(upload))
   // Also keep the first backup of each UTC day, as far back as needed to restore the state of `keepDays` days
   // ago. Skip a backup that a wrong clock dated in the future. It would be kept until after that date, along
@@ -183,9 +182,9 @@ export function findExpired({
   // In a backup directory, keep all lists of erasures, because the directory may also hold backup files of
   // any age.
   const erasedThrough = directory ? 0 : Math.min(oldest.index, daily[0]?.index ?? Infinity)
-  const uploads = new Set(pluck([...kept, ...daily], 'upload'))
+  const uploads = new Set([...kept, ...daily].map((stored) => stored.upload))
   const superseded = own.full.filter(({ key, upload }) => key < newest.key && !uploads.has(upload))
-  const supersededUploads = new Set(pluck(superseded, 'upload'))
+  const supersededUploads = new Set(superseded.map((stored) => stored.upload))
   const mayReplace = recent.length >= keep || isOld(complete[0]!.atMs)
   const replaced = others.filter((other) => {
     const { endMs } = findSpan(other)
@@ -202,7 +201,7 @@ export function findExpired({
   )
   const isEmpty = foreign.log.length === 0 && !abandoned.some(({ cluster }) => cluster === own.cluster)
   const isAlone = others.length + abandoned.length === 0
-  const needed = new Set(pluck(abandoned.flatMap(listObjects), 'key'))
+  const needed = new Set(abandoned.flatMap(listObjects).map((object) => object.key))
   const expired = [
     ...superseded,
     // Delete the parts of superseded backups. Delete other parts only after twice the upload time limit,

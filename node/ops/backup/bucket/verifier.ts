@@ -1,6 +1,5 @@
 import { hourMs } from '#util/durations.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { findBy } from '#util/lists.ts'
 import { TimeSlice } from '#util/timing.ts'
 import { findCartList } from './backup-plan.ts'
 import type { BucketContext } from './context.ts'
@@ -156,7 +155,7 @@ export class BucketVerifier {
    * no intact copy.
    */
   #lacksImage({ images }: Listing, key: string | null): boolean {
-    const name = findBy(images, 'key', key)?.name
+    const name = images.find((image) => image.key === key)?.name
     if (name === undefined || !this.#context.imageInventory.has(name)) return false
     return !images.some((image) => image.name === name && image.isWhole)
   }

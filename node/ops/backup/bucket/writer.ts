@@ -22,7 +22,6 @@ import {
   conflict,
   rethrowUnexpected,
 } from '#util/errors.ts'
-import { pluck, findBy } from '#util/lists.ts'
 import { TimeSlice, backoffMs, every, withTimeout } from '#util/timing.ts'
 import { segmentsMax, findCartList, isDifferentialEnough } from './backup-plan.ts'
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
@@ -244,7 +243,7 @@ export class BucketWriter {
     let expectedIndex = progress.shippedIndex
     const listing = await this.#verifier.inspect(() => this.#listShop())
     const { own, abandoned } = listing
-    peers.reportAbandoned(pluck(abandoned, 'name'))
+    peers.reportAbandoned(abandoned.map((history) => history.name))
     // Check that the bucket has an intact, signed history record, which is the list of this log's Raft terms.
     // If the record is missing or lacks the term of the last uploaded entry, upload it again. A starting node
     // that checks the bucket for newer changes needs the record to tell which log they belong to.
@@ -295,7 +294,7 @@ export class BucketWriter {
       throw conflict('--backup-to holds another shop; restore that one, or choose another prefix')
     const ownImages = images.filter(({ origin }) => origin === id.origin)
     checkEncryption(related, ownImages)
-    const whole = findBy(related, 'cluster', id.cluster) ?? createEmptyTimeline(id)
+    const whole = related.find((timeline) => timeline.cluster === id.cluster) ?? createEmptyTimeline(id)
     const others = related.filter((timeline) => timeline !== whole)
     const histories = listDistinct(await splitHistories(bucket, whole))
     const otherHistories = await listHistories(bucket, others)

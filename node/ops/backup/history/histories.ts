@@ -19,6 +19,7 @@ import {
 import { decodeObject } from '#node/ops/backup/bucket/objects.ts'
 import { ignoreRefused, type Bucket } from '#node/ops/backup/bucket/port.ts'
 import { findLastChange } from '#node/ops/backup/bucket/retention.ts'
+import { ascending } from '#util/comparators.ts'
 import {
   findForkIndex,
   findGeneration,
@@ -27,7 +28,6 @@ import {
   type Generations,
 } from '#util/generations.ts'
 import { text } from '#util/id-schemas.ts'
-import { ascending, pluck } from '#util/lists.ts'
 import { historiesMax } from './commands.ts'
 
 /**
@@ -155,7 +155,7 @@ export async function splitHistories(bucket: Bucket, timeline: StoredTimeline): 
   // An object may come from a Raft term that no record lists, because the record was deleted. Add such an
   // object to every fork of the log. A restore finds out whether the object really fits, because it verifies
   // the log's running checksum.
-  const known = new Set(tips.flatMap((tip) => pluck([...tip.generations, ...tip.rivals], 'id')))
+  const known = new Set(tips.flatMap((tip) => [...tip.generations, ...tip.rivals].map(({ id }) => id)))
   const isOrphan = ({ generation }: Stamp): boolean => !known.has(generation)
   return tips.map((tip) => ({ ...selectHistory(timeline, tip.generations, isOrphan), ...tip, name }))
 }

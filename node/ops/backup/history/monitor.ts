@@ -16,7 +16,6 @@ import { encodeBlock, encodeObject } from '#node/ops/backup/bucket/objects.ts'
 import type { Bucket, ListedObject } from '#node/ops/backup/bucket/port.ts'
 import { findLastChange, findSpan } from '#node/ops/backup/bucket/retention.ts'
 import { ignoreExpected } from '#util/errors.ts'
-import { findBy, pluck } from '#util/lists.ts'
 import { every } from '#util/timing.ts'
 import { recordFork, type ForkRows } from './commands.ts'
 import { belongsTo, selectHistory, splitHistories, type History } from './histories.ts'
@@ -89,12 +88,12 @@ export function createHistoryMonitor(core: Core<ForkRows>, bucket: Bucket) {
     if (log.isPrimary()) await replyToProbes(bucket, objects).catch(ignoreExpected)
 
     const { timelines } = await parseListing(bucket, objects.filter(isSignedBy(core)))
-    const records = findBy(timelines, 'cluster', cluster)?.history ?? []
+    const records = timelines.find((timeline) => timeline.cluster === cluster)?.history ?? []
     // Compare the keys, and not their number. A clone's record can appear just as another record stops
     // counting, for example because this node has applied its own log again after a power failure.
     const others = records.filter(({ stamp }) => !belongsTo(shop.generations(), stamp))
     if (others.some(({ key }) => !otherKeys.has(key))) foundOtherAtMs = clock.monotonicMs()
-    otherKeys = new Set(pluck(others, 'key'))
+    otherKeys = new Set(others.map((stored) => stored.key))
     return records
   }
 

@@ -8,7 +8,6 @@ import { ignoreRefused, type Bucket, type ListedObject } from '#node/ops/backup/
 import type { Random } from '#util/clock.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import type { ClusterId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 
 /**
  * How long a running primary may take to reply to a probe, an object in the bucket that asks whether the shop
@@ -56,7 +55,7 @@ async function watchBucket(
 ): Promise<string[]> {
   const listKeys = async (): Promise<Set<string>> => {
     const own = (await listBucket(bucket)).timelines.filter((timeline) => timeline.origin === origin)
-    return new Set(pluck(own.flatMap(listObjects), 'key'))
+    return new Set(own.flatMap(listObjects).map((object) => object.key))
   }
   const before = await listKeys()
   // Write no probe if the shop has no objects here. The location may be an empty mount point, which must stay

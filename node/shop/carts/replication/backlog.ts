@@ -2,7 +2,6 @@ import type { CartContext } from '#node/shop/carts/carts-table.ts'
 import { cartsHeartbeat } from '#node/shop/carts/messages.ts'
 import type { CartStore } from '#node/shop/carts/store.ts'
 import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
-import { addTo } from '#util/numbers.ts'
 import { backoffMs, pause } from '#util/timing.ts'
 import type { CartCursors, PlacedCart } from './cursors.ts'
 
@@ -269,7 +268,8 @@ export class CartBacklog {
 
   #countWaiting(entry: Entry | null, step: number): void {
     if (entry?.origin !== null) return
-    for (const member of without(entry.set, entry.holders)) addTo(this.#waiting, member, step)
+    for (const member of without(entry.set, entry.holders))
+      this.#waiting.set(member, (this.#waiting.get(member) ?? 0) + step)
   }
 
   #count(tally: Tally, user: UserId, isMet: boolean): void {

@@ -14,7 +14,6 @@ import type { CartStore } from '#node/shop/carts/store.ts'
 import { Semaphore } from '#util/concurrency.ts'
 import { Emitter } from '#util/emitter.ts'
 import type { UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, ServerSets } from './cursors.ts'
 
@@ -70,7 +69,7 @@ export class BulkReceiver {
     const { clock, stores } = this.#context
     const { placement } = this.#cursors
     const examined = await queryInSlices(clock, copies, (some) => {
-      const records = stores.local.carts.records(pluck(some, 'user'))
+      const records = stores.local.carts.records(some.map(({ user }) => user))
       return some.map((copy, position) => this.#examine(copy, records[position] as UserRecord))
     })
     const rows = examined.filter((result) => typeof result !== 'string')

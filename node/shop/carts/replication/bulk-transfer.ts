@@ -1,3 +1,4 @@
+import { chunk } from 'es-toolkit/array'
 import type { HomeAssignment } from '#node/core/homes/messages.ts'
 import type { CartContext, HandOffCursor } from '#node/shop/carts/carts-table.ts'
 import { isOverdueGuest } from '#node/shop/carts/guest-expiry.ts'
@@ -13,11 +14,11 @@ import {
 } from '#node/shop/carts/messages.ts'
 import { deletesPerCommitMax, pace, prefetch, queryInSlices } from '#node/shop/carts/scans.ts'
 import type { CartStore } from '#node/shop/carts/store.ts'
-import { batches, chunks } from '#util/batches.ts'
+import { batches } from '#util/batches.ts'
+import { ascending } from '#util/comparators.ts'
 import { minuteMs } from '#util/durations.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import type { LogIndex, MemberId, UserId } from '#util/ids.ts'
-import { ascending, pluck } from '#util/lists.ts'
 import { TimeSlice, repeatingTask } from '#util/timing.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, Cursor, PlacedCart, ServerSets } from './cursors.ts'
@@ -184,8 +185,8 @@ export class BulkTransfer {
 
   async #readRange(cursors: readonly [MemberId, Cursor][]): Promise<Page> {
     const ranges = cursors.flatMap(([, { range }]) => range ?? [])
-    const start = Math.min(...pluck(ranges, 'after'))
-    const end = Math.max(...pluck(ranges, 'through'))
+    const start = Math.min(...ranges.map((range) => range.after))
+    const end = Math.max(...ranges.map((range) => range.through))
     const { clock, stores } = this.#context
     const slice = new TimeSlice(clock)
     const users = new Map<UserId, ServerSets>()
@@ -265,7 +266,7 @@ export class BulkTransfer {
       : deliveries.filter(({ cart }) => !cart.set().includes(selfId))
     const drop = ({ cart, holders, acks }: Delivery): Promise<void> =>
       this.#replicator.dropIfHandedOff(cart, cart.set(), [...holders, ...acks])
-    for (const batch of chunks(leaving, deletesPerCommitMax)) {
+    for (const batch of chunk(leaving, deletesPerCommitMax)) {
       await prefetch(
         this.#context,
         batch.map(({ cart }) => cart.user),
@@ -370,9 +371,9 @@ export class BulkTransfer {
       differing.push(...rest.differing)
       if (rest.receipt !== undefined) receipts.push(rest.receipt)
     }
-    for (const probed of chunks(differing, cartsPerMessageMax)) {
+    for (const probed of chunk(differing, cartsPerMessageMax)) {
       const lacking = await this.#push(member, probed, (user) => replicator.createProbe(user))
-      for (const batch of chunks(lacking, cartsPerMergeMax))
+      for (const batch of chunk(lacking, cartsPerMergeMax))
         await this.#push(member, batch, (user) => replicator.createItem(user, null))
     }
     return receipts

@@ -11,7 +11,6 @@ import { Semaphore } from '#util/concurrency.ts'
 import { Emitter } from '#util/emitter.ts'
 import { conflict, forbidden, rethrowUnexpected } from '#util/errors.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { yieldToEventLoop } from '#util/timing.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors } from './cursors.ts'
@@ -157,7 +156,7 @@ export class CartReplicator {
     if (request.items[0]?.bytes === null) {
       // The request consists of probes (hashes without content). Many senders' probes may arrive at once, so
       // handle only one such request per event loop tick.
-      const users = pluck(request.items, 'user')
+      const users = request.items.map(({ user }) => user)
       await this.#turns.run(async () => {
         await prefetch(this.#context, users)
         await yieldToEventLoop(clock)

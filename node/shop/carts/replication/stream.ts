@@ -7,7 +7,6 @@ import {
 } from '#node/shop/carts/messages.ts'
 import type { Change } from '#node/shop/carts/store.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
-import { indexBy } from '#util/lists.ts'
 import type { CartBacklog } from './backlog.ts'
 import { pushTimeoutMs, type CartReplicator } from './replicator.ts'
 
@@ -171,7 +170,7 @@ export class CartStream {
     const sent = Array.from(cartBatches(queue.items.values()), (batch) =>
       this.#replicator.send(member, batch),
     )
-    queue.acks.resolve(Promise.all(sent).then((acks) => indexBy(acks.flat(), 'user')))
+    queue.acks.resolve(Promise.all(sent).then((acks) => new Map(acks.flat().map((ack) => [ack.user, ack]))))
   }
 }
 

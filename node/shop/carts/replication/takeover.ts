@@ -1,7 +1,6 @@
 import { hasReadQuorum } from '#node/core/homes/selection.ts'
 import type { CartContext } from '#node/shop/carts/carts-table.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 import type { CartReplicator } from './replicator.ts'
 
 /**
@@ -44,7 +43,7 @@ export class Takeover {
     // responses.
     const groups = (): (readonly MemberId[])[] => [homes.serverSet(user), ...homes.earlierSets(user)]
     const others = (): MemberId[] =>
-      unique(groups().flat()).filter((member) => member !== selfId && isMember(member))
+      [...new Set(groups().flat())].filter((member) => member !== selfId && isMember(member))
     const isComplete = (): boolean => hasReadQuorum(groups(), responded, nodeConfig.cartAcks)
     await this.#collect(user, others, responded, isComplete)
     return this.#knowsMembers() && isComplete()

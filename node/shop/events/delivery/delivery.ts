@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { boundedText, nonNegativeInt, positiveInt, text, nullableInt } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /**
  * The valid names of a reader. A reader is one consumer of the event feed: a webhook, or a kind of e-mail.
@@ -19,13 +19,13 @@ export const recentDeliveriesMax = 30
  * A run is one period of delivery to a reader, which starts after the event number `after`. Giving the reader
  * a run with a new `id` discards its saved progress.
  */
-export const runSchema = z.object({ id: boundedText(40), after: nonNegativeInt })
+export const runSchema = z.object({ id: text().max(40), after: z.int().min(0) })
 /** One period of delivery to a reader. See `runSchema`. */
 export type Run = z.infer<typeof runSchema>
 
-const time = nonNegativeInt
+const time = z.int().min(0)
 
-const eventNumber = positiveInt
+const eventNumber = z.int().min(1)
 
 /**
  * Returns the schema of a checkpoint, which saves the delivery progress of all readers of one channel
@@ -35,15 +35,15 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
   const progress = z.object({
     name: text().regex(readerNamePattern),
     /** The id of the reader's run when this progress was saved. Progress with another id is ignored. */
-    run: boundedText(40),
+    run: text().max(40),
     /**
      * The feed cursor. All events up to it were delivered or dropped, except the active and the deferred
      * ones.
      */
-    cursor: nonNegativeInt,
+    cursor: z.int().min(0),
     /** Active events, as the event number and the cluster time of its first failure (0 if none). */
     active: z.array(z.tuple([eventNumber, time])).max(activeEventsMax),
-    deferredCount: nonNegativeInt,
+    deferredCount: z.int().min(0),
     /** The cluster time of the first failure since the last success, or 0. */
     failingSinceMs: time,
     /**
@@ -66,9 +66,9 @@ export function createCheckpointSchema(readersMax: number, droppedEventsMax: num
      * The number of checkpoints that were saved before this one. The checkpoint is refused if the stored
      * count differs, because it lists only the changes since the previous checkpoint.
      */
-    revision: nonNegativeInt,
+    revision: z.int().min(0),
     /** The random id of the dispatcher that proposes this checkpoint. */
-    writer: boundedText(40),
+    writer: text().max(40),
     readers: z.array(reader).max(readersMax),
   })
 }
@@ -82,23 +82,23 @@ export type Progress = ReaderCheckpoint['progress']
 /** The receiver's response to a delivery attempt. */
 export const responseSchema = z.object({
   /** The HTTP or SMTP status, or null if there was no response. */
-  status: nullableInt,
+  status: z.int().nullable(),
   /** The start of the response, or the error if there was no response. */
-  answer: boundedText(1_000),
+  answer: text().max(1_000),
 })
 /** The receiver's response to a delivery attempt. */
 export type ReceiverResponse = z.infer<typeof responseSchema>
 
 /** One delivery attempt and its response. */
 export const deliverySchema = responseSchema.extend({
-  at: boundedText(40),
+  at: text().max(40),
   /** The event number, or null for a test. */
-  event: nullableInt,
-  type: boundedText(60),
+  event: z.int().nullable(),
+  type: text().max(60),
   /** The order id, account id or product handle. */
   subject: text(),
   /** The name of the node that made the attempt. */
-  node: boundedText(100),
+  node: text().max(100),
   durationMs: z.number(),
 })
 /** One delivery attempt and its response. */
@@ -107,17 +107,17 @@ export type Delivery = z.infer<typeof deliverySchema>
 /** A reader's delivery state, for display. */
 export const readerStateSchema = z.object({
   /** The number of queued events that are not delivered yet. */
-  waiting: nonNegativeInt,
+  waiting: z.int().min(0),
   /** How many of them are in the deferred queue. */
-  deferred: nonNegativeInt,
+  deferred: z.int().min(0),
   /** True if the feed has later events that are not queued yet. */
   hasMore: z.boolean(),
   /** The time of the oldest queued event or, if it is being sent again, of that request. */
-  oldestAt: boundedText(40).nullable(),
+  oldestAt: text().max(40).nullable(),
   /** The time of the first failure since the last successful delivery. */
-  failingSince: boundedText(40).nullable(),
+  failingSince: text().max(40).nullable(),
   /** The most recent events that were dropped. */
-  givenUp: z.array(z.object({ event: z.int(), at: boundedText(40) })),
+  givenUp: z.array(z.object({ event: z.int(), at: text().max(40) })),
 })
 /** A reader's delivery state, for display. */
 export type ReaderState = z.infer<typeof readerStateSchema>

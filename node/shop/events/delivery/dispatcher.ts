@@ -1,11 +1,10 @@
+import { sumBy } from 'es-toolkit/math'
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { matchesTypeFilter, type FeedEvent } from '#node/shop/events/event.ts'
 import type { EventRow, FeedRows } from '#node/shop/events/events-table.ts'
 import { ignoreExpected } from '#util/errors.ts'
 import type { MemberId } from '#util/ids.ts'
-import { isIdenticalJson } from '#util/json.ts'
-import { findBy, pluck, sumOf } from '#util/lists.ts'
 import { CoalescedTask, noPrimary, overloaded } from '#util/timing.ts'
 import type { Checkpoint, Delivery, Progress, ReaderState, ReceiverResponse, Run } from './delivery.ts'
 import { timeAttempt } from './history.ts'
@@ -206,11 +205,12 @@ export class Dispatcher<Result extends ReceiverResponse> {
 
   /** Returns the metrics: the number of pending events, and the longest current failure duration. */
   counts(): { readonly waiting: number; readonly failingMs: number } {
-    const queues = this.#term === null ? [] : pluck([...this.#subscriptions.values()], 'queue')
+    const queues =
+      this.#term === null ? [] : [...this.#subscriptions.values()].map((subscription) => subscription.queue)
     const nowMs = this.#context.clusterTime.nowMs()
     const failing = queues.map(({ failingSinceMs }) => (failingSinceMs === 0 ? 0 : nowMs - failingSinceMs))
     return {
-      waiting: sumOf(queues, 'pendingCount'),
+      waiting: sumBy(queues, (queue) => queue.pendingCount),
       failingMs: Math.max(0, ...failing),
     }
   }
@@ -313,7 +313,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
 
   #syncSubscriptions(readers: readonly Reader[]): void {
     const { policy } = this.#channel
-    const names = new Set(pluck(readers, 'name'))
+    const names = new Set(readers.map((reader) => reader.name))
     for (const name of this.#subscriptions.keys()) if (!names.has(name)) this.#subscriptions.delete(name)
     for (const { name, run } of readers) {
       if (this.#subscriptions.get(name)?.run === run.id) continue
@@ -332,8 +332,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
     // If the reader has no saved progress, start it at the lowest cursor of the other readers with the same
     // run id, if there are any. This matters when a new release adds a reader, which would otherwise deliver
     // all old events since the run began.
-    const cursor = ofRun.length === 0 ? after : Math.min(...pluck(ofRun, 'cursor'))
-    return findBy(ofRun, 'name', name) ?? { name, run: id, cursor, ...empty }
+    const cursor = ofRun.length === 0 ? after : Math.min(...ofRun.map(({ cursor }) => cursor))
+    return ofRun.find((item) => item.name === name) ?? { name, run: id, cursor, ...empty }
   }
 
   #findEventRow(number: number): EventRow | undefined {
@@ -351,7 +351,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
     const { connectionsMax = Infinity, countsSlow = false } = this.#channel.connectionLimit?.() ?? {}
     const attemptsMax = (this.#channel.attemptsPerTick * (others.length || 1)) / this.#subscriptions.size
     const waiting = subscriptions.map((own) => ({ own, busyCount: own.queue.countBusy(nowMs, countsSlow) }))
-    let freeCount = connectionsMax - sumOf(waiting, 'busyCount')
+    let freeCount = connectionsMax - sumBy(waiting, ({ busyCount }) => busyCount)
     while (freeCount > 0 && waiting.length > 0) {
       waiting.sort((a, b) => a.busyCount - b.busyCount || a.own.attemptCount - b.own.attemptCount)
       const { own, busyCount } = waiting.shift()!
@@ -459,7 +459,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
     })
     const hasChanged =
       readers.some(({ deferred, removed }) => deferred.length + removed.length > 0) ||
-      !isIdenticalJson(pluck(readers, 'progress'), table.get().progress)
+      JSON.stringify(readers.map((reader) => reader.progress)) !== JSON.stringify(table.get().progress)
     if (!hasChanged && table.findEndedQueue() === null) return
     const revision = this.#revision
     const isSaved = await this.#channel.saveCheckpoint({ revision, writer: this.#writer, readers })

@@ -1,5 +1,4 @@
 import type { Core } from '#node/core/core.ts'
-import { pluck } from '#util/lists.ts'
 import type { Progress } from './delivery.ts'
 import type { Reader } from './dispatcher.ts'
 import type { ProgressTable } from './progress-table.ts'
@@ -20,7 +19,7 @@ const eventsReadMax = 20
  */
 function hasNewFailure(table: ProgressTable, progress: Progress): boolean {
   const deferred = table.deferredRows(progress).scheduledAfter(0, eventsReadMax)
-  const times = [...progress.active.map(([, sinceMs]) => sinceMs), ...pluck(deferred, 'sinceMs')]
+  const times = [...progress.active.map(([, sinceMs]) => sinceMs), ...deferred.map((event) => event.sinceMs)]
   return times.length >= eventsReadMax || times.some((sinceMs) => sinceMs >= progress.failingSinceMs)
 }
 

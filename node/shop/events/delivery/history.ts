@@ -2,7 +2,7 @@ import { askPeers } from '#node/core/ask-peers.ts'
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { Rpc } from '#node/core/network/messages.ts'
-import { compact, descending } from '#util/lists.ts'
+import { descending } from '#util/comparators.ts'
 import { toExcerpt } from '#util/unicode.ts'
 import { recentDeliveriesMax, type Delivery } from './delivery.ts'
 
@@ -52,7 +52,7 @@ export async function collectReports<Request, Report>(
   request: NoInfer<Request>,
 ): Promise<Report[]> {
   const reports = await askPeers(core, reportRpc, request)
-  return compact(reports)
+  return reports.filter((report) => report !== null)
 }
 
 /** Merges the deliveries of several reports, newest first. */

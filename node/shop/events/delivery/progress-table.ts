@@ -1,6 +1,5 @@
 import type { Database } from '#node/core/module.ts'
 import { Table } from '#node/core/state/table.ts'
-import { pluck } from '#util/lists.ts'
 import type { DeferredEvent, DeferredRows } from './deferred.ts'
 import type { Checkpoint, Progress } from './delivery.ts'
 
@@ -38,7 +37,7 @@ export class ProgressTable extends Table {
    */
   put({ revision, writer, readers }: Checkpoint): boolean {
     if (revision !== this.get().revision) return false
-    const progress = pluck(readers, 'progress')
+    const progress = readers.map((reader) => reader.progress)
     this.meta.set(this.#key, { revision: revision + 1, writer, progress })
     const connection = this.connection
     const insertSql = `INSERT OR REPLACE INTO deferred_events

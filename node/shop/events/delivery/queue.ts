@@ -1,5 +1,5 @@
+import { sumBy } from 'es-toolkit/math'
 import { dayMs } from '#util/durations.ts'
-import { sumBy } from '#util/lists.ts'
 import { backoffMs } from '#util/timing.ts'
 import { createDeferredQueue, type DeferredQueue, type DeferredEvent, type DeferredRows } from './deferred.ts'
 import { activeEventsMax, type Progress } from './delivery.ts'
@@ -207,7 +207,7 @@ export class DeliveryQueue {
   countBusy(nowMs: number, countsSlow: boolean): number {
     const isBusy = ({ startedAtMs }: ActiveEvent): boolean =>
       startedAtMs !== null && (countsSlow || nowMs - startedAtMs < slowAttemptMs)
-    return sumBy(this.#active.values(), (event) => Number(isBusy(event)))
+    return sumBy([...this.#active.values()], (event) => Number(isBusy(event)))
   }
 
   /** Returns whether an earlier attempt of an active event has failed. */

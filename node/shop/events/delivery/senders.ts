@@ -4,6 +4,7 @@
  * transmit it (a permit), transmits it, and reports the result.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
 import { checkTimeoutMs as fenceTimeoutMs } from '#node/core/cluster/timelines/hold.ts'
 import type { Core } from '#node/core/core.ts'
@@ -12,9 +13,8 @@ import { feedEventSchema, type FeedEvent } from '#node/shop/events/event.ts'
 import type { EventFeed } from '#node/shop/events/feed.ts'
 import { isSoukError } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
-import { boundedText, compiled, nonNegativeInt, text } from '#util/id-schemas.ts'
+import { compiled, text } from '#util/id-schemas.ts'
 import type { LogIndex, MemberId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
 import { afterBurst, pause, yieldToEventLoop } from '#util/timing.ts'
 import { readerNamePattern } from './delivery.ts'
 
@@ -30,7 +30,7 @@ const finishTimeoutMs = 2_000
 
 /** Defines the two RPCs of a channel's attempts. `result` is what a sender reports about a transmission. */
 export function defineSenderRpcs<Result extends object>(channel: string, result: z.ZodType<Result>) {
-  const id = boundedText(60)
+  const id = text().max(60)
   return {
     /** The primary assigns an attempt to a sender. The response is sent when the attempt has ended. */
     assign: rpc(`${channel}-assign`, {
@@ -39,13 +39,13 @@ export function defineSenderRpcs<Result extends object>(channel: string, result:
         reader: text().regex(readerNamePattern),
         /** The sender validates the fields that modules add. */
         event: feedEventSchema.loose(),
-        settingsRevision: nonNegativeInt,
+        settingsRevision: z.int().min(0),
       }),
       response: z.object({ result: z.union([z.enum(['skipped', 'declined']), result]) }),
     }),
     /** The sender asks the primary for permission to transmit, once the message is rendered. */
     permit: rpc(`${channel}-permit`, {
-      request: z.object({ id, recipient: boundedText(1_000) }),
+      request: z.object({ id, recipient: text().max(1_000) }),
       response: z.object({ isGranted: z.boolean() }),
     }),
   }
@@ -154,7 +154,7 @@ export function createSenders<Result extends object>(
   return {
     /** Returns how many attempts a member is making. */
     countAttempts: (sender: MemberId): number =>
-      sumBy(assignments.values(), (one) => Number(one.sender === sender)),
+      sumBy([...assignments.values()], (one) => Number(one.sender === sender)),
 
     /**
      * Makes the member `sender` perform one delivery attempt, and returns how it ended. `recipient` is null

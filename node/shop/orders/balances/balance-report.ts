@@ -5,7 +5,7 @@ import { sumCredits } from '#node/shop/orders/ledger/credits.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { indexedThrough } from '#node/shop/orders/search/order-texts.ts'
 import { createdAt, lacksInvoice } from '#node/shop/orders/stored-order.ts'
-import { ascending } from '#util/lists.ts'
+import { ascending } from '#util/comparators.ts'
 import { scanBalances } from './balance-scan.ts'
 import type { BalancePeriod, Balances } from './balances.ts'
 

@@ -1,14 +1,5 @@
 import { z } from 'zod'
-import {
-  boundedText,
-  nonNegativeInt,
-  orderIdSchema,
-  text,
-  optionalInt,
-  nullableInt,
-  optionalText,
-  nullableText,
-} from '#util/id-schemas.ts'
+import { orderIdSchema, text } from '#util/id-schemas.ts'
 
 const sumSchema = z.object({ orders: z.int(), amount: z.int() })
 const owedSchema = z.object({
@@ -25,7 +16,7 @@ const owedSchema = z.object({
  */
 export const balancesSchema = owedSchema.extend({
   /** The unconverted sums, if a balance is open in a further currency. `currency` is null for the shop's own. */
-  currencies: z.array(owedSchema.extend({ currency: nullableText })).optional(),
+  currencies: z.array(owedSchema.extend({ currency: text().nullable() })).optional(),
   /**
    * The period's paid or shipped orders that have no invoice: their number, their sum, and the first ten.
    * Free orders are left out, because they need no invoice.
@@ -47,7 +38,7 @@ const kindSchema = owedSchema.keyof()
 export type BalanceKind = z.infer<typeof kindSchema>
 
 /** The period whose orders are checked for invoices, and the instant of the balances. */
-export const periodSchema = z.object({ from: boundedText(40), to: boundedText(40), before: boundedText(40) })
+export const periodSchema = z.object({ from: text().max(40), to: text().max(40), before: text().max(40) })
 /**
  * Three instants (RFC 3339, UTC, milliseconds). `from` (inclusive) and `to` (exclusive) select, by
  * `createdAt`, the orders that are checked for invoices. The balances include everything that was recorded
@@ -56,7 +47,7 @@ export const periodSchema = z.object({ from: boundedText(40), to: boundedText(40
 export type BalancePeriod = z.infer<typeof periodSchema>
 
 /** A request for the open balances of single orders. `after` is the `next` of the previous page. */
-export const balancePageQuerySchema = z.object({ before: boundedText(40), after: nonNegativeInt })
+export const balancePageQuerySchema = z.object({ before: text().max(40), after: z.int().min(0) })
 /** A request for the open balances of single orders. */
 export type BalancePageQuery = z.infer<typeof balancePageQuerySchema>
 
@@ -68,11 +59,11 @@ export const balancePageSchema = z.object({
       kind: kindSchema,
       balance: z.int(),
       /** Set for an order in a further currency, with its balance in the shop's own. */
-      currency: optionalText,
-      bookBalance: optionalInt,
+      currency: text().optional(),
+      bookBalance: z.int().optional(),
     }),
   ),
-  next: nullableInt,
+  next: z.int().nullable(),
 })
 /**
  * A page of orders with an open balance, oldest first. Above 0 the customer owes, and below 0 the shop does.

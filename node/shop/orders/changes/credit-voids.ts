@@ -17,7 +17,6 @@ import { listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfi
 import { listSurplusGifts } from '#node/shop/orders/shipments/gifts.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { findBy } from '#util/lists.ts'
 import { createEntry } from './entries.ts'
 import type { Rejection, Plan, TransitionBody } from './order-change.ts'
 import { findReissueProblem, reissueInvoice, checkRepricing } from './reissue.ts'
@@ -57,7 +56,7 @@ function checkCreditVoid(
  */
 function planReturnVoid({ orders }: OrderRows, exchange: OrderRecord): CreditVoid | Rejection | null {
   const order = orders.read(exchange.exchangeFor!.order)
-  const { entry, isVoided } = findBy(listExchanges(order), 'order', exchange.id)!
+  const { entry, isVoided } = listExchanges(order).find((item) => item.order === exchange.id)!
   if (isVoided) return null
   const plan = planEntryVoid(entry, order)
   return 'problem' in plan ? plan : { order, plan }

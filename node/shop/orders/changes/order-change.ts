@@ -11,15 +11,7 @@ import {
   type HistoryEntry,
 } from '#node/shop/orders/order.ts'
 import { trackingSchema } from '#node/shop/orders/shipments/tracking.ts'
-import {
-  boundedText,
-  nonNegativeInt,
-  optionalTrue,
-  orderIdSchema,
-  positiveInt,
-  userIdSchema,
-  optionalBoolean,
-} from '#util/id-schemas.ts'
+import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
 import { commandDayField } from '#util/release-date.ts'
@@ -48,15 +40,15 @@ export const transitionBody = z.object({
    */
   user: userIdSchema.optional(),
   /** The name of the administrator or API key. */
-  by: boundedText(staffNameLengthMax).optional(),
+  by: text().max(staffNameLengthMax).optional(),
   /**
    * The payment provider's or bank's id of the transaction. It is required for `paid`, `refunded` and
    * `charged-back`, and repeating an id has no effect. For `payment-voided` and `refund-voided`, it
    * identifies the payment or refund to void.
    */
-  reference: boundedText(referenceLengthMax).optional(),
+  reference: text().max(referenceLengthMax).optional(),
   /** Precondition: the order's current revision (optimistic concurrency). */
-  revision: nonNegativeInt.optional(),
+  revision: z.int().min(0).optional(),
   /**
    * The tracking details, only for `shipped`. They correct an existing shipment if `shipmentNumber` is given,
    * or if the order has already shipped and `revision` is given.
@@ -66,7 +58,7 @@ export const transitionBody = z.object({
    * The number of the shipment to correct or cancel. Null always records a new shipment, whatever the order's
    * status.
    */
-  shipmentNumber: positiveInt.nullable().optional(),
+  shipmentNumber: z.int().min(1).nullable().optional(),
   /**
    * The amount of money.
    * - For `paid`, it defaults to the amount due. If nothing is due, it defaults to the order's total.
@@ -75,7 +67,7 @@ export const transitionBody = z.object({
    *   beyond what the shop owes is also credited, as goodwill.
    * - For `credited`, it is an amount to take off in addition to `lines` and `shipping`.
    */
-  amount: positiveInt.optional(),
+  amount: z.int().min(1).optional(),
   /**
    * For `refunded` and `credited`: the units to credit, and an `amount` off the units that the customer
    * keeps. `line` is an index into the order's lines. Like `shippingAmount` and `fee`, the amount includes
@@ -83,74 +75,74 @@ export const transitionBody = z.object({
    * `return-received` and `return-waived`: the units of the return, by default all that are still awaited.
    */
   lines: z
-    .array(z.object({ line: nonNegativeInt, quantity: nonNegativeInt, amount: positiveInt.optional() }))
+    .array(z.object({ line: z.int().min(0), quantity: z.int().min(0), amount: z.int().min(1).optional() }))
     .max(orderLinesMax)
     .optional(),
   /**
    * For `refunded` and `credited`: `shipping` credits all remaining shipping costs, and `shippingAmount`
    * credits a part of them.
    */
-  shipping: optionalBoolean,
-  shippingAmount: positiveInt.optional(),
+  shipping: z.boolean().optional(),
+  shippingAmount: z.int().min(1).optional(),
   /**
    * Declares that earlier credits of a plain amount were really for these `lines` and this shipping. Only the
    * rest of their value is then credited. For example, after a $5 refund that named no items, crediting a $30
    * shirt with this flag credits $25.
    */
-  alreadyCredited: optionalBoolean,
+  alreadyCredited: z.boolean().optional(),
   /**
    * For a shipped order: a restocking fee, which is deducted from the credit for `lines` and `shipping`. It
    * includes tax only if prices do.
    */
-  fee: positiveInt.optional(),
+  fee: z.int().min(1).optional(),
   /** Whether credited, canceled or received units go back into stock. By default, only unshipped units do. */
-  restock: optionalBoolean,
+  restock: z.boolean().optional(),
   /**
    * For `refunded` and `credited`: the shipped units among `lines` have yet to come back. The order then
    * awaits their return. It can't be combined with `restock: true`.
    */
-  awaitsReturn: optionalBoolean,
+  awaitsReturn: z.boolean().optional(),
   /**
    * Whether `lines` come back from a shipment. Otherwise the units that have yet to ship are credited first.
    */
-  isReturn: optionalBoolean,
+  isReturn: z.boolean().optional(),
   /** For `shipped`: records the shipment although the order has a hold. */
-  ignoreHolds: optionalBoolean,
+  ignoreHolds: z.boolean().optional(),
   /**
    * For `shipped`: the parcel has already left, so it is recorded whatever the order's state. A canceled
    * order is reopened. Units that should not have shipped are recorded as overshipped.
    */
-  hasLeft: optionalBoolean,
+  hasLeft: z.boolean().optional(),
   /**
    * For `reopened` and for voiding a credit: proceed even if there is too little stock, or the discount code
    * is used up.
    */
-  ignoreLimits: optionalBoolean,
+  ignoreLimits: z.boolean().optional(),
   /**
    * For `shipment-cancelled`: cancel only the units that should not have shipped, because only those came
    * back. The rest of the shipment stays recorded.
    */
-  onlyOvershipped: optionalBoolean,
+  onlyOvershipped: z.boolean().optional(),
   /**
    * For `cancelled`, on an exchange: also void the credit for the returned items, because the customer keeps
    * them.
    */
-  voidsReturn: optionalBoolean,
+  voidsReturn: z.boolean().optional(),
   /**
    * For `refund-voided`: void only the transfer of money, and keep the refund's credit. The shop then still
    * owes the money.
    */
-  keepsCredit: optionalBoolean,
+  keepsCredit: z.boolean().optional(),
   /**
    * For `refunded`: issue a gift card instead of paying money back. What gift cards have paid still returns to
    * those cards. It needs feature level 4.
    */
-  isStoreCredit: optionalTrue,
+  isStoreCredit: z.literal(true).optional(),
   /**
    * The index of a history entry. For `voided`, it is the entry to void. For `return-received` and
    * `return-waived`, it is the entry that has credited the awaited units.
    */
-  entry: nonNegativeInt.optional(),
+  entry: z.int().min(0).optional(),
   /** Only for `shipped`. */
   today: commandDayField,
 })
@@ -226,7 +218,7 @@ export const correctionBody = transitionBody.pick({ order: true, by: true, revis
    * Accepts the new address even if the order's shipping method is not offered there, or has another price
    * there.
    */
-  ignoreShippingRates: optionalBoolean,
+  ignoreShippingRates: z.boolean().optional(),
 })
 /** The body of `order.correct`. */
 export type CorrectionBody = z.infer<typeof correctionBody>

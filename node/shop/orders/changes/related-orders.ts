@@ -8,7 +8,6 @@ import { pickItems, withItems, withEntry } from '#node/shop/orders/ledger/state-
 import type { CardShare, HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { OrderId } from '#util/ids.ts'
-import { findBy } from '#util/lists.ts'
 import { bySystem } from './entries.ts'
 import { toOutcome, type Changed } from './outcome.ts'
 import { reissueInvoice } from './reissue.ts'
@@ -49,7 +48,7 @@ export function settleExchanges(
       amount: Math.abs(amount),
       exchange: { order: other, number: read(other).number! },
     })
-    if (findBy(expected, 'id', id)) recordEntry(tables, before, after, position.index)
+    if (expected.find((item) => item.id === id)) recordEntry(tables, before, after, position.index)
     else storeChange(tables, before, after, position)
   }
   const readExpected = withVersions(read, expected)
@@ -72,7 +71,7 @@ export function withRepricing(
   repriced: readonly OrderRecord[],
   atMs: number,
 ): OrderRecord {
-  const priced = findBy(repriced, 'id', order.id)
+  const priced = repriced.find((item) => item.id === order.id)
   if (priced === undefined) return order
   const entry = { ...bySystem('edited', atMs), keepsLines: true, previous: pickItems(order) } as const
   return withEntry(withItems(order, pickItems(priced)), entry)
@@ -91,7 +90,7 @@ export function settleAhead(
   position: EntryPosition,
 ): void {
   const { read } = tables.orders
-  const others = repriced.flatMap(({ id }) => (findBy(expected, 'id', id) ? [] : read(id)))
+  const others = repriced.flatMap(({ id }) => (expected.find((item) => item.id === id) ? [] : read(id)))
   const reprice = ({ id }: OrderRecord): OrderRecord => withRepricing(read(id), repriced, position.atMs)
   settleExchanges(tables, expected[0]!, position, [...expected, ...others.map(reprice)])
   for (const order of others)

@@ -1,5 +1,6 @@
 /** Lists an order's credits, and computes what is left to credit. */
 
+import { sumBy } from 'es-toolkit/math'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import {
   computeCredit,
@@ -10,7 +11,6 @@ import {
 } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { computeTotals } from '#node/shop/quotes/totals.ts'
-import { sumBy, sumOf } from '#util/lists.ts'
 import { getCredit, listEvents, type HasHistory } from './events.ts'
 import { findFirstCurrent, isAborted, replayCurrent, type LedgerOrder } from './ledger.ts'
 
@@ -41,7 +41,7 @@ export function listStoredCredits(order: HasHistory, revision?: number): Credit[
 
 /** Returns the sum of an order's stored credits. */
 export function sumCredits(order: HasHistory): number {
-  return sumOf(listStoredCredits(order), 'total')
+  return sumBy(listStoredCredits(order), (credit) => credit.total)
 }
 
 /** Returns an order's total after its edits, but before its other credits. */

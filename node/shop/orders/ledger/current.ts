@@ -5,15 +5,14 @@
  * e-mails and invoices must use the current values.
  */
 
+import { sum } from 'es-toolkit/math'
 import { withMetadata } from '#crdt/lines.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import { computeRemainder, type Credit } from '#node/shop/quotes/credits.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { scale } from '#node/shop/quotes/rounding.ts'
 import { sumByRate, withSums, type Totals } from '#node/shop/quotes/totals.ts'
-import { indexBy, pluck, sum } from '#util/lists.ts'
 import type { Metadata } from '#util/metadata.ts'
-import { clamp } from '#util/numbers.ts'
 import { getQuote, listStoredCredits } from './credits.ts'
 import type { HasHistory } from './events.ts'
 import { withPlanned } from './history.ts'
@@ -41,7 +40,7 @@ function sumReductions({ lines, amountStep }: Totals, credits: readonly Credit[]
         reduction: scale(reduction, units - quantity, units, amountStep) + added,
       }
     }
-  return pluck(left, 'reduction')
+  return left.map(({ reduction }) => reduction)
 }
 
 /** Returns what is left of an order's items after some credits. */
@@ -64,11 +63,11 @@ export function deductCredits(order: Items, credits: readonly Credit[]): Current
     const { rate, promotion } = charged.lines[line]!
     // No code applies to a line with a promotion, so the rounding of credits must not leave a cent for a code.
     if (promotion !== undefined) return { quantity, amount, discount, reduction: discount, rate, promotion }
-    return { quantity, amount, discount, reduction: clamp(discount, 0, reductions[line]!), rate }
+    return { quantity, amount, discount, reduction: Math.max(0, Math.min(discount, reductions[line]!)), rate }
   })
   const shares = charged.shipping.map(({ rate }, index) => ({ rate, amount: left.shipping[index]! }))
   const shipping = sumByRate(shares).filter(({ amount }) => amount !== 0)
-  const used = indexBy([...priced, ...shipping], 'rate')
+  const used = new Map([...priced, ...shipping].map((item) => [item.rate, item]))
   const taxes = left.taxes.filter(({ rate, net, tax }) => net !== 0 || tax !== 0 || used.has(rate))
   const price = sum(left.shipping)
   const method = lines.length + price === 0 ? null : charged.shippingMethod

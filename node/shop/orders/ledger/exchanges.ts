@@ -4,9 +4,9 @@
  * the orders' current sums, so it does not depend on the sequence of events.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumBy, sumOf } from '#util/lists.ts'
 import { getEditedTotal } from './credits.ts'
 import { listEventsOf, listEvents } from './events.ts'
 import { listCardShares, sumCards } from './gift-cards.ts'
@@ -152,7 +152,7 @@ export function hasLostOffset(order: OrderRecord): boolean {
 
 /** Returns an exchange's offset: how much of it is paid by the original order, in minor units. */
 export function sumOffset(order: OrderRecord): number {
-  return sumOf(listOwnOffsets(order), 'amount')
+  return sumBy(listOwnOffsets(order), (offset) => offset.amount)
 }
 
 /** Returns the offsets between an exchange and its original order. */

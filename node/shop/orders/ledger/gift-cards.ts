@@ -3,9 +3,8 @@
  * money. Only a refund tells the two apart, because money must never come out of a card.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
-import { sumBy, sumOf } from '#util/lists.ts'
-import { addTo } from '#util/numbers.ts'
 import { listEventsOf, type HasHistory } from './events.ts'
 
 /** Returns whether an order buys gift cards. It then has no other items, and is no sale of goods. */
@@ -19,7 +18,7 @@ export function sumCards({
 }: {
   readonly giftCards?: readonly CardShare[] | undefined
 }): number {
-  return sumOf(giftCards, 'amount')
+  return sumBy(giftCards, (card) => card.amount)
 }
 
 /** Returns what gift cards have paid for an order, even if they have got it back since. */
@@ -33,6 +32,6 @@ export function listCardShares(orders: readonly HasHistory[]): CardShare[] {
   const events = orders.flatMap((order) => listEventsOf(order, 'paid', 'refunded'))
   for (const { kind, giftCards = [] } of events)
     for (const { id, amount, isStoreCredit, replaces: payer = isStoreCredit ? null : id } of giftCards)
-      if (payer) addTo(amounts, payer, kind === 'paid' ? amount : -amount)
+      if (payer) amounts.set(payer, (amounts.get(payer) ?? 0) + (kind === 'paid' ? amount : -amount))
   return Array.from(amounts, ([id, amount]) => ({ id, amount })).reverse()
 }

@@ -1,5 +1,6 @@
 /** Turns an order and its credits into an invoice and credit notes. */
 
+import { sumBy } from 'es-toolkit/math'
 import type { Invoice, InvoiceDraft } from '#node/shop/invoices/invoice.ts'
 import { translateDraft } from '#node/shop/invoices/translation.ts'
 import { translateAsSold, withCustomerTitles } from '#node/shop/orders/customer-texts.ts'
@@ -16,7 +17,6 @@ import { paymentTermDaysDefault, type Seller } from '#node/shop/quotes/seller.ts
 import { getAdjustment } from '#node/shop/quotes/totals.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
-import { sumOf } from '#util/lists.ts'
 import { getQuote, listCredits, listStoredCredits } from './credits.ts'
 import { deductCredits, getCurrent, type CurrentItems } from './current.ts'
 import { getAmountToPay } from './due.ts'
@@ -34,7 +34,7 @@ type Amounts = Pick<
 /** Returns the lines and amounts of an invoice for these items. */
 function toInvoiceAmounts({ lines, quote, total }: CurrentItems): Amounts {
   const { pricesIncludeTax, shippingMethod, shipping: shares, taxes } = quote
-  const price = sumOf(shares, 'amount')
+  const price = sumBy(shares, (share) => share.amount)
   // If staff have reduced any line, don't print the discount code. An invoice shows all discounts in one row,
   // and the code's name on that row would overstate what the code gave.
   const isReduced = quote.lines.some(({ reduction = 0 }) => reduction > 0)
@@ -77,7 +77,7 @@ function toCreditAmounts(order: OrderRecord, credits: readonly Credit[], part: C
     return { title, sku, quantity, unitPrice, amount, rate: priced[line]!.rate }
   })
   const shares = shipping.map(({ rate }, index) => ({ rate, amount: part.shippingShares?.[index] ?? 0 }))
-  const itemized = sumOf(lines, 'amount') + (part.shipping ?? 0) - (part.fee ?? 0)
+  const itemized = sumBy(lines, (line) => line.amount) + (part.shipping ?? 0) - (part.fee ?? 0)
   return {
     pricesIncludeTax,
     lines,
@@ -85,7 +85,7 @@ function toCreditAmounts(order: OrderRecord, credits: readonly Credit[], part: C
     shipping:
       part.shipping === null ? null : { name: shippingMethod?.name ?? '', amount: part.shipping, shares },
     ...(part.fee === undefined ? {} : { fee: part.fee }),
-    adjustment: (pricesIncludeTax ? part.total : sumOf(part.taxes, 'net')) - itemized,
+    adjustment: (pricesIncludeTax ? part.total : sumBy(part.taxes, (tax) => tax.net)) - itemized,
     taxes: part.taxes,
     total: part.total,
   }

@@ -4,6 +4,7 @@
  * balance −$30, and the refund brings it back to 0.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import {
   orderStatusSchema,
   type HistoryEntry,
@@ -12,7 +13,6 @@ import {
   type OrderStatus,
 } from '#node/shop/orders/order.ts'
 import { hasShipment, isUnshipping } from '#node/shop/orders/shipments/shipments.ts'
-import { sumBy, sumOf } from '#util/lists.ts'
 import { listEventsOf, listEvents, type HasHistory, type HistoryEvent } from './events.ts'
 
 /** The fields of an order from which its ledger is computed. */
@@ -93,7 +93,7 @@ export function isAborted(before: OrderStatus, after: OrderStatus): boolean {
 }
 
 function countUnits(lines: readonly { readonly quantity: number }[]): number {
-  return sumOf(lines, 'quantity')
+  return sumBy(lines, (line) => line.quantity)
 }
 
 const statuses = new Set<string>(orderStatusSchema.options)

@@ -4,11 +4,11 @@
  * discount code between the orders, and with net prices also cents of tax rounding.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { addCharge, computeRemainder } from '#node/shop/quotes/credits.ts'
 import { computeTaxes, sumGross, toTaxable } from '#node/shop/quotes/totals.ts'
 import type { OrderId } from '#util/ids.ts'
-import { findBy, sumBy } from '#util/lists.ts'
 import { getQuote, listStoredCredits, sumCredits } from './credits.ts'
 import { getCurrent } from './current.ts'
 import { listExchanges, listRelated, listWithExchanges, withVersions, type ReadOrder } from './exchanges.ts'
@@ -126,9 +126,9 @@ export function repriceRestored(read: ReadOrder, versions: readonly OrderRecord[
   const restored = versions[0]!
   const related = listRelated(read, read(restored.id))
   if (related.length === 1) return []
-  const readAfter = withVersions((id) => findBy(related, 'id', id)!, versions)
+  const readAfter = withVersions((id) => related.find((item) => item.id === id)!, versions)
   const { voids } = restored.history.at(-1)!
-  const exchange = findBy(listExchanges(restored), 'entry', voids)?.order
+  const exchange = listExchanges(restored).find((exchange) => exchange.entry === voids)?.order
   // When a return is voided, count its exchange in `before`, even if that exchange was already canceled.
   // Canceling an exchange and then voiding its return thus restores the original prices exactly.
   const before = related.filter(({ id, status }) => isSale(status) || id === exchange || id === restored.id)

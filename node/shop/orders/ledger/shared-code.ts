@@ -3,12 +3,12 @@
  * code of the original order, so a $10 code takes $10 off all these orders together.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { scale, allocate } from '#node/shop/quotes/rounding.ts'
 import { computeDiscount, type Reduction, sumByRate, toTaxable } from '#node/shop/quotes/totals.ts'
+import { ascending } from '#util/comparators.ts'
 import type { OrderId } from '#util/ids.ts'
-import { ascending, indexBy, pluck, sumOf, unique } from '#util/lists.ts'
-import { clamp } from '#util/numbers.ts'
 import { getCurrent } from './current.ts'
 import { listEventsOf, listEvents, getCredit } from './events.ts'
 import { listExchanges, listRelated, type ReadOrder, findFirst } from './exchanges.ts'
@@ -53,9 +53,9 @@ export type Covered = {
 export type HeldLine = Covered & { readonly order: OrderId; readonly line: number }
 
 /** Returns the total discount that a code gives on these lines. */
-export const sumGiven = (lines: readonly Covered[]): number => sumOf(lines, 'given')
-const sumAmounts = (lines: readonly Covered[]): number => sumOf(lines, 'amount')
-const sumUnits = (lines: readonly Covered[]): number => sumOf(lines, 'quantity')
+export const sumGiven = (lines: readonly Covered[]): number => sumBy(lines, (line) => line.given)
+const sumAmounts = (lines: readonly Covered[]): number => sumBy(lines, (line) => line.amount)
+const sumUnits = (lines: readonly Covered[]): number => sumBy(lines, (line) => line.quantity)
 
 /**
  * Returns an order's current lines that its discount code covers, each with its share of the discount. A code
@@ -65,8 +65,8 @@ export function listHeld(order: OrderRecord): HeldLine[] {
   const { lines, quote } = getCurrent(order)
   const code = quote.discountCode ?? quote.inheritedCode
   const step = quote.amountStep ?? 1
-  const values = indexBy(sumByRate(quote.lines.map(toTaxable)), 'rate')
-  const taxes = indexBy(quote.taxes, 'rate')
+  const values = new Map(sumByRate(quote.lines.map(toTaxable)).map((item) => [item.rate, item]))
+  const taxes = new Map(quote.taxes.map((tax) => [tax.rate, tax]))
   // Limit how much more discount a line can take, so that the amount owed can't become negative. After a
   // credit that names no items, such as goodwill, the customer owes less at a tax rate than the lines with
   // that rate are worth. The limit then shrinks in the same proportion.
@@ -146,7 +146,7 @@ function sumForfeited(read: ReadOrder, order: OrderRecord, units: number): numbe
     gone.given += sign * sumGiven(held)
   }
   const replace = (heldUnits: number): void => {
-    const missing = clamp(gone.quantity, 0, wholeUnits - heldUnits)
+    const missing = Math.max(0, Math.min(gone.quantity, wholeUnits - heldUnits))
     gone.given =
       missing > 0 && gone.given > 0 ? scale(gone.given, missing, gone.quantity, owner.quote?.amountStep) : 0
     gone.quantity = missing
@@ -191,7 +191,7 @@ export function computeCodeValue(
     const rounding = sumGiven(before) - computeDiscount(sumAmounts(before), value, step)
     return Math.abs(rounding) > roundingMax * step ? whole : Math.max(0, whole + rounding)
   }
-  return clamp(whole, 0, value.amount - sumForfeited(read, holder, sumUnits(after)))
+  return Math.max(0, Math.min(whole, value.amount - sumForfeited(read, holder, sumUnits(after))))
 }
 
 /**
@@ -216,7 +216,7 @@ export function divideByRate(
   step?: number,
 ) {
   const pick = (lines: readonly Covered[], rate: string) => lines.filter((line) => line.rate === rate)
-  const rates = unique(pluck(all, 'rate')).sort()
+  const rates = [...new Set(all.map((covered) => covered.rate))].sort()
   const precedent = precedents.find(
     (lines) =>
       sumGiven(lines) === whole &&
@@ -234,7 +234,10 @@ export function divideByRate(
     return {
       rate,
       lines,
-      share: Math.min(sumGiven(pick(divided, rate)), sumOf(lines, 'max')),
+      share: Math.min(
+        sumGiven(pick(divided, rate)),
+        sumBy(lines, (line) => line.max),
+      ),
     }
   })
 }
@@ -261,11 +264,11 @@ export function divideCode(
     if (sumGiven(lines) === share) continue
     const first = lines.filter((line) => own.includes(line))
     const rest = share - sumGiven(lines.filter((line) => !first.includes(line)))
-    const fits = rest >= 0 && rest <= sumOf(first, 'max')
+    const fits = rest >= 0 && rest <= sumBy(first, (covered) => covered.max)
     const changing = fits ? first : lines
     const parts = allocate(
       Math.min(fits ? rest : share, sumAmounts(changing)),
-      pluck(changing, 'amount'),
+      changing.map((covered) => covered.amount),
       step,
     )
     for (const [index, line] of changing.entries()) shares.set(line, Math.min(line.max, parts[index]!))

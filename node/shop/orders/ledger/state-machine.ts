@@ -1,5 +1,6 @@
 /** The order state machine: the status that a history leads to, and the transitions that are allowed next. */
 
+import { sum } from 'es-toolkit/math'
 import {
   describeImpossibleChange,
   checkUnits,
@@ -23,7 +24,6 @@ import {
 import { sumGross } from '#node/shop/quotes/totals.ts'
 import type { ErrorData } from '#util/errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { pluck, sum } from '#util/lists.ts'
 import { withValues, type Message } from '#util/message.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { getEditedTotal, getQuote, getRemainder } from './credits.ts'
@@ -244,7 +244,7 @@ function planCredit(change: OrderChange, order: OrderRecord): Plan | Rejection {
  */
 function planWholeRefund(order: OrderRecord, ledger: Ledger): Plan {
   const { paid, refunded, balance } = ledger
-  const payments = pluck(listPayments(order), 'amount')
+  const payments = listPayments(order).map((payment) => payment.amount)
   if (toPaymentState(ledger) === 'refund-due')
     return { amount: Math.min(Math.abs(balance), Math.max(getEditedTotal(order), ...payments)) }
   const remainder = getRemainder(order)

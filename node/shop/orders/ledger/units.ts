@@ -2,7 +2,6 @@
 
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { countOvershipped, countShipped, sumByLine } from '#node/shop/orders/shipments/shipments.ts'
-import { pluck } from '#util/lists.ts'
 import { listEventsOf } from './events.ts'
 import { isAborted, isOpenStatus, getLedger, replayCurrent, type LedgerOrder } from './ledger.ts'
 
@@ -59,7 +58,7 @@ function countCredited(order: LedgerOrder) {
 
 /** Returns how many units of each line were returned or canceled. */
 export function countReturned(order: LedgerOrder): number[] {
-  return pluck(countCredited(order), 'credited')
+  return countCredited(order).map(({ credited }) => credited)
 }
 
 /**

@@ -3,13 +3,13 @@
  * or a write-off.
  */
 
+import { sumBy } from 'es-toolkit/math'
 import type { OrderChange, Plan, Rejection } from '#node/shop/orders/changes/order-change.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { countUnshipped } from '#node/shop/orders/shipments/fulfillment.ts'
 import { countOvershipped } from '#node/shop/orders/shipments/shipments.ts'
 import type { Credit } from '#node/shop/quotes/credits.ts'
 import { sumGross } from '#node/shop/quotes/totals.ts'
-import { pluck, sumBy } from '#util/lists.ts'
 import { getCredit, listEvents, getAmount, type HistoryEvent, type Transfer } from './events.ts'
 import { withPlanned } from './history.ts'
 import { getCashLedger, getExpectedLedger, getLedger, isSale } from './ledger.ts'
@@ -32,7 +32,7 @@ function dependsOn(event: HistoryEvent, { lines, shipping }: Credit): boolean {
   const credit = getCredit(event)
   if (event.kind === 'edited') return true
   if (credit === undefined) return false
-  const own = new Set(pluck(lines, 'line'))
+  const own = new Set(lines.map(({ line }) => line))
   const sharesLine = credit.lines.some(({ line }) => own.has(line))
   return sharesLine || (credit.shipping !== null && shipping !== null)
 }

@@ -22,7 +22,6 @@ import { planFulfillment } from '#node/shop/orders/shipments/fulfillment.ts'
 import type { Quote } from '#node/shop/quotes/quote.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
-import { unique } from '#util/lists.ts'
 import { checkAlreadySold, checkPrices, toReference, type Refusal } from './cart-checks.ts'
 import { startConfirmation, startDeadline } from './deadlines.ts'
 import { insert, withPersonal, type PlaceResult } from './insert.ts'
@@ -189,7 +188,7 @@ export function applyOrderPlace(
   // anybody can type the valid VAT ID of another company, and the shop would then owe the tax.
   const isUnverified = amounts.quote?.isBuyerExempt === true && intent.contact?.vatId !== undefined
   const order = withPersonal(tables, withHold(placed, 'unverified-buyer', isUnverified), intent, index)
-  const tags = unique(intent.tags)
+  const tags = [...new Set(intent.tags)]
   for (const tag of tags) tables.orders.insertSold(tag, index)
   const payment = giftCards && {
     ...createEntry('paid', intent, atMs),

@@ -1,5 +1,6 @@
 /** Checks in the state machine whether an intent's cart can be bought as the shopper saw it. */
 
+import { sumBy } from 'es-toolkit/math'
 import { sumByVariant } from '#crdt/lines.ts'
 import type { IntentLine, OrderIntent } from '#crdt/types.ts'
 import { boughtCardsMax } from '#node/shop/carts/cart.ts'
@@ -8,7 +9,6 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell, lowQuantityMax, type Shortage } from '#node/shop/stock/stock.ts'
 import type { LogIndex, OrderId } from '#util/ids.ts'
-import { sumOf } from '#util/lists.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { checkUnpaidUnits } from './unpaid-limits.ts'
 
@@ -94,7 +94,7 @@ function checkCardLines({ pricing }: OrderRows, { lines }: OrderIntent): Refusal
   if (cards.length === 0) return null
   if (cards.length < lines.length || cards.some(({ unitPrice }) => unitPrice === 0))
     return { reason: 'cart-changed' }
-  return sumOf(cards, 'quantity') > boughtCardsMax ? { reason: 'too-large' } : null
+  return sumBy(cards, (card) => card.quantity) > boughtCardsMax ? { reason: 'too-large' } : null
 }
 
 /** Refuses an intent whose cart can't be bought as the shopper saw it. */

@@ -27,7 +27,6 @@ import type { OrderRequest } from '#node/shop/orders/requests.ts'
 import { SoukError, assert } from '#util/errors.ts'
 import { compiled, omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId, Tag, UserId, VariantId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
 import { sumMetadataSizeBytes } from '#util/metadata.ts'
 import { orderTotalMax } from '#util/money.ts'
@@ -58,7 +57,7 @@ const hashedFields = ['hash', ...orderDetailFields, ...contactFields, ...Object.
  * affect it.
  */
 function requestHash(request: OrderRequest): string {
-  const cards = pluck(request.giftCards ?? [], 'hash')
+  const cards = (request.giftCards ?? []).map((card) => card.hash)
   const parts = ['order-request', JSON.stringify(request, hashedFields), ...cards]
   // Hash the metadata separately. `JSON.stringify` applies `hashedFields` to nested objects too, so the text
   // above lacks the metadata's keys.
@@ -165,7 +164,7 @@ function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapsho
  * that variant a second time.
  */
 function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
-  const inCart = new Set(pluck(document.checkout().lines, 'variant'))
+  const inCart = new Set(document.checkout().lines.map((line) => line.variant))
   for (const { lines, tags, dots } of document.ordered()) {
     if (lines.some(({ variant }) => inCart.has(variant))) continue
     const { matchesShown, ...seen } = priceAsShown(lines, input)
@@ -291,7 +290,7 @@ export function withContact(order: OrderRecord, known: PersonalData): OrderRecor
 export function withIntentData(order: OrderRecord, tags: readonly Tag[], intent: OrderIntent): OrderRecord {
   if (intent.lineMetadata === undefined) return withContact(order, intent)
   const identify = (lines: readonly IntentLine[], sold: readonly Tag[]): string =>
-    JSON.stringify([pluck(lines, 'variant'), sold.toSorted()])
+    JSON.stringify([lines.map((line) => line.variant), sold.toSorted()])
   const { lineMetadata: _lineMetadata, ...details } = intent
   return withContact(
     order,

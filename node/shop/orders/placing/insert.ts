@@ -12,7 +12,6 @@ import { isClosed, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { pickPersonalData, omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import type { LogIndex, Tag, UserId } from '#util/ids.ts'
-import { hasFields } from '#util/objects.ts'
 
 /**
  * A summary of an order's change, which lets each voter react to the change without reading the order's row.
@@ -76,7 +75,7 @@ export function withPersonal(
 ): OrderRecord {
   const personal = pickPersonalData(intent)
   if (!isErased(tables, intent.user)) return { ...order, ...personal }
-  if (!hasFields(personal) && !hasOffer(order)) return order
+  if (Object.keys(personal).length === 0 && !hasOffer(order)) return order
   // Record an erasure, which makes the voters compact their Raft log. This order's log entry contains
   // personal data of the erased user, and must not stay on disk.
   tables.erasures.append({ index })

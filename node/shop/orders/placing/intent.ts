@@ -1,3 +1,4 @@
+import { sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
 import { titleLengthMax } from '#crdt/cart.ts'
 import { offerLengthMax } from '#crdt/intents.ts'
@@ -12,24 +13,20 @@ import { paymentMethodSchema, type PaymentMethod } from '#node/shop/orders/payme
 import { offerSchema, type Offer } from '#node/shop/quotes/offer.ts'
 import { shippingMethodLengthMax } from '#node/shop/quotes/shipping.ts'
 import {
-  boundedText,
   clientIdSchema,
-  nonNegativeInt,
-  optionalTrue,
   orderIdSchema,
-  positiveInt,
   requestLocaleSchema,
   tagSchema,
+  text,
   userIdSchema,
 } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
-import { sumOf } from '#util/lists.ts'
 import { currencySchema, priceAmountSchema } from '#util/money.ts'
 
 /** The fields of an order's terms that the shopper chooses. */
 export const choiceFields = {
   /** The name of a shipping option. Without it, the first applies. */
-  shippingMethod: boundedText(shippingMethodLengthMax).optional(),
+  shippingMethod: text().max(shippingMethodLengthMax).optional(),
   /** From `normalizeCode`. */
   discountCode: discountCodeSchema.optional(),
   paymentMethod: paymentMethodSchema.optional(),
@@ -37,7 +34,7 @@ export const choiceFields = {
 
 /** The gift cards that pay for a checkout. */
 export const cardPaymentsSchema = z
-  .array(z.object({ hash: boundedText(64), amount: positiveInt }))
+  .array(z.object({ hash: text().max(64), amount: z.int().min(1) }))
   .min(1)
   .max(cardPaymentsMax)
 
@@ -49,40 +46,41 @@ export const orderIntentSchema = z.object({
   id: orderIdSchema,
   user: userIdSchema,
   /** Hash of the request, to detect a reused idempotency key. */
-  bodyHash: boundedText(64),
+  bodyHash: text().max(64),
   /** Hash of the cart as the home server computed it at checkout. */
-  cartHash: boundedText(64),
+  cartHash: text().max(64),
   currency: currencySchema,
   lines: z
     .array(
       z.object({
         ...variantReferenceShape,
-        title: boundedText(titleLengthMax),
-        quantity: positiveInt.max(1_000_000),
+        title: text().max(titleLengthMax),
+        quantity: z.int().min(1).max(1_000_000),
         unitPrice: priceAmountSchema,
       }),
     )
     .max(orderLinesMax),
   lineMetadata: lineMetadataSchema.max(orderLinesMax).optional(),
   tags: z.array(tagSchema).max(5_000),
-  dots: z.array(boundedText(200)).max(5_000),
+  dots: z.array(text().max(200)).max(5_000),
   ...orderDetailsSchema.shape,
-  catalogVersion: nonNegativeInt,
+  catalogVersion: z.int().min(0),
   /**
    * The home server's check of the cart. Any value but `agreed` becomes the reason for refusing the order.
    */
   verdict: z.enum(['agreed', 'cart-changed', 'empty-cart']),
   createdAtMs: z.number().min(0),
   terms: z.object({
-    total: nonNegativeInt.optional(),
+    total: z.int().min(0).optional(),
     ...choiceFields,
     client: clientIdSchema.optional(),
     locale: requestLocaleSchema,
-    availabilityIndex: nonNegativeInt,
-    offer: boundedText(offerLengthMax)
+    availabilityIndex: z.int().min(0),
+    offer: text()
+      .max(offerLengthMax)
       .refine((json) => offerSchema.safeParse(tryParseJson(json)).success)
       .optional(),
-    isFromHold: optionalTrue,
+    isFromHold: z.literal(true).optional(),
     gifts: giftsSchema.readonly().optional(),
     giftCards: cardPaymentsSchema.readonly().optional(),
   }),
@@ -95,7 +93,7 @@ export function getOffer({ terms: { offer } }: OrderIntent): Offer | undefined {
 
 /** Returns what an intent's gift cards leave of a total. */
 export function getRest({ terms }: Pick<OrderIntent, 'terms'>, total: number): number {
-  return total - sumOf(terms.giftCards ?? [], 'amount')
+  return total - sumBy(terms.giftCards ?? [], (card) => card.amount)
 }
 
 /** Returns the payment method of a valid intent as a field of its order. An order has none if it is free, or if gift cards pay all of its `total`. */

@@ -1,5 +1,4 @@
 import type { OrderId } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 
 /**
  * The most orders proposed at once: enough to fill the log's batches, few enough to share one network stream.
@@ -44,5 +43,5 @@ export function planOutbox(entries: Iterable<OutboxEntry>, nowMs: number): Outbo
   }
   const first = [...ready.filter(({ urgent }) => urgent), ...ready.filter(({ urgent }) => !urgent)]
   const freeSlots = Math.max(0, sendsInFlightMax - inFlight)
-  return { send: pluck(first.slice(0, freeSlots), 'order'), complete, wakeAtMs }
+  return { send: first.slice(0, freeSlots).map((entry) => entry.order), complete, wakeAtMs }
 }

@@ -10,7 +10,6 @@ import type { OrderTable, OrderContext } from '#node/shop/orders/orders-table.ts
 import { batches } from '#util/batches.ts'
 import { rethrowUnexpected } from '#util/errors.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import { every } from '#util/timing.ts'
 import { toOrderOutcome } from './checkout.ts'
 
@@ -65,7 +64,7 @@ export function followOrderOutcomes(
     request: (afterIndex) => ({ afterIndex, limit: outcomesPerPageMax }),
     since: ({ afterIndex, limit }) => readPage(orders, afterIndex, limit),
     store: async ({ items, throughIndex }) => {
-      await carts.prefetch(pluck(items, 'user'))
+      await carts.prefetch(items.map(({ user }) => user))
       await Promise.all(items.map((item) => applyOutcome(context, carts, item)))
       if (clock.isStopped) return
       onApplied(items)

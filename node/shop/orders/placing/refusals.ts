@@ -9,7 +9,6 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { indexBy, pluck } from '#util/lists.ts'
 
 /**
  * The most repriced or unavailable lines sent to the log to justify refusing an order. The rest go
@@ -37,7 +36,7 @@ export function findEvidence(
   if (isSold) return { ...stripIntent(intent), tags: intent.tags.slice(0, 1) }
   const unavailable: IntentLine[] = []
   const repriced: IntentLine[] = []
-  for (const line of indexBy(intent.lines, 'variant').values()) {
+  for (const line of new Map(intent.lines.map((line) => [line.variant, line])).values()) {
     const info = variants.get(line.variant)
     if (info?.status !== 'active') unavailable.push(line)
     else if (
@@ -57,6 +56,6 @@ export function findEvidence(
  * Reduces a refused intent to its repriced or unavailable lines, so that the cart can show their old prices.
  */
 export function trimRefusedIntent(intent: OrderIntent, { changes = [] }: OrderRecord): OrderIntent {
-  const changed = new Set(pluck(changes, 'variant'))
+  const changed = new Set(changes.map((change) => change.variant))
   return { ...stripIntent(intent), lines: intent.lines.filter(({ variant }) => changed.has(variant)) }
 }

@@ -3,6 +3,7 @@
  * an IPv4 address or an IPv6 network. This protects against denial of inventory (OWASP OAT-021).
  */
 
+import { sumBy } from 'es-toolkit/math'
 import { sumByVariant } from '#crdt/lines.ts'
 import type { OrderIntent } from '#crdt/types.ts'
 import type { Discount } from '#node/shop/discounts/discount.ts'
@@ -10,7 +11,6 @@ import type { UnpaidLimit } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { canSell } from '#node/shop/stock/stock.ts'
 import type { VariantId } from '#util/ids.ts'
-import { findBy, sumOf, unique } from '#util/lists.ts'
 import type { UnpaidItem } from './unpaid-table.ts'
 
 /**
@@ -36,7 +36,7 @@ export function listUnpaidItems(
 export function checkUnpaidUnits(tables: OrderRows, intent: OrderIntent): UnpaidLimit | null {
   const { client } = intent.terms
   if (client === undefined) return null
-  const wanted = sumOf(listUnpaidItems(tables, intent), 'count')
+  const wanted = sumBy(listUnpaidItems(tables, intent), ({ count }) => count)
   if (wanted === 0) return null
   const { unpaidUnitsMax: max } = tables.pricing.checkoutSettings
   const taken = tables.unpaid.countUnits(client)
@@ -56,7 +56,7 @@ export function checkUnpaidShares(
   if (client === undefined) return null
   const { unpaidScarceVariantsMax, unpaidCodeUsesMax } = tables.pricing.checkoutSettings
   const items = listUnpaidItems(tables, intent, discount)
-  const code = findBy(items, 'kind', 'discount')
+  const code = items.find((item) => item.kind === 'discount')
   if (code !== undefined && tables.unpaid.getTotal(client, 'discount', code.item) >= unpaidCodeUsesMax)
     return { limit: 'code-uses', max: unpaidCodeUsesMax }
   const wanted = new Map(items.filter((one) => one !== code).map(({ item, count }) => [item, count]))
@@ -71,7 +71,7 @@ export function checkUnpaidShares(
   // client's earlier variants scarce, and that must not block an order of plentiful ones.
   if (![...wanted.keys()].some(isScarce)) return null
   const taken = tables.unpaid.getTotals(client, 'variant')
-  const scarce = unique([...taken.keys(), ...wanted.keys()]).filter(isScarce)
+  const scarce = [...new Set([...taken.keys(), ...wanted.keys()])].filter(isScarce)
   return scarce.length > unpaidScarceVariantsMax
     ? { limit: 'scarce-variants', max: unpaidScarceVariantsMax }
     : null

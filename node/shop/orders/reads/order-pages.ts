@@ -4,6 +4,7 @@
  * its own choice may read or sort the whole table.
  */
 
+import { sum } from 'es-toolkit/math'
 import type { Timeline } from '#node/core/cluster/timelines/timeline.ts'
 import type { Value } from '#node/core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '#node/core/sqlite/cursor.ts'
@@ -30,7 +31,6 @@ import {
 } from '#node/shop/orders/stored-order.ts'
 import { foldEmail } from '#util/email.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { pluck, sum, unique } from '#util/lists.ts'
 import { listLastUnitOrders } from './last-units.ts'
 
 /**
@@ -246,9 +246,7 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
         WHERE ${expression} = ? AND ${range}`
       return keys.flatMap((key) => reader.numbers(sql, key, start, limit))
     })
-  return unique(found)
-    .sort((one, other) => (oldest ? one - other : other - one))
-    .slice(0, limit)
+  return [...new Set(found)].sort((one, other) => (oldest ? one - other : other - one)).slice(0, limit)
 }
 
 /**
@@ -357,7 +355,7 @@ function selectMatches(
   candidates: readonly LogIndex[],
   limit: number,
 ): LogIndex[] {
-  const checks = [isListed, ...pluck(filters, 'check')].join(' AND ')
+  const checks = [isListed, ...filters.map((filter) => filter.check)].join(' AND ')
   const sql = `SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))
     CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`
   return reader.numbers(sql, JSON.stringify(candidates), ...filters.flatMap(({ values }) => values), limit)

@@ -19,7 +19,6 @@ import {
 import { ignoreExpected, SoukError, conflict, rethrowUnexpected, rethrowUnless } from '#util/errors.ts'
 import { createSearchPageSchema, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '#util/ids.ts'
-import { findBy, indexBy, pluck } from '#util/lists.ts'
 import { pageReport } from './order-pages.ts'
 import { summaryReport } from './order-summary.ts'
 import {
@@ -108,7 +107,7 @@ export class OrderReads {
     const committed = await this.#readOrder(id, user).catch(toFailedRead)
     if (committed.value !== null) return { order: committed.value, stale: committed.stale }
     const pending = user === undefined ? [] : await this.#pending(user)
-    const found = findBy(pending, 'id', id)
+    const found = pending.find((item) => item.id === id)
     // Mark a pending order as stale if no quorum confirmed that it is absent from the committed orders.
     if (found !== undefined) return { order: found, stale: committed.stale }
     if ('error' in committed) throw committed.error
@@ -165,7 +164,7 @@ export class OrderReads {
       return { items: pending.slice(0, limit), next: null, stale: true }
     }
     const page = committed.value
-    const isOnPage = new Set(pluck(page.items, 'id'))
+    const isOnPage = new Set(page.items.map(({ id }) => id))
     const others = pending.filter(({ id }) => !isOnPage.has(id))
     // If more pages follow, drop the pending orders that have committed in the meantime. They could otherwise
     // be listed twice: here as pending, and on a later page as committed.
@@ -278,7 +277,7 @@ export class OrderReads {
     const targets = this.#listHolders(user).filter((member) => member !== this.#context.selfId)
     const responses = await Promise.all(targets.map((member) => this.#fetchPending(member, user)))
     const all = [...this.#localPending(user), ...responses.flat()]
-    const byId = indexBy(all, 'id')
+    const byId = new Map(all.map((item) => [item.id, item]))
     return [...byId.values()].toSorted((one, other) => (one.createdAt < other.createdAt ? 1 : -1))
   }
 

@@ -1,16 +1,16 @@
 import { z } from 'zod'
 import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
 import { orderPageQuerySchema } from '#node/shop/orders/requests.ts'
-import { boundedText, text, optionalInt, optionalBoolean } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** A query for the sales since the hour `from`, such as `2026-12-24T08`. */
 export const summaryQuerySchema = orderPageQuerySchema.pick({ hasProvider: true }).extend({
-  from: boundedText(40),
+  from: text().max(40),
   /**
    * The minutes at which to split their hours, such as `2026-12-24T18:30`, where a day begins in India. The
    * rest of each such hour gets an entry of its own, with the minute as its `hour`.
    */
-  splits: z.array(boundedText(40)).max(100).optional(),
+  splits: z.array(text().max(40)).max(100).optional(),
 })
 /** A query for the sales summary. */
 export type SummaryQuery = z.infer<typeof summaryQuerySchema>
@@ -28,7 +28,7 @@ export const orderSummarySchema = z.object({
    */
   toShip: z.int(),
   /** The pickups in the list `to-ship`, which `toShip` doesn't count. A node of feature level 3 omits it. */
-  toPrepare: optionalInt,
+  toPrepare: z.int().optional(),
   onHold: z.int(),
   unresolved: z.int(),
   awaitingPayment: z.int(),
@@ -40,8 +40,8 @@ export const orderSummarySchema = z.object({
   best: z
     .array(z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), total: z.int() }))
     .optional(),
-  lookedAt: optionalInt,
-  isComplete: optionalBoolean,
+  lookedAt: z.int().optional(),
+  isComplete: z.boolean().optional(),
 })
 /** Sales per hour, and counts of the orders that need attention. */
 export type OrderSummary = z.infer<typeof orderSummarySchema>

@@ -1,10 +1,10 @@
+import { chunk } from 'es-toolkit/array'
 import { z } from 'zod'
 import { query } from '#node/core/module.ts'
 import type { Release } from '#node/shop/orders/changes/order-change.ts'
 import { endReview, releaseOrder } from '#node/shop/orders/commands.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
-import { chunks } from '#util/batches.ts'
-import { emptySchema, orderIdSchema } from '#util/id-schemas.ts'
+import { orderIdSchema } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { reviewCountMax, reviewSchema, type Review } from './review-state.ts'
 
@@ -16,10 +16,10 @@ const batchMax = 20
 /** The most orders that one call of `finish` releases, which takes a few seconds. */
 const finishedOrdersMax = 2_000
 
-const stateQuery = query('review', { level: 1, request: emptySchema, response: reviewSchema })
+const stateQuery = query('review', { level: 1, request: z.object({}), response: reviewSchema })
 const listQuery = query('review-orders', {
   level: 1,
-  request: emptySchema,
+  request: z.object({}),
   response: z.array(orderIdSchema),
 })
 
@@ -43,7 +43,7 @@ export function createReviewService({ log, shop }: OrderContext) {
    * @throws `not-found`, `conflict` for an invoice without a seller
    */
   async function releaseOrders(ids: readonly OrderId[], release: Release): Promise<void> {
-    for (const batch of chunks(ids, batchMax))
+    for (const batch of chunk(ids, batchMax))
       await Promise.all(batch.map((order) => log.submit(releaseOrder, { order, ...release })))
   }
 

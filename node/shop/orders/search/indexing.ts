@@ -1,12 +1,12 @@
+import { z } from 'zod'
 import { startBatchJob } from '#node/core/log/batch-job.ts'
 import { command, succeeded } from '#node/core/module.ts'
 import type { OrderContext, OrderRows } from '#node/shop/orders/orders-table.ts'
-import { emptySchema } from '#util/id-schemas.ts'
 
 /** Indexes the next batch of orders. */
 export const indexOrders = command('orders.index', {
   level: 1,
-  body: emptySchema,
+  body: z.object({}),
   // Indexing is housekeeping, so losing this entry in a restore does not count as losing data. The restored
   // shop simply indexes those orders again.
   isHousekeeping: () => true,

@@ -3,9 +3,9 @@
 import type { Contact } from '#crdt/order-details.ts'
 import type { Reader } from '#node/core/state/reports/report.ts'
 import { contactEmail, valueOf } from '#node/shop/orders/stored-order.ts'
+import { descending } from '#util/comparators.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '#util/email.ts'
 import type { LogIndex } from '#util/ids.ts'
-import { descending, pluck } from '#util/lists.ts'
 import {
   computeEntry,
   fold,
@@ -73,7 +73,7 @@ function parseWord(reader: Reader, typed: string): Word {
  * returns the orders that have that key or mention it. Otherwise returns null.
  */
 function findNamed(reader: Reader, words: readonly Word[], tail: readonly LogIndex[]): LogIndex[] | null {
-  const joined = pluck(words, 'text').join('')
+  const joined = words.map((word) => word.text).join('')
   const number = toOrderNumber(joined)
   const key = number === null ? joined : fold(number)
   if (!isKey(key) || (key.includes('@') && words.length > 1)) return null

@@ -5,10 +5,10 @@
  * have recorded the $50 by then. All amounts are in minor units.
  */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { findLatest, listEvents, type Transfer } from '#node/shop/orders/ledger/events.ts'
 import { getAmountDue, replay } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { sum, sumBy } from '#util/lists.ts'
 import { listUnshippedLines } from './fulfillment.ts'
 import { isShipment, listAllShipments, isShipmentUndo } from './shipments.ts'
 

@@ -9,7 +9,6 @@ import { getOrderAtRevision, getOrdered } from '#node/shop/orders/ledger/state-m
 import { countOutcomes } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { VariantId } from '#util/ids.ts'
-import { addTo, clamp } from '#util/numbers.ts'
 import { countUnshipped, listUnshippedLines } from './fulfillment.ts'
 import { toLineUnits, type LineUnits } from './shipments.ts'
 
@@ -41,7 +40,7 @@ export function listSurplusGifts(
   if (!hasMoved) return []
   const surplus = new Map<VariantId, number>()
   const add = ({ variant, isGift }: OrderLine, units: number): void => {
-    if (isGift) addTo(surplus, variant, units)
+    if (isGift) surplus.set(variant, (surplus.get(variant) ?? 0) + units)
   }
   for (const line of getOrdered(related[0]!).lines) add(line, -line.quantity)
   for (const order of related)
@@ -49,7 +48,7 @@ export function listSurplusGifts(
   return related.toReversed().flatMap((order) => {
     const quantities = countUnshipped(order).map((unshipped, index) => {
       const line = order.lines[index]!
-      const units = line.isGift ? clamp(unshipped, 0, surplus.get(line.variant)!) : 0
+      const units = line.isGift ? Math.max(0, Math.min(unshipped, surplus.get(line.variant)!)) : 0
       add(line, -units)
       return units
     })

@@ -17,9 +17,7 @@ import { hasHold, isInReview, describeHolds } from '#node/shop/orders/ledger/hol
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countReturnable } from '#node/shop/orders/ledger/units.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { findBy } from '#util/lists.ts'
 import { withValues } from '#util/message.ts'
-import { hasFields } from '#util/objects.ts'
 import { countUnshipped, hasParcel, isFullyShipped } from './fulfillment.ts'
 import {
   countOvershipped,
@@ -46,7 +44,7 @@ function findCorrected(change: OrderChange, order: OrderRecord): number | undefi
 
 function findLive(order: OrderRecord, number: number | null | undefined): Shipment | Rejection {
   const problem = 'the order has no such shipment, or it was canceled'
-  return findBy(listShipments(order), 'number', number) ?? { problem }
+  return listShipments(order).find((shipment) => shipment.number === number) ?? { problem }
 }
 
 /**
@@ -101,7 +99,9 @@ function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
   // Without units, the change completes an open order. After the last parcel, refuse it if it has tracking,
   // because that would be lost.
   if (lines.length + overshipped.length === 0)
-    return !named && isOpenStatus(order.status) && !(isFullyShipped(order) && hasFields(shipment))
+    return !named &&
+      isOpenStatus(order.status) &&
+      !(isFullyShipped(order) && Object.keys(shipment).length > 0)
       ? {}
       : { problem: 'a shipment needs at least one unit', path: 'lines' }
   const isLast = units.every((count, line) => count >= unshipped[line]!)
@@ -146,7 +146,8 @@ function describeTracking(tracking: Tracking): string {
  * requested state.
  */
 export function isShipmentUnchanged(change: OrderChange, order: OrderRecord): boolean {
-  const find = (number?: number | null) => findBy(listAllShipments(order), 'number', number)
+  const find = (number?: number | null) =>
+    listAllShipments(order).find((shipment) => shipment.number === number)
   if (change.to === 'shipment-cancelled') {
     const named = find(change.shipmentNumber)
     return (
@@ -167,8 +168,8 @@ export function withTracking(order: OrderRecord, given: Tracking = {}): OrderRec
   if (!('shipment' in event)) return order
   const number = event.shipment
   const { tracking: { [number]: _before, ...others } = {}, ...rest } = order
-  const tracking = !hasFields(given) ? others : { ...others, [number]: given }
-  return !hasFields(tracking) ? rest : { ...rest, tracking }
+  const tracking = Object.keys(given).length === 0 ? others : { ...others, [number]: given }
+  return Object.keys(tracking).length === 0 ? rest : { ...rest, tracking }
 }
 
 /** Rejects a return of more units than have shipped and not been returned yet. Returns null otherwise. */

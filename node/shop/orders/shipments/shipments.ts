@@ -2,7 +2,6 @@
 
 import { findLatest, listEvents, type HistoryEvent } from '#node/shop/orders/ledger/events.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { pluck } from '#util/lists.ts'
 import type { Tracking } from './tracking.ts'
 
 type Order = Pick<OrderRecord, 'lines' | 'history' | 'tracking'>
@@ -101,7 +100,7 @@ export function toLineUnits(counts: readonly number[]): LineUnits[] {
 
 /** Returns how many units of each line are in shipments that are not canceled. A return does not lower it. */
 export function countShipped(order: Order, revision?: number): number[] {
-  return sumByLine(order, ...pluck(listShipments(order, revision), 'lines'))
+  return sumByLine(order, ...listShipments(order, revision).map((shipment) => shipment.lines))
 }
 
 /**

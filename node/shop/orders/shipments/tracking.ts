@@ -1,7 +1,7 @@
 /** The carrier and the tracking numbers of a shipment. */
 
 import { z } from 'zod'
-import { boundedText } from '#util/id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The most tracking numbers of one shipment. */
 export const trackingNumbersMax = 20
@@ -12,13 +12,13 @@ export const trackingNumbersMax = 20
 export const trackingLengthMax = 500
 /** A shipment's tracking. `carrier` is free text; the pages recognize some names. */
 export const trackingSchema = z.object({
-  carrier: boundedText(100).optional(),
-  tracking: boundedText(trackingLengthMax).optional(),
+  carrier: text().max(100).optional(),
+  tracking: text().max(trackingLengthMax).optional(),
   /** The link that staff have given for `tracking`. */
-  url: boundedText(trackingLengthMax).optional(),
+  url: text().max(trackingLengthMax).optional(),
   /** The tracking numbers of further boxes in the same shipment. */
   additionalTracking: z
-    .array(boundedText(trackingLengthMax))
+    .array(text().max(trackingLengthMax))
     .max(trackingNumbersMax - 1)
     .optional(),
 })

@@ -1,5 +1,5 @@
+import { sumBy } from 'es-toolkit/math'
 import type { Clock, DiskSpace, Logger } from '#util/clock.ts'
-import { sumOf } from '#util/lists.ts'
 import { repeatingTask, yieldToEventLoop } from '#util/timing.ts'
 import { encodeFile, readFile, type CacheStorage } from './file.ts'
 import type { Cacheable, Part } from './parts.ts'
@@ -142,7 +142,7 @@ export class StructureCache {
     const buffers = await encodeFile(clock, key, parts)
     this.#savedAtMs = clock.monotonicMs()
     this.#hasFailed = true
-    const sizeBytes = sumOf(buffers, 'length')
+    const sizeBytes = sumBy(buffers, (buffer) => buffer.length)
     try {
       if (diskSpace().freeBytes < sizeBytes + freeBytesMin)
         return this.#warn('the disk is nearly full', "can't save a search cache")

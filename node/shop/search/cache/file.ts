@@ -8,7 +8,6 @@ import { crc32 } from 'node:zlib'
 import { z } from 'zod'
 import type { Clock } from '#util/clock.ts'
 import { text } from '#util/id-schemas.ts'
-import { pluck } from '#util/lists.ts'
 import { TimeSlice } from '#util/timing.ts'
 import type { Part } from './parts.ts'
 
@@ -91,7 +90,7 @@ export async function encodeFile(clock: Clock, key: string, parts: readonly Part
     JSON.stringify({
       key,
       checksum: await computeChecksum(slice, encoded.flat()),
-      parts: parts.map((part, at) => [part.constructor.name, pluck(encoded[at]!, 'length')]),
+      parts: parts.map((part, at) => [part.constructor.name, encoded[at]!.map(({ length }) => length)]),
     }),
   )
   const header = Buffer.alloc(headerSizeBytes)

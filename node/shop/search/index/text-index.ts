@@ -1,3 +1,5 @@
+import { chunk } from 'es-toolkit/array'
+import { sumBy } from 'es-toolkit/math'
 import type { Connection } from '#node/core/sqlite/connection.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
@@ -11,9 +13,7 @@ import {
 } from '#node/shop/search/fingerprints.ts'
 import type { ProductSource } from '#node/shop/search/source.ts'
 import { english, type Language } from '#node/shop/search/text/languages.ts'
-import { chunks } from '#util/batches.ts'
 import type { FailedItems } from '#util/failed-items.ts'
-import { sumBy } from '#util/lists.ts'
 import { CodeIndex } from './codes.ts'
 import { allFields, fieldBitsCount, visitProductTerms } from './fields.ts'
 import { Segment, segmentRows, type Lookup, type Matches, type Postings } from './segment.ts'
@@ -293,8 +293,8 @@ export class TextIndex implements Cacheable {
       'SELECT id FROM products WHERE id IN (SELECT value FROM json_each(?))',
       JSON.stringify(ids),
     )
-    for (const chunk of chunks(present, queryRows))
-      for (const row of this.#connection.all<FingerprintedRow>(rowsByIdSql, JSON.stringify(chunk))) {
+    for (const some of chunk(present, queryRows))
+      for (const row of this.#connection.all<FingerprintedRow>(rowsByIdSql, JSON.stringify(some))) {
         const sizeBefore = dictionary.size
         this.#add(row.id, parseProduct(row.json), added)
         this.#fingerprints.set(row)

@@ -3,7 +3,6 @@
  * takes linear time.
  */
 
-import { pluck } from '#util/lists.ts'
 import { normalize, toHiragana } from './characters.ts'
 import { numberSource, toCanonicalNumber, unitSymbols } from './measures.ts'
 
@@ -162,7 +161,7 @@ export function visitChains(
     const token = tokens[at]
     if (token?.isLinked && token.kind === 'word' && tokens[at - 1]!.kind === 'word') continue
     if (at - first > 2) {
-      const words = pluck(tokens.slice(first, at), 'text')
+      const words = tokens.slice(first, at).map((token) => token.text)
       visit(words.join('').slice(0, termLengthMax), first, at - 1)
     }
     first = at

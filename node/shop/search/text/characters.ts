@@ -1,5 +1,3 @@
-import type { ByName } from '#util/objects.ts'
-
 /** Normalization and folding of characters. Nothing here depends on a locale, and no result is stored. */
 
 const nonAscii = /[^\0-\x7f]/
@@ -30,7 +28,7 @@ const indicDigits = /[०-९০-৯੦-੯૦-૯୦-୯௦-௯౦-౯೦-೯�
  */
 const optionalMarks = /[\u0300-\u036f]|[\u0591-\u05c7]|[\u064b-\u065f]|\u0670|\u093c|\u09bc|\u0a3c/g
 
-type Replacements = ByName<string>
+type Replacements = Readonly<Record<string, string>>
 /** Letters that have no decomposition, but that people type as other letters. */
 // prettier-ignore
 const plainLetters: Replacements = {

@@ -2,7 +2,6 @@
 
 import { stemmer as stemEnglish } from '@orama/stemmers/english'
 import { LruMap } from '#util/lru.ts'
-import type { ByName } from '#util/objects.ts'
 import { fold } from './characters.ts'
 
 /** Tells which words are forms of one another: those with the same stem, and those that `inflect` lists. */
@@ -173,7 +172,7 @@ const plurals = new Map<string, Endings>([
   ['sv', parseEndings('/r /ar /er a/or e/ar el/lar bok/bocker fot/fotter')],
 ])
 const compounding = new Set('af da de et fi hu is lb nb nl nn no sv'.split(' '))
-const umlauts: ByName<string> = { ae: 'ä', oe: 'ö', ue: 'ü' }
+const umlauts: Readonly<Record<string, string>> = { ae: 'ä', oe: 'ö', ue: 'ü' }
 
 /**
  * The definite articles that are written as part of a noun, alone and after "and", "with" or "for": Arabic's

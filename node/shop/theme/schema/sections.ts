@@ -2,8 +2,7 @@
 
 import { z } from 'zod'
 import { defineImageSchema, lengthsMax, trimmed } from '#util/content-fields.ts'
-import { nonEmptyText, positiveInt } from '#util/id-schemas.ts'
-import { pluck } from '#util/lists.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The most sections on a page. */
 export const sectionsMax = 20
@@ -27,7 +26,7 @@ export const imageSchema = defineImageSchema(z.strictObject as typeof z.object)
 
 const handles = (what: string) =>
   z
-    .array(nonEmptyText(lengthsMax.name))
+    .array(text().min(1).max(lengthsMax.name))
     .max(sectionItemsMax)
     .default([])
     .describe(`Handles of ${what}, in order. Those that shoppers can’t see are skipped`)
@@ -58,11 +57,13 @@ export const sectionSchema = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('collection'),
     ...common,
-    collection: nonEmptyText(lengthsMax.handle)
+    collection: text()
+      .min(1)
+      .max(lengthsMax.handle)
       .nullable()
       .default(null)
       .describe('A handle. If null, the newest products'),
-    limit: positiveInt.max(sectionItemsMax).default(4),
+    limit: z.int().min(1).max(sectionItemsMax).default(4),
   }),
   z.strictObject({ type: z.literal('products'), ...common, products: handles('products') }),
   z.strictObject({ type: z.literal('collection-list'), ...common, collections: handles('collections') }),
@@ -98,7 +99,7 @@ export function listSectionCollections(section: Section): readonly string[] {
 
 /** Gives each section without an id the first unused id for its type, such as `text-2`. */
 export function withIds(sections: readonly Section[]): Section[] {
-  const taken = new Set(pluck(sections, 'id'))
+  const taken = new Set(sections.map((section) => section.id))
   return sections.map((section) => {
     if (section.id !== '') return section
     let number = 1

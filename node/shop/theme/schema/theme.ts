@@ -1,10 +1,10 @@
 /** The theme: how the storefront looks, apart from the shop's name and language. */
 
+import { sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
 import { lengthsMax, trimmed } from '#util/content-fields.ts'
 import { type FieldError, requireValid } from '#util/field-errors.ts'
-import { nonEmptyText, omitUndefined, text } from '#util/id-schemas.ts'
-import { pluck, sumBy } from '#util/lists.ts'
+import { omitUndefined, text } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand, listLogoErrors } from './brand.ts'
 import { presets } from './presets.ts'
@@ -104,12 +104,12 @@ export const themeBody = z
       .max(themeLimits.socialLinks)
       .describe('The URLs of the shop’s profiles, which the footer links to'),
     productRows: z
-      .array(z.strictObject({ page: nonEmptyText(200), tag: trimmed(lengthsMax.name).default('') }))
+      .array(z.strictObject({ page: text().min(1).max(200), tag: trimmed(lengthsMax.name).default('') }))
       .max(themeLimits.productRows)
       .describe('Content pages that unfold on a product’s page. With a `tag`, only on products that have it'),
     home: sections.describe('The sections of the home page'),
     pages: z
-      .array(z.strictObject({ name: nonEmptyText(200), sections }))
+      .array(z.strictObject({ name: text().min(1).max(200), sections }))
       .max(100)
       .describe('The sections of content pages, by the page’s name'),
     css: text('contains invalid characters').max(themeLimits.cssLength).describe('`theme.css`'),
@@ -181,7 +181,10 @@ function* findRepeats(path: string, names: readonly string[]): Generator<FieldEr
 }
 
 function* checkSections(path: string, sections: readonly Section[]): Generator<FieldError> {
-  yield* findRepeats(path, pluck(sections, 'id'))
+  yield* findRepeats(
+    path,
+    sections.map((section) => section.id),
+  )
   if (new Set(sections.flatMap(listSectionCollections)).size > pageCollectionsMax)
     yield {
       path,
@@ -190,7 +193,7 @@ function* checkSections(path: string, sections: readonly Section[]): Generator<F
 }
 
 function* checkFonts({ fonts, headingFont, bodyFont }: Theme): Generator<FieldError> {
-  const names = pluck(fonts, 'name')
+  const names = fonts.map((font) => font.name)
   yield* findRepeats('fonts', names)
   for (const [index, { name, base64 }] of fonts.entries())
     if (!atob(base64.slice(0, 8)).startsWith('wOF2'))
@@ -214,7 +217,10 @@ function* checkFonts({ fonts, headingFont, bodyFont }: Theme): Generator<FieldEr
 function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> {
   const { home = [], pages = [], menu, fonts, headingFont, bodyFont } = changes
   yield* checkSections('home', home)
-  yield* findRepeats('pages', pluck(pages, 'name'))
+  yield* findRepeats(
+    'pages',
+    pages.map((page) => page.name),
+  )
   for (const [index, { sections }] of pages.entries())
     yield* checkSections(`pages.${index}.sections`, sections)
   for (const [index, { label, href, links }] of (menu ?? []).entries())

@@ -1,5 +1,6 @@
 /** Random histories of orders that staff create, edit and exchange, checked by the simulator's books. */
 
+import { sum } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
 import { balanceReport } from '#node/shop/orders/balances/balance-report.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -13,7 +14,6 @@ import { RandomShop } from '#test/fixtures/random-shop.ts'
 import { runReport, summarize } from '#test/fixtures/reports.ts'
 import { cases, seed } from '#test/harness/settings.ts'
 import { checkBooks, countCoverage } from '#test/sim/checkers/books.ts'
-import { sum } from '#util/lists.ts'
 
 function findBroken(order: OrderRecord): string[] {
   const { status, balance, paid, refunded } = getLedger(order)

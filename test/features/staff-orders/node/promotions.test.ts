@@ -1,5 +1,6 @@
 /** Refunds, edits and exchanges of orders with promotions. A promotion is never computed again. */
 
+import { sum } from 'es-toolkit/math'
 import { describe, expect, test } from 'vitest'
 import { listDroppedGifts } from '#http/shop/orders/admin/refund-draft.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
@@ -13,7 +14,6 @@ import { toLines, type Items } from '#test/fixtures/ledger-shop.ts'
 import { SockShop } from '#test/fixtures/sock-shop.ts'
 import { handle, replace, variant, variantId } from '#test/fixtures/stores.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sum } from '#util/lists.ts'
 
 const discountCode = 'WELCOME10'
 

@@ -1,11 +1,11 @@
 /** The undo of an edit or an exchange restores all that was agreed. */
 
+import { sum } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { LedgerShop, toLines, type Items } from '#test/fixtures/ledger-shop.ts'
 import { variantId } from '#test/fixtures/stores.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sum } from '#util/lists.ts'
 
 const printed = (Print: string) => ({ variant: variantId('S'), quantity: 1, metadata: { Print } })
 const reduction = { to: 'refunded' as const, lines: [{ line: 0, quantity: 0, amount: 501 }] }

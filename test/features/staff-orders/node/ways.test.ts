@@ -1,6 +1,7 @@
 /** What an order costs does not depend on the steps that led to it, and staff can undo each of them. */
 
 import assert from 'node:assert/strict'
+import { sum } from 'es-toolkit/math'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { monthReport } from '#node/shop/invoices/month-report.ts'
@@ -15,7 +16,6 @@ import { runReport } from '#test/fixtures/reports.ts'
 import { variantId } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sum } from '#util/lists.ts'
 
 const names = Object.keys(prices)
 const undo = { to: 'cancelled', voidsReturn: true } as const

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { sum } from 'es-toolkit/math'
 import { unzipSync } from 'fflate'
 import { describe, expect, test } from 'vitest'
 import { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -15,7 +16,6 @@ import { buyLamps, configure } from '#test/fixtures/invoices.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop } from '#test/fixtures/shop.ts'
 import { temporaryDirectory } from '#test/fixtures/stores.ts'
 import { linux, needs, program } from '#test/harness/requirements.ts'
-import { sum } from '#util/lists.ts'
 import {
   company,
   issueInvoice,

@@ -1,5 +1,6 @@
 /** The arithmetic of conversions. */
 
+import { sum } from 'es-toolkit/math'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
@@ -13,7 +14,6 @@ import {
   type SellingCurrency,
 } from '#node/shop/currency/conversion.ts'
 import { forints, francs, zloty } from '#test/fixtures/currencies.ts'
-import { sum } from '#util/lists.ts'
 import { priceAmountMax } from '#util/money.ts'
 
 const pln = { ...zloty, digits: 2, ownDigits: 2 }

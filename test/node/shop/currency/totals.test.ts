@@ -1,11 +1,11 @@
 /** Orders in further currencies with their exact amounts, from the checkout to their last refund. */
 
+import { sumBy } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { CurrencyShop, warsaw, zurich } from '#test/fixtures/currency-shop.ts'
 import { buyerContact as cologne } from '#test/fixtures/invoices.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
 
 function changeRates(shop: CurrencyShop, factor: number): void {
   for (const [code, rate] of Object.entries({ PLN: 4, CHF: 1, HUF: 400 })) {

@@ -1,5 +1,6 @@
 /** Properties of promotions that hold for generated carts. Amounts are in cents. */
 
+import { sum } from 'es-toolkit/math'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { sumValue } from '#node/shop/carts/pricing.ts'
@@ -11,7 +12,6 @@ import type { Quote } from '#node/shop/quotes/quote.ts'
 import { SockShop, sockPrices } from '#test/fixtures/sock-shop.ts'
 import { variantId } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
-import { sum } from '#util/lists.ts'
 
 type Line = ReturnType<typeof toLine>
 type Terms = Pick<Discount, 'value'> & Partial<Discount>

@@ -1,5 +1,6 @@
 /** What a discount covers, in the state machine. */
 
+import { sum } from 'es-toolkit/math'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { discountsWithCollectionsMax, type DiscountFields } from '#node/shop/discounts/discount.ts'
@@ -9,7 +10,6 @@ import { shippingRate } from '#test/fixtures/checkout.ts'
 import { LedgerShop, type Items } from '#test/fixtures/ledger-shop.ts'
 import { merge, variantId } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
-import { sum } from '#util/lists.ts'
 
 const half = { type: 'percent', percent: '50' } as const
 const off = (amount: number) => ({ type: 'amount', amount }) as const

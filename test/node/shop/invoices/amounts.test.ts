@@ -1,3 +1,4 @@
+import { sum } from 'es-toolkit/math'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
@@ -15,7 +16,6 @@ import {
   variant,
 } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
-import { sum } from '#util/lists.ts'
 
 const goods = [
   { ...variant('lamp', 999) },

@@ -1,5 +1,6 @@
 /** The promise of the books: a refunded order leaves exactly zero in both currencies, whatever the rates did. */
 
+import { sumBy } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
 import { convertPrice, toBookAmount } from '#node/shop/currency/conversion.ts'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
@@ -15,7 +16,6 @@ import { intent, intentLine, orderId, tag, type CommandBody } from '#test/fixtur
 import { cases, seed } from '#test/harness/settings.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sumBy } from '#util/lists.ts'
 
 const dinars = { code: 'KWD', rate: '0.33', step: 10, less: 0, bookRate: '0.3071' }
 const winnipeg = { ...buyerContact, country: 'CA', region: 'MB', postalCode: 'R3C 4T3' }

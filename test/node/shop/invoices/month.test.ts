@@ -1,3 +1,4 @@
+import { sum } from 'es-toolkit/math'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
@@ -24,7 +25,6 @@ import {
 } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sum } from '#util/lists.ts'
 
 const goods = [
   variant('lamp', 999),

@@ -2,6 +2,7 @@
 
 /** Money that goes back belongs to a line, to the shipping, or to nothing. */
 
+import { sum } from 'es-toolkit/math'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
@@ -18,7 +19,6 @@ import { computeTotals, sumGross, type TaxLine, type TotalsInput } from '#node/s
 import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
 import { createStateMachine } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
-import { sum } from '#util/lists.ts'
 import { PricedOrder } from './priced-order.ts'
 
 const lamp = { unitPrice: 11_900, quantity: 1, rate: '19' }

@@ -3,6 +3,7 @@
  * `test/http/shop/orders/admin/settling.test.ts` shows that every such state can be settled.
  */
 
+import { sum } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { monthReport } from '#node/shop/invoices/month-report.ts'
@@ -27,7 +28,6 @@ import { cases, seed } from '#test/harness/settings.ts'
 import { checkCards, toCardOrder } from '#test/sim/checkers/cards.ts'
 import { seededRandom } from '#test/sim/machines/random.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sum } from '#util/lists.ts'
 import { CostBook, expectMargins, expectReportLikeOrders } from './ledger-report.ts'
 import { Story, goodsEvents, moneyEvents, otherEvents, supplied } from './ledger-story.ts'
 

@@ -1,5 +1,6 @@
 /** The properties of sales reports in the ledger's model: a report never disagrees with the orders. */
 
+import { sum, sumBy } from 'es-toolkit/math'
 import { expect } from 'vitest'
 import { listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
@@ -9,7 +10,6 @@ import { reportSales, summarize } from '#test/fixtures/reports.ts'
 import { handle, variantId } from '#test/fixtures/stores.ts'
 import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
 import type { OrderId } from '#util/ids.ts'
-import { sum, sumBy } from '#util/lists.ts'
 import type { Story } from './ledger-story.ts'
 
 /** Returns what an order was charged without tax, less its credits without tax. */

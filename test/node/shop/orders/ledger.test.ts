@@ -3,6 +3,7 @@
  */
 
 import { readFileSync } from 'node:fs'
+import { sum } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getQuote, listCredits } from '#node/shop/orders/ledger/credits.ts'
@@ -17,7 +18,6 @@ import { createStateMachine } from '#test/fixtures/stores.ts'
 import { cases } from '#test/harness/settings.ts'
 import { Units } from '#test/sim/checkers/units.ts'
 import { seededRandom, type SeededRandom } from '#test/sim/machines/random.ts'
-import { sum } from '#util/lists.ts'
 import { computeOrdersDigest } from './digest.ts'
 import { PricedOrder } from './priced-order.ts'
 

@@ -1,10 +1,10 @@
 /** How `quote` chooses shipping and tax rates, and the properties of its totals. */
 
+import { sum } from 'es-toolkit/math'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { QuoteChoices, QuoteLine } from '#node/shop/quotes/quote.ts'
 import { shippingRate, taxRate } from '#test/fixtures/checkout.ts'
-import { sum } from '#util/lists.ts'
 import { code, line, price } from './pricing.ts'
 
 describe('shipping', () => {

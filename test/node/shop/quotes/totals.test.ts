@@ -3,10 +3,10 @@
 /** Runs every case of `test/cases/totals.json`. */
 
 import { readFileSync } from 'node:fs'
+import { sum } from 'es-toolkit/math'
 import { expect, test } from 'vitest'
 import { computeCredit, computeRemainder, type Credit } from '#node/shop/quotes/credits.ts'
 import { computeTotals, type Reduction, type TotalsInput } from '#node/shop/quotes/totals.ts'
-import { sum } from '#util/lists.ts'
 
 type Case = Pick<TotalsInput, 'lines' | 'shipping'> & {
   name: string

@@ -12,9 +12,7 @@ import type { Attribute } from '#node/shop/catalog/attributes.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { deliveryNames, variantTitle, type Variant } from '#node/shop/catalog/variant.ts'
 import type { VariantId } from '#util/ids.ts'
-import { compact, pluck } from '#util/lists.ts'
 import type { Money } from '#util/money.ts'
-import { fromKeys } from '#util/objects.ts'
 import { formatMeasurement } from './measurement.ts'
 import { formatMetadata } from './metadata.ts'
 
@@ -128,7 +126,7 @@ function toVariantDraft(
   const format = (money?: Money | null): string => (money ? formatAmount(money.amount, locale, digits) : '')
   return {
     ...blankVariantTexts,
-    ...fromKeys(plainInputs, (name) => String(variant[name] ?? '')),
+    ...Object.fromEntries(plainInputs.map((name) => [name, String(variant[name] ?? '')])),
     id,
     values: names.map((name) => (Object.hasOwn(options, name) ? (options[name] ?? null) : null)),
     name: title === variantTitle(options) ? '' : title,
@@ -153,7 +151,7 @@ export function toDraft(shop: AppContext, product: ProductFields | null, handle 
     return { texts: blankTexts, images: [], attributes: [], options: [], variants: [blankVariant], ...view }
   const { title, description, vendor, category, status, seoTitle, seoDescription, images } = product
   const currency = getAmountFormat(shop)
-  const names = pluck(product.options, 'name')
+  const names = product.options.map((option) => option.name)
   return {
     texts: {
       title,
@@ -183,7 +181,7 @@ export function toCombinationKey(values: VariantDraft['values']): string {
 
 /** Returns the name under which the form lists a variant. */
 export function nameVariant({ name, values, id }: VariantDraft): string {
-  return compact(values).join(' / ') || name || (id === null ? t('New variant') : t('Default variant'))
+  return values.filter(Boolean).join(' / ') || name || (id === null ? t('New variant') : t('Default variant'))
 }
 
 /** Returns whether any input of a scheduled sale is filled in. */

@@ -12,7 +12,6 @@ import { productHref } from '#http/shop/catalog/paths.ts'
 import { imageSection } from '#http/shop/images/admin/section.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import type { Handle } from '#util/ids.ts'
-import { pluck } from '#util/lists.ts'
 import type { ProductTexts } from './draft.ts'
 import { draftField, metadataField, type Section, type FormContent } from './inputs.ts'
 import { optionsSection } from './options-section.ts'
@@ -64,7 +63,7 @@ function organizationSection(form: Section): Html {
   const offersGiftCards =
     form.draft.texts.isGiftCard === 'true' ||
     form.shop.node.settings.read(giftCardSetting).value.isMultiPurpose
-  const categories = pluck(form.shop.node.search.categories(), 'name')
+  const categories = form.shop.node.search.categories().map((category) => category.name)
   return untitledSection([
     text(form, 'status', t('Status'), { choices: listStatusChoices() }),
     offersGiftCards ? text(form, 'isGiftCard', t('Kind'), { choices: kinds }) : '',

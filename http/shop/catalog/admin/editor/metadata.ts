@@ -10,7 +10,6 @@ import {
   type Metadata,
   type MetadataPatch,
 } from '#util/metadata.ts'
-import { fromKeys } from '#util/objects.ts'
 
 /**
  * Returns a key or value as it is, or as a JSON string if it would be misread without quotes, such as when it
@@ -44,7 +43,7 @@ export function readMetadata(typed: string, before: Metadata = {}): MetadataPatc
   }
   const { data } = metadataPatchSchema.safeParse(Object.fromEntries(entries))
   if (data !== undefined && entries.size <= metadataKeysMax)
-    return { ...fromKeys(Object.keys(before), () => null), ...data }
+    return { ...Object.fromEntries(Object.keys(before).map((key) => [key, null])), ...data }
   return t(
     'Use at most {keys} keys of up to {keyLength} characters without square brackets, and values of up to {valueLength} characters.',
     { keys: metadataKeysMax, keyLength: metadataKeyLengthMax, valueLength: metadataValueLengthMax },

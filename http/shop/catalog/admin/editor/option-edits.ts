@@ -8,7 +8,6 @@ import { type Errors, hasErrors } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { getSeparators } from '#http/core/ui/i18n/price.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { compact, unique } from '#util/lists.ts'
 import {
   blankVariant,
   toCombinationKey,
@@ -54,7 +53,7 @@ function findSeparator(text: string, locale: string): string | RegExp {
  */
 export function splitValues(text: string, locale: string): string[] {
   const values = text.split(findSeparator(text, locale), formFieldsMax).map((value) => value.trim())
-  return compact(unique(values))
+  return [...new Set(values)].filter((text) => text !== '')
 }
 
 /** Returns whether a variant is not marked for removal. */

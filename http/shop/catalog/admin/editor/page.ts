@@ -4,6 +4,7 @@
  */
 
 import { setImmediate } from 'node:timers/promises'
+import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
@@ -31,7 +32,6 @@ import { toQueryString, slugify } from '#http/core/ui/format.ts'
 import { type Errors, hasErrors, type FormValues } from '#http/core/ui/forms/fields.ts'
 import { confirmButton } from '#http/core/ui/forms/form-page.ts'
 import { msg, t, tHtml, tLink } from '#http/core/ui/i18n/admin.ts'
-import { toIsoTime } from '#http/core/ui/i18n/days.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import { withUsages } from '#http/core/ui/usages.ts'
 import { requireProduct, toHandles } from '#http/shop/catalog/actions.ts'
@@ -48,7 +48,6 @@ import type { Product, ProductFields } from '#node/shop/catalog/product.ts'
 import { SoukError, isSoukError, requireFound, rethrowUnexpected } from '#util/errors.ts'
 import { handleSchema } from '#util/id-schemas.ts'
 import type { Handle } from '#util/ids.ts'
-import { compact, unique, pluck, sumOf } from '#util/lists.ts'
 import type { Draft } from './draft.ts'
 import {
   parseVersion,
@@ -197,7 +196,7 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   let handle = pathHandle(visit.context)
   const editing = await readEditing(visit, handle)
   const sections = readSections(visit, editing.form)
-  const otherErrorCount = sumOf(sections, 'errorCount')
+  const otherErrorCount = sumBy(sections, (section) => section.errorCount)
   const show = async (state: FormState) => {
     await setImmediate()
     return await editView(visit, requireProduct(shop, handle), { sections, ...state })
@@ -227,11 +226,13 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
     return await show(toConflictState(shop, editing.draft, requireProduct(shop, handle), own))
   }
   handle = handles.handle
-  const failures = compact(await Promise.all(sections.map((section) => section.save())))
+  const failures = (await Promise.all(sections.map((section) => section.save()))).filter(
+    (failure) => failure !== null,
+  )
   if (failures[0] === undefined) return seeOther(shop, savedHref(handle))
   return await show({
     source: toSource(shop, requireProduct(shop, handle)),
-    message: pluck(failures, 'message').join(' '),
+    message: failures.map((failure) => failure.message).join(' '),
     status: problemKinds[failures[0].error.code].status,
   })
 }
@@ -331,13 +332,13 @@ async function previewProduct(visit: AdminVisit): Promise<Response | View> {
     const view = titledView(
       t('Preview unavailable'),
       paragraph(t('The form has errors:')),
-      itemList(unique(Object.values(read.errors))),
+      itemList([...new Set(Object.values(read.errors))]),
       paragraph(t('Close this tab and correct the form.')),
     )
     return { ...view, title: t('Preview'), status: 400 }
   }
   const fields = applyPatch(handle, read.fields, editing.source.base)
-  const product = { ...fields, handle, catalogVersion: 0, updatedAt: toIsoTime(shop.now()) }
+  const product = { ...fields, handle, catalogVersion: 0, updatedAt: new Date(shop.now()).toISOString() }
   // Yield to the event loop, because validating and rendering 2,048 variants each take over 100 ms.
   await setImmediate()
   return await serveVisitor(shop, context, () => productPage({ shop, query: {} }, product))

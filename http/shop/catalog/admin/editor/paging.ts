@@ -1,8 +1,6 @@
 /** Selects the variants that the product form shows. */
 
 import type { Errors } from '#http/core/ui/forms/fields.ts'
-import { unique } from '#util/lists.ts'
-import { clamp } from '#util/numbers.ts'
 import type { Draft, VariantDraft } from './draft.ts'
 
 /**
@@ -27,7 +25,7 @@ function splitWords(text: string): string[] {
  */
 export function findMatchingRows({ variants, filter }: Draft): Row[] {
   const rows = [...variants.entries()]
-  const wanted = unique(splitWords(filter))
+  const wanted = [...new Set(splitWords(filter))]
   if (wanted.length === 0) return rows
   const texts = variants.map(
     ({ values, name, sku, barcode }) =>
@@ -49,7 +47,7 @@ export type VariantPage = {
 export function selectPage(draft: Draft): VariantPage {
   const matches = findMatchingRows(draft)
   const pagesCount = Math.max(1, Math.ceil(matches.length / pageLength))
-  const page = clamp(Math.trunc(draft.page) || 1, 1, pagesCount)
+  const page = Math.max(1, Math.min(Math.trunc(draft.page) || 1, pagesCount))
   const rows = matches.slice((page - 1) * pageLength, page * pageLength)
   return { rows, page, pagesCount, matchesCount: matches.length }
 }

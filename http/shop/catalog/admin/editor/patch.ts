@@ -32,8 +32,7 @@ import {
 import { stockQuantityMax, type ImportedStock } from '#node/shop/stock/stock.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import type { Handle, VariantId } from '#util/ids.ts'
-import { isIdenticalJson, isSameJson } from '#util/json.ts'
-import { indexBy, pluck } from '#util/lists.ts'
+import { isSameJson } from '#util/json.ts'
 import { getIssueMessage } from '#util/message.ts'
 import type { Metadata } from '#util/metadata.ts'
 import { priceAmountMax } from '#util/money.ts'
@@ -108,7 +107,7 @@ function convertTexts({ draft: { texts, images }, stored, errors }: Conversion):
   const values = { ...given, description, tags, images, isGiftCard: texts.isGiftCard === 'true' }
   const edited = Object.entries(values).filter(([name]) =>
     name === 'images'
-      ? !isIdenticalJson(images, stored?.images)
+      ? JSON.stringify(images) !== JSON.stringify(stored?.images)
       : given[name as keyof typeof given] !== stored?.texts[name as keyof typeof given],
   )
   const parsed = productPatchBody.safeParse(Object.fromEntries(edited))
@@ -221,7 +220,7 @@ function convertVariant(row: VariantConversion): VariantPatch {
   if (variant.id !== null) patch.id = variant.id
   const entries = toOptionValues(draft, variant)
   const earlier = stored && before && toOptionValues(stored, before)
-  if (variant.name === before?.name && isIdenticalJson(entries, earlier)) return patch
+  if (variant.name === before?.name && JSON.stringify(entries) === JSON.stringify(earlier)) return patch
   for (const [column, value] of variant.values.entries())
     if (value !== null && value.length > optionLengthMax)
       errors[`value.${index}.${column}`] = describeExcess(optionLengthMax)
@@ -279,7 +278,9 @@ function convertOptions({ draft, stored, errors }: Conversion): ProductFields['o
     const lost = collect(draft.variants, column)
       .union(collect(stored?.variants ?? [], storedColumn))
       .difference(collect(remaining, column))
-    const values = pluck(all, 'value').filter((value) => !lost.has(value) && value.length <= optionLengthMax)
+    const values = all
+      .map(({ value }) => value)
+      .filter((value) => !lost.has(value) && value.length <= optionLengthMax)
     if (all.length > 0) return values.length === 0 ? [] : { name, values }
     if (storedColumn === -1) errors[`values.${column}`] = t('Enter at least one value.')
     return { name, values }
@@ -298,8 +299,10 @@ export function toPatch(
   base: ProductFields | null,
 ): PatchResult {
   const errors: Conversion['errors'] = {}
-  const storedById = indexBy(stored?.variants ?? [], 'id')
-  const baseById: ReadonlyMap<VariantId | null, Variant> = indexBy(base?.variants ?? [], 'id')
+  const storedById = new Map((stored?.variants ?? []).map((variant) => [variant.id, variant]))
+  const baseById: ReadonlyMap<VariantId | null, Variant> = new Map(
+    (base?.variants ?? []).map((variant) => [variant.id, variant]),
+  )
   const conversion = { shop, draft, stored, currency: getAmountFormat(shop), errors }
   const { attributes } = draft
   const attributeError = describeAttributeError(attributes)

@@ -9,7 +9,6 @@ import type { AmountFormat } from '#http/core/ui/forms/numbers.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import { parseTaxClassChoice } from '#http/shop/catalog/admin/tax-classes.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { compact } from '#util/lists.ts'
 import { truncate } from '#util/unicode.ts'
 import { blankVariant, type Draft } from './draft.ts'
 import {
@@ -74,7 +73,7 @@ function describeCounts(added: number, removed: number, changed: number): string
     removed !== 0 && t('{removed, plural, one {# variant} other {# variants}} removed.', { removed }),
     changed !== 0 && t('{changed, plural, one {# variant} other {# variants}} changed.', { changed }),
   ]
-  return compact(sentences).join(' ')
+  return sentences.filter(Boolean).join(' ')
 }
 
 /**

@@ -4,6 +4,7 @@
  * id and its unsaved edits. The visible inputs are applied on top of that state.
  */
 
+import { mapValues } from 'es-toolkit/object'
 import { z } from 'zod'
 import { check } from '#http/core/routes/input.ts'
 import type { FormValues } from '#http/core/ui/forms/fields.ts'
@@ -11,10 +12,8 @@ import { moveToPositions, readText } from '#http/core/ui/forms/form-input.ts'
 import { readAttributes } from '#http/shop/catalog/admin/attribute-inputs.ts'
 import { readImages, type Image } from '#http/shop/images/admin/section.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
-import { boundedText, omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
+import { omitUndefined, text, variantIdSchema } from '#util/id-schemas.ts'
 import { tryParseJson } from '#util/json.ts'
-import { indexBy, pluck, times } from '#util/lists.ts'
-import { mapValues } from '#util/objects.ts'
 import {
   blankVariant,
   optionsMax,
@@ -44,7 +43,7 @@ const entrySchema = z
 const stateSchema = z.object({
   options: z.array(z.object({ name: text(), values: z.array(text()).max(2 * variantsMax) })).max(optionsMax),
   variants: z.array(entrySchema).max(variantsMax + 1),
-  filter: boundedText(filterLengthMax),
+  filter: text().max(filterLengthMax),
   page: z.int(),
 })
 
@@ -53,7 +52,7 @@ const stateSchema = z.object({
  * encoded as their differences from `stored`, the unedited draft.
  */
 export function encodeState(draft: Draft, stored: Draft): string {
-  const byId = indexBy(stored.variants, 'id')
+  const byId = new Map(stored.variants.map((variant) => [variant.id, variant]))
   const variants = draft.variants.map((variant) => {
     const base = byId.get(variant.id) ?? blankVariant
     const entry: z.infer<typeof entrySchema> = variant.id === null ? {} : { id: variant.id }
@@ -63,7 +62,7 @@ export function encodeState(draft: Draft, stored: Draft): string {
   })
   const options = draft.options.map(({ name, values }) => ({
     name,
-    values: pluck(values, 'value'),
+    values: values.map(({ value }) => value),
   }))
   return JSON.stringify({ options, variants, filter: draft.filter, page: draft.page })
 }
@@ -71,7 +70,7 @@ export function encodeState(draft: Draft, stored: Draft): string {
 function decodeState(state: string | undefined, stored: Draft): Draft {
   if (state === undefined) return stored
   const { options, variants, ...view } = check(stateSchema, tryParseJson(state), 'form: state')
-  const byId = indexBy(stored.variants, 'id')
+  const byId = new Map(stored.variants.map((variant) => [variant.id, variant]))
   return {
     ...stored,
     ...view,
@@ -84,7 +83,7 @@ function decodeState(state: string | undefined, stored: Draft): Draft {
 }
 
 function readOptions(form: FormValues, rendered: readonly OptionDraft[]): OptionDraft[] {
-  const options = times(optionsMax, (column): OptionDraft => {
+  const options = Array.from({ length: optionsMax }, (_, column): OptionDraft => {
     const { name = '', values = [] } = rendered[column] ?? {}
     return {
       name: readText(form[`option.${column}`], name),

@@ -19,7 +19,6 @@ import { needsPriorPrice } from '#http/shop/catalog/shown-prices.ts'
 import { formatUnitPrice } from '#http/shop/catalog/storefront/price-notes.ts'
 import { exceedsPriorPrice, variantsMax, deliveryNames } from '#node/shop/catalog/variant.ts'
 import { findTaxClass } from '#node/shop/quotes/tax-rate.ts'
-import { unique } from '#util/lists.ts'
 import { priceAmountMax } from '#util/money.ts'
 import { truncate } from '#util/unicode.ts'
 import {
@@ -75,7 +74,7 @@ function imageField({ draft, errors, imageChoices }: List, [index, { image }]: R
 
 /** Renders the choice of tax class, unless there is only the standard one. */
 function taxClassField({ errors, taxClasses }: List, [index, { taxClass }]: Row): Html | '' {
-  const names = unique(['', ...taxClasses, taxClass])
+  const names = [...new Set(['', ...taxClasses, taxClass])]
   if (names.length === 1) return ''
   const choices = names.map((name) => [name, name || t('Standard')] as const)
   const hasNoRate = taxClass !== '' && findTaxClass(taxClasses, taxClass) === undefined

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ascending, descending, indexBy } from '#util/lists.ts'
+import { ascending, descending } from '#util/comparators.ts'
 
 const first = { key: 'b', position: 1 }
 const second = { key: 'B', position: 2 }
@@ -16,8 +16,4 @@ test('descending keeps the order of equal keys', () => {
 
 test('ascending compares numbers by value', () => {
   expect([10, Infinity, -1, 9].toSorted(ascending((number) => number))).toEqual([-1, 9, 10, Infinity])
-})
-
-test('indexBy keeps the later of two items with the same key', () => {
-  expect(indexBy(items, 'key').get('b')).toBe(third)
 })

@@ -6,6 +6,7 @@
 import { z } from 'zod'
 import { orderDetailsSchema } from '#crdt/order-details.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { commandDayField } from '#node/shop/catalog/release-date.ts'
 import { sellingCurrencySchema } from '#node/shop/currency/conversion.ts'
 import { discountCodeSchema } from '#node/shop/discounts/discount.ts'
 import { transitionBody } from '#node/shop/orders/changes/order-change.ts'
@@ -18,7 +19,6 @@ import { shippingMethodLengthMax, shippingOptionSchema } from '#node/shop/quotes
 import { messageSchema, orderIdSchema, requestLocaleSchema, text, variantIdSchema } from '#util/id-schemas.ts'
 import { metadataSchema } from '#util/metadata.ts'
 import { currencySchema, priceAmountSchema } from '#util/money.ts'
-import { commandDayField } from '#util/release-date.ts'
 
 /** The most units in a line. */
 export const lineQuantityMax = 1_000_000

@@ -1,10 +1,10 @@
 import type { SharedContext } from '#http/core/context.ts'
 import { toStartOfDay } from '#http/core/ui/i18n/days.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
+import { findRelease } from '#node/shop/catalog/release-date.ts'
 import type { Variant } from '#node/shop/catalog/variant.ts'
 import { backorderSetting } from '#node/shop/stock/backorders.ts'
 import { dayMs } from '#util/durations.ts'
-import { findRelease } from '#util/release-date.ts'
 
 /** Returns the instant by which a variant on backorder is expected to ship, or null for any other variant. */
 export function findBackorderDate(shop: SharedContext, { id, requiresShipping }: Variant): string | null {

@@ -15,11 +15,11 @@ import {
   findLowestPrice,
   isFurther,
 } from '#node/shop/currency/conversion.ts'
+import { isInEuropeanUnion } from '#node/shop/quotes/european-union.ts'
 import { computeAddedTax, parsePercent, scale, wholePercent } from '#node/shop/quotes/rounding.ts'
 import type { AddedTax, ProductQuery } from '#node/shop/search/product-query.ts'
 import { getAmountStep } from '#util/currencies.ts'
 import { dayMs } from '#util/durations.ts'
-import { isInEuropeanUnion } from '#util/european-union.ts'
 import type { Money } from '#util/money.ts'
 
 type Node = SharedNode

@@ -13,8 +13,8 @@ import {
   type Collection,
   collectionRecords,
 } from '#node/shop/collections/collection.ts'
+import { getRevision, requireRevision } from '#node/shop/records/revisions.ts'
 import { SoukError } from '#util/errors.ts'
-import { getRevision, requireRevision } from '#util/revisions.ts'
 
 const listPath = '/api/admin/collections'
 const bodySizeBytesMax = 512 * 1024

@@ -14,6 +14,7 @@ import { reportQuery } from '#http/shop/orders/schemas.ts'
 import { totalsFields } from '#http/shop/quotes/schemas.ts'
 import { exemptionResponse } from '#http/shop/quotes/schemas.ts'
 import { serializeExemption } from '#http/shop/quotes/serializers.ts'
+import { bankAccountSchema } from '#node/shop/currency/bank-account.ts'
 import {
   invoiceKindSchema,
   invoiceNumberLengthMax,
@@ -23,7 +24,6 @@ import {
 } from '#node/shop/invoices/invoice.ts'
 import { getRetainedUntil } from '#node/shop/invoices/retention.ts'
 import { sumTax } from '#node/shop/quotes/totals.ts'
-import { bankAccountSchema } from '#util/bank-account.ts'
 import type { Currency } from '#util/currencies.ts'
 import { idSchema, omitUndefined } from '#util/id-schemas.ts'
 import { parseOrderId } from '#util/ids.ts'

@@ -16,6 +16,7 @@ import { newMetadataField } from '#http/shop/carts/metadata.ts'
 import { unitFields, variantFields } from '#http/shop/catalog/response-schemas.ts'
 import { choiceFields, taxesResponse, totalsFields } from '#http/shop/quotes/schemas.ts'
 import { shownCartLengthMax } from '#node/shop/carts/cart.ts'
+import { bankAccountSchema } from '#node/shop/currency/bank-account.ts'
 import { giftsSchema } from '#node/shop/discounts/discount.ts'
 import {
   orderPaymentSchema,
@@ -29,7 +30,6 @@ import {
 import { paymentMethodSchema } from '#node/shop/orders/payment-methods.ts'
 import { trackingLengthMax, trackingNumbersMax } from '#node/shop/orders/shipments/tracking.ts'
 import { lowQuantityMax } from '#node/shop/stock/stock.ts'
-import { bankAccountSchema } from '#util/bank-account.ts'
 import { parseOrderId, type OrderId } from '#util/ids.ts'
 import { fitsTracking, parseLink } from './carriers.ts'
 import { orderFilterQuery } from './filters.ts'

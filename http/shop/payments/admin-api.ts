@@ -10,6 +10,7 @@ import { singletonEndpoints } from '#http/core/routes/setting-endpoints.ts'
 import { pathPayment } from '#http/shop/orders/payment/refunds.ts'
 import { orderChangeSpec, pathOrder } from '#http/shop/orders/schemas.ts'
 import { respondWithCurrent } from '#http/shop/orders/serializers.ts'
+import { bankAccountSchema } from '#node/shop/currency/bank-account.ts'
 import { instructionsLengthMax } from '#node/shop/orders/payment-methods.ts'
 import {
   connectionSchema,
@@ -18,7 +19,6 @@ import {
   nodeGatewaysSchema,
   turnSchema,
 } from '#node/shop/payments/payment.ts'
-import { bankAccountSchema } from '#util/bank-account.ts'
 import { countryCodes } from '#util/countries.ts'
 import type { OrderId } from '#util/ids.ts'
 import { preparePaymentSettings } from './settings.ts'

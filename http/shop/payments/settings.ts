@@ -3,8 +3,8 @@
 import { isQRIBAN, isValidBIC, isValidIBAN } from 'ibantools'
 import { toPlainText } from '#http/core/ui/forms/typed-text.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
+import type { BankAccount } from '#node/shop/currency/bank-account.ts'
 import type { PaymentSettings } from '#node/shop/orders/payment-methods.ts'
-import type { BankAccount } from '#util/bank-account.ts'
 import { isCountry } from '#util/countries.ts'
 import { requireValid, type FieldError } from '#util/field-errors.ts'
 

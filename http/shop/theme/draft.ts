@@ -5,9 +5,9 @@ import type { AppContext } from '#http/core/context.ts'
 import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { listTextErrors } from '#http/core/ui/theme/checks.ts'
 import { allowPaymentTexts, allowLivePaymentTexts } from '#http/shop/content/permissions.ts'
+import { getRevision, requireRevision } from '#node/shop/records/revisions.ts'
 import { presets } from '#node/shop/theme/schema/presets.ts'
 import { applyFields, type Theme, type ThemeField, type ThemeFields } from '#node/shop/theme/schema/theme.ts'
-import { getRevision, requireRevision } from '#util/revisions.ts'
 
 /**
  * The fields that the role `catalog` may change: those whose text never appears at the checkout or on an

@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { z } from '@hono/zod-openapi'
 import type { AppContext, SharedContext } from '#http/core/context.ts'
 import { checkChanges } from '#http/core/ui/theme/checks.ts'
+import { lengthsMax, trimmed } from '#node/shop/theme/schema/content-fields.ts'
 import {
   createSection,
   imageSchema,
@@ -16,7 +17,6 @@ import {
   type Section,
 } from '#node/shop/theme/schema/sections.ts'
 import { themeSetting } from '#node/shop/theme/settings.ts'
-import { lengthsMax, trimmed } from '#util/content-fields.ts'
 
 /** Validates a welcome. */
 export const welcomeSchema = z.strictObject({

@@ -8,12 +8,12 @@ import { Emitter } from '#util/emitter.ts'
 import { isSoukError } from '#util/errors.ts'
 import type { CatalogVersion, MemberId } from '#util/ids.ts'
 import { LagTracker } from '#util/lag.ts'
-import { RecentMax } from '#util/recent-max.ts'
 import { Watermark, pause, yieldToEventLoop } from '#util/timing.ts'
 import { CatalogDivergenceError, applyVersion, classifyVersion } from './apply-broadcast.ts'
 import { versionCreated } from './apply.ts'
 import { catalogPullRpc, catalogTopic, versionsPerPullMax } from './messages.ts'
 import type { CatalogVersionRecord } from './product.ts'
+import { RecentMax } from './recent-max.ts'
 import type { CatalogRows } from './rows.ts'
 
 /**

@@ -3,15 +3,15 @@
 import { z } from 'zod'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
+import { getRevision } from '#node/shop/records/revisions.ts'
 import type { ProductQuery, ScopeFilter } from '#node/shop/search/product-query.ts'
 import { normalize } from '#node/shop/search/text/characters.ts'
-import { lengthsMax, defineImageSchema, trimmed } from '#util/content-fields.ts'
+import { lengthsMax, defineImageSchema, trimmed } from '#node/shop/theme/schema/content-fields.ts'
 import { notFound } from '#util/errors.ts'
 import type { FieldError } from '#util/field-errors.ts'
 import { text } from '#util/id-schemas.ts'
 import { nested, withValues } from '#util/message.ts'
 import { priceAmountMax } from '#util/money.ts'
-import { getRevision } from '#util/revisions.ts'
 
 /** The maximum number of collections. */
 export const collectionsMax = 1_000

@@ -1,10 +1,10 @@
 import type { CatalogService } from '#node/shop/catalog/catalog.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
+import { requireRevision } from '#node/shop/records/revisions.ts'
 import { invalidField, requireValid } from '#util/field-errors.ts'
 import type { Handle } from '#util/ids.ts'
 import { withValues } from '#util/message.ts'
-import { requireRevision } from '#util/revisions.ts'
 import {
   checkHandles,
   chosenProductsMax,

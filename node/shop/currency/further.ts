@@ -1,9 +1,9 @@
 /** The currencies in which a shop sells besides its own. */
 
 import { z } from 'zod'
-import { bankAccountSchema } from '#util/bank-account.ts'
 import type { Currency } from '#util/currencies.ts'
 import { text } from '#util/id-schemas.ts'
+import { bankAccountSchema } from './bank-account.ts'
 import { priceRuleSchema, rateSchema, type PriceRule } from './conversion.ts'
 
 /** The most further currencies, including those that are switched off. */

@@ -1,10 +1,10 @@
 /** The ways to pay for an order, and the merchant's setting for those that need no provider. */
 
 import { z } from 'zod'
+import { bankAccountSchema, type BankAccount } from '#node/shop/currency/bank-account.ts'
 import type { FurtherCurrency } from '#node/shop/currency/further.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { Setting } from '#node/shop/settings/setting.ts'
-import { bankAccountSchema, type BankAccount } from '#util/bank-account.ts'
 import { hourMs } from '#util/durations.ts'
 import { text } from '#util/id-schemas.ts'
 

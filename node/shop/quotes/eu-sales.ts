@@ -3,8 +3,8 @@
  * ID is valid is not among them: the extension or the staff member who grants the exemption has checked that.
  */
 
-import { isInEuropeanUnion } from '#util/european-union.ts'
 import { getHome } from './checkout-settings.ts'
+import { isInEuropeanUnion } from './european-union.ts'
 import type { EuSale } from './exemption.ts'
 import { compactPostalCode, type Destination } from './places.ts'
 import { isLocal } from './tax-rate.ts'

@@ -1,8 +1,8 @@
 /** Chooses the tax rates for a destination. */
 
 import { ascending } from '#util/comparators.ts'
-import { isInEuropeanUnion } from '#util/european-union.ts'
 import { getHome, type CheckoutSettings } from './checkout-settings.ts'
+import { isInEuropeanUnion } from './european-union.ts'
 import type { Exemption } from './exemption.ts'
 import { listPostalPrefixes, otherCountries, rankPlace, type Destination } from './places.ts'
 import { findPostalRates } from './postal-rates.ts'

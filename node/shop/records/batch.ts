@@ -4,13 +4,13 @@ import { assert, SoukError, staleRevisionMessage, conflict } from '#util/errors.
 import { invalidField, requireValid, toFieldErrors } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
-import { isStoredSince } from '#util/revisions.ts'
-import { requireFits } from '#util/stored-size.ts'
 import { renamesMax, type Change, type Condition, type RecordsWrite } from './commands.ts'
 import { getId, type Codec, type RecordKind } from './kind.ts'
 import { productIdsKind, toProductId } from './product-ids.ts'
 import type { RecordsTable } from './records-table.ts'
 import type { Replica } from './replica.ts'
+import { isStoredSince } from './revisions.ts'
+import { requireFits } from './stored-size.ts'
 
 /**
  * A callback for when a record's id changes from `from` to `to`, or the record is deleted (`to` is null). It

@@ -4,10 +4,10 @@ import { command, failed, staleRevision, succeeded } from '#node/core/module.ts'
 import { auditedSchema } from '#util/audit.ts'
 import { text } from '#util/id-schemas.ts'
 import { withValues, nested } from '#util/message.ts'
-import { largeSettingSizeBytesMax } from '#util/stored-size.ts'
 import { changesMax } from './messages.ts'
 import { describeNaming } from './product-ids.ts'
 import type { RecordRows, RecordsTable } from './records-table.ts'
+import { largeSettingSizeBytesMax } from './stored-size.ts'
 
 /** The kind of the rows that hold settings. */
 export const settingsKind = 'settings'

@@ -1,7 +1,7 @@
 /** Finds and updates the handles by which a theme refers to products, collections and pages. */
 
-import { lengthsMax } from '#util/content-fields.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
+import { lengthsMax } from './schema/content-fields.ts'
 import { listSectionCollections, type Section } from './schema/sections.ts'
 import type { ThemeFields } from './schema/theme.ts'
 

@@ -9,7 +9,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { focalPointPicker, readFocalPoint } from '#http/shop/images/admin/focal-point.ts'
 import { imageTypes, uploadFile } from '#http/shop/images/uploads.ts'
 import type { Cover } from '#node/shop/collections/collection.ts'
-import { lengthsMax } from '#util/content-fields.ts'
+import { lengthsMax } from '#node/shop/theme/schema/content-fields.ts'
 
 function fileField(form: FormState): Html {
   const { imageSrc = '' } = form.typed

@@ -27,10 +27,10 @@ import {
   filterValuesMax,
   type Collection,
 } from '#node/shop/collections/collection.ts'
+import { getRevision, isStoredSince, requireRevision } from '#node/shop/records/revisions.ts'
 import type { FacetCount } from '#node/shop/search/product-query.ts'
-import { lengthsMax } from '#util/content-fields.ts'
+import { lengthsMax } from '#node/shop/theme/schema/content-fields.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { getRevision, isStoredSince, requireRevision } from '#util/revisions.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
 

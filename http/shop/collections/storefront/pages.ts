@@ -17,7 +17,7 @@ import { toCollectionData } from '#http/shop/catalog/storefront/structured-data.
 import type { Product } from '#node/shop/catalog/product.ts'
 import { type Cover, type Collection, toCollectionQuery } from '#node/shop/collections/collection.ts'
 import type { ProductPage } from '#node/shop/search/product-query.ts'
-import { lengthsMax } from '#util/content-fields.ts'
+import { lengthsMax } from '#node/shop/theme/schema/content-fields.ts'
 import { notFound } from '#util/errors.ts'
 import { trackReads } from '#util/read-set.ts'
 

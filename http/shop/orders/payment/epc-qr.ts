@@ -2,8 +2,8 @@
 
 import { isQRIBAN, isSEPACountry } from 'ibantools'
 import { encode } from 'uqr'
-import type { BankAccount } from '#util/bank-account.ts'
-import { eeaCountries } from '#util/european-union.ts'
+import type { BankAccount } from '#node/shop/currency/bank-account.ts'
+import { eeaCountries } from '#node/shop/quotes/european-union.ts'
 
 const payloadBytesMax = 331
 const amountCentsMax = 99_999_999_999

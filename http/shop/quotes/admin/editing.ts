@@ -9,9 +9,9 @@ import { t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { prepareSettings } from '#http/shop/addresses/tax-places.ts'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
+import { requireRevision } from '#node/shop/records/revisions.ts'
 import { onlyOwners } from '#node/shop/theme/schema/payment-texts.ts'
 import { SoukError } from '#util/errors.ts'
-import { requireRevision } from '#util/revisions.ts'
 
 type RateList = 'shippingRates' | 'taxRates'
 type Rate<List extends RateList> = CheckoutSettings[List][number]

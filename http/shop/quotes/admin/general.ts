@@ -17,8 +17,8 @@ import {
   type CheckoutSettings,
 } from '#node/shop/quotes/checkout-settings.ts'
 import { paymentTermDaysDefault, paymentTermDaysMax } from '#node/shop/quotes/seller.ts'
+import { getRevision } from '#node/shop/records/revisions.ts'
 import { isCountry } from '#util/countries.ts'
-import { getRevision } from '#util/revisions.ts'
 import { replacePart } from './editing.ts'
 import { listCountryChoices, listRegionChoices, regionLabel } from './places.ts'
 

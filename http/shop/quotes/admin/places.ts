@@ -6,9 +6,9 @@ import { getAdminLanguage, t } from '#http/core/ui/i18n/admin.ts'
 import { getBuiltInMessages } from '#http/core/ui/i18n/messages.ts'
 import { findRegion, listRegions } from '#http/shop/addresses/regions.ts'
 import { getAddressRules } from '#http/shop/addresses/rules.ts'
+import { memberStates } from '#node/shop/quotes/european-union.ts'
 import { otherCountries } from '#node/shop/quotes/places.ts'
 import { countryCodes } from '#util/countries.ts'
-import { memberStates } from '#util/european-union.ts'
 
 /** The member states of the European Union. */
 export const euCountries: ReadonlySet<string> = new Set(memberStates)

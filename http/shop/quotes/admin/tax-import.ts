@@ -32,7 +32,7 @@ import {
 } from '#http/shop/quotes/tax-table/file.ts'
 import { editableRatesMax, pickRates, planTable, savePlan } from '#http/shop/quotes/tax-table/save.ts'
 import type { TaxRate } from '#node/shop/quotes/tax-rate.ts'
-import { getRevision } from '#util/revisions.ts'
+import { getRevision } from '#node/shop/records/revisions.ts'
 import { countryReminder } from './editing.ts'
 import { describeCountries } from './places.ts'
 import { describePlace, rateHtml, shippingLabels, startHtml } from './tax-labels.ts'

@@ -9,7 +9,7 @@ import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { readTaxText, tableSizeBytesMax } from '#http/shop/quotes/tax-table/file.ts'
 import { formatRates } from '#http/shop/quotes/tax-table/lines.ts'
 import { pickRates, planTable, savePlan, type ImportResult } from '#http/shop/quotes/tax-table/save.ts'
-import { getRevision } from '#util/revisions.ts'
+import { getRevision } from '#node/shop/records/revisions.ts'
 import { countryReminder } from './editing.ts'
 
 /** The path of the overview of tax rates. */

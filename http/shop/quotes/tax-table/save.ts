@@ -19,9 +19,9 @@ import {
   type TaxRate,
 } from '#node/shop/quotes/tax-rate.ts'
 import type { TaxRules } from '#node/shop/quotes/tax.ts'
+import { requireRevision } from '#node/shop/records/revisions.ts'
 import { SoukError } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
-import { requireRevision } from '#util/revisions.ts'
 import { forEachInTurns, type TaxTable } from './read.ts'
 
 /**

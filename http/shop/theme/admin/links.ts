@@ -9,9 +9,9 @@ import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { contentPageHref } from '#http/shop/content/storefront.ts'
+import { lengthsMax } from '#node/shop/theme/schema/content-fields.ts'
 import { hrefSchema, type Link } from '#node/shop/theme/schema/sections.ts'
 import { themeLimits } from '#node/shop/theme/schema/theme.ts'
-import { lengthsMax } from '#util/content-fields.ts'
 
 const targetsId = 'link-targets'
 /** How many empty rows a list of links offers for new entries. With JavaScript, staff can add more. */

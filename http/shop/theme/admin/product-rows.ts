@@ -11,8 +11,8 @@ import type { InputTypes } from '#http/core/ui/forms/inputs.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import { productPath } from '#http/shop/catalog/paths.ts'
 import type { Product } from '#node/shop/catalog/product.ts'
+import { lengthsMax } from '#node/shop/theme/schema/content-fields.ts'
 import { type Theme, themeLimits } from '#node/shop/theme/schema/theme.ts'
-import { lengthsMax } from '#util/content-fields.ts'
 import { draftFields, editorForm, pageLinks, productRowsPath as path } from './frame.ts'
 
 const rowFields = ['productRows'] as const

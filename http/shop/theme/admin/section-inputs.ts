@@ -10,8 +10,8 @@ import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { findProduct } from '#http/shop/catalog/admin/products-input.ts'
 import { coverInput } from '#http/shop/collections/admin/cover.ts'
+import { lengthsMax } from '#node/shop/theme/schema/content-fields.ts'
 import { type Section, sectionItemsMax } from '#node/shop/theme/schema/sections.ts'
-import { lengthsMax } from '#util/content-fields.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'
 
 /** The name of each type of section. */

@@ -21,6 +21,7 @@ import { imageFormLimits } from '#http/shop/images/uploads.ts'
 import { editDraft, readDraft, withRevision } from '#http/shop/theme/draft.ts'
 import { listSectionProblems } from '#http/shop/theme/problems.ts'
 import { getSections } from '#http/shop/theme/storefront/pages.ts'
+import { requireRevision } from '#node/shop/records/revisions.ts'
 import {
   createSection,
   isHero,
@@ -32,7 +33,6 @@ import {
 import { notFound, requireFound } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
-import { requireRevision } from '#util/revisions.ts'
 import {
   editorForm,
   editorView,

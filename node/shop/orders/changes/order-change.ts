@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { contactSchema } from '#crdt/order-details.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
+import { commandDayField } from '#node/shop/catalog/release-date.ts'
 import { personalKeysSchema } from '#node/shop/orders/metadata.ts'
 import {
   orderStepSchema,
@@ -14,7 +15,6 @@ import { trackingSchema } from '#node/shop/orders/shipments/tracking.ts'
 import { orderIdSchema, text, userIdSchema } from '#util/id-schemas.ts'
 import { nested, withValues, type Message } from '#util/message.ts'
 import { metadataPatchSchema } from '#util/metadata.ts'
-import { commandDayField } from '#util/release-date.ts'
 
 /** Longest name of a staff member or API key. */
 const staffNameLengthMax = 60

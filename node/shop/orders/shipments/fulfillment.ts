@@ -1,5 +1,6 @@
 /** Determines which units of an order go into a parcel, and which are on backorder. */
 
+import { findRelease } from '#node/shop/catalog/release-date.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isUnpaid, isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { countFulfillable, listShippedLines, countReturnable } from '#node/shop/orders/ledger/units.ts'
@@ -7,7 +8,6 @@ import type { OrderRecord, OrderLine } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { countBackordered } from '#node/shop/stock/stock.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
-import { findRelease } from '#util/release-date.ts'
 import { countShipped, hasShipment, listShipments, type LineUnits } from './shipments.ts'
 
 /**

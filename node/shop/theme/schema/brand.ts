@@ -1,11 +1,11 @@
 /** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
 
 import { z } from 'zod'
-import { trimmed } from '#util/content-fields.ts'
 import type { FieldError } from '#util/field-errors.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import { findTypeMismatch } from '#util/image-types.ts'
 import { isSameJson } from '#util/json.ts'
+import { trimmed } from './content-fields.ts'
 import { presets } from './presets.ts'
 
 /** Validates a color such as `#1f6f6b`. */

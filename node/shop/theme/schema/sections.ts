@@ -1,8 +1,8 @@
 /** Schemas of the sections that the home page and content pages are made of, and of links. */
 
 import { z } from 'zod'
-import { defineImageSchema, lengthsMax, trimmed } from '#util/content-fields.ts'
 import { text } from '#util/id-schemas.ts'
+import { defineImageSchema, lengthsMax, trimmed } from './content-fields.ts'
 
 /** The most sections on a page. */
 export const sectionsMax = 20

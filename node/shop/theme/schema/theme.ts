@@ -2,11 +2,11 @@
 
 import { sumBy } from 'es-toolkit/math'
 import { z } from 'zod'
-import { lengthsMax, trimmed } from '#util/content-fields.ts'
 import { type FieldError, requireValid } from '#util/field-errors.ts'
 import { omitUndefined, text } from '#util/id-schemas.ts'
 import { withValues } from '#util/message.ts'
 import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand, listLogoErrors } from './brand.ts'
+import { lengthsMax, trimmed } from './content-fields.ts'
 import { presets } from './presets.ts'
 import {
   createSection,

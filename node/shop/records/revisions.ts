@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { SoukError, staleRevisionMessage } from './errors.ts'
+import { SoukError, staleRevisionMessage } from '#util/errors.ts'
 
 const revisions = new WeakMap<object, number>()
 

@@ -1,7 +1,7 @@
 /** The size limits of a setting and of a record. */
 
-import { SoukError } from './errors.ts'
-import { withValues } from './message.ts'
+import { SoukError } from '#util/errors.ts'
+import { withValues } from '#util/message.ts'
 
 /** The length limit of the JSON, in characters: enough for a logo and a few hundred texts. */
 export const settingLengthMax = 400_000

@@ -1,8 +1,8 @@
 /** The fields that collections and the sections of a theme have in common. */
 
 import type { z } from 'zod'
-import { text } from './id-schemas.ts'
-import { focalPointSchema } from './image.ts'
+import { text } from '#util/id-schemas.ts'
+import { focalPointSchema } from '#util/image.ts'
 
 /** The maximum length of each text. */
 export const lengthsMax = { handle: 100, title: 100, html: 10_000, name: 255, alt: 500, label: 60, href: 500 }

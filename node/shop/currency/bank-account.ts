@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from './id-schemas.ts'
+import { text } from '#util/id-schemas.ts'
 
 /** The account that a transfer goes to. `iban` has no spaces, and `bic` and `bank` may be empty. */
 export const bankAccountSchema = z.object({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { RecentMax } from '#util/recent-max.ts'
+import { RecentMax } from '#node/shop/catalog/recent-max.ts'
 
 test('RecentMax remembers a maximum for one to two windows after it was last observed', () => {
   let nowMs = 5

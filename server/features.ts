@@ -9,11 +9,11 @@ import { monthEndFeature } from '#features/month-end/feature.ts'
 import { redirectsFeature } from '#features/redirects/feature.ts'
 import { remoteImagesFeature } from '#features/remote-images/feature.ts'
 import { reportsFeature } from '#features/reports/feature.ts'
+import { returnsFeature } from '#features/returns/feature.ts'
 import { setupFeature } from '#features/setup/feature.ts'
 import { snippetsFeature } from '#features/snippets/feature.ts'
 import { staffOrdersFeature } from '#features/staff-orders/feature.ts'
 import { subscribersFeature } from '#features/subscribers/feature.ts'
-import { withdrawalsFeature } from '#features/withdrawals/feature.ts'
 import { combineFeatures } from '#http/core/feature.ts'
 import { essentialFeatures } from '#http/features.ts'
 import { accountsFeature } from '#http/shop/accounts/feature.ts'
@@ -33,7 +33,7 @@ const optionalFeatures = new Map([
   [searchFeature, [setupFeature]],
   [imagesFeature, [remoteImagesFeature]],
   [cartsFeature, [staffOrdersFeature]],
-  [invoicesFeature, [monthEndFeature, reportsFeature, withdrawalsFeature]],
+  [invoicesFeature, [monthEndFeature, reportsFeature, returnsFeature]],
   [accountsFeature, [customersFeature, subscribersFeature, giftCardsFeature]],
   [themeFeature, [languagesFeature, snippetsFeature, redirectsFeature]],
 ])

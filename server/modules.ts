@@ -6,9 +6,9 @@ import { languagesModule } from '#features/languages/node/module.ts'
 import { redirectsModule } from '#features/redirects/node/module.ts'
 import { remoteImagesModule } from '#features/remote-images/node/module.ts'
 import { reportsModule } from '#features/reports/node/module.ts'
+import { returnsModule } from '#features/returns/node/module.ts'
 import { staffOrdersModule } from '#features/staff-orders/node/module.ts'
 import { subscribersModule } from '#features/subscribers/node/module.ts'
-import { withdrawalsModule } from '#features/withdrawals/node/module.ts'
 import { defineShop } from '#node/modules.ts'
 
 /** The shop with all optional modules. To add an optional feature, append its module to this list. */
@@ -17,7 +17,7 @@ export const application = defineShop([
   redirectsModule,
   staffOrdersModule,
   customersModule,
-  withdrawalsModule,
+  returnsModule,
   languagesModule,
   subscribersModule,
   reportsModule,

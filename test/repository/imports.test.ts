@@ -11,7 +11,8 @@ const files = listProductFiles()
 function findModule(path: string): string | undefined {
   const [, essential, optional] =
     /^(?:node\/(?:shop|ops)\/([\w-]+)|features\/([\w-]+)\/node)\//.exec(path) ?? []
-  return essential ?? optional
+  // The module in features/returns/ has the name under which it is stored.
+  return essential ?? (optional === 'returns' ? 'withdrawals' : optional)
 }
 
 /** Returns the imports of `paths` for which `isForbidden` holds, each as `FILE:LINE imports TARGET`. */

@@ -3,7 +3,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Dictionary } from '#features/languages/dictionary.ts'
-import { returnsSetting } from '#features/withdrawals/schemas.ts'
+import { returnsSetting } from '#features/returns/schemas.ts'
 import { Connection } from '#node/core/sqlite/connection.ts'
 import { ProductTable } from '#node/shop/catalog/products-table.ts'
 import { application } from '#server/modules.ts'

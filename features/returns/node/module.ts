@@ -9,8 +9,9 @@ import { withdrawalSchema, withdrawalEventTypes } from './withdrawal.ts'
 import { WithdrawalTable } from './withdrawals-table.ts'
 import { createWithdrawalService } from './withdrawals.ts'
 
-/** Consumers' withdrawals from contracts (Directive 2011/83/EU, article 11a). */
-export const withdrawalsModule = defineModule({
+/** Customers' returns, and consumers' withdrawals from contracts (Directive 2011/83/EU, article 11a). */
+export const returnsModule = defineModule({
+  // Databases and backups store this name, so it differs from the folder's.
   name: 'withdrawals',
   needs: [ordersModule],
   tables: { withdrawals: 'voters' },

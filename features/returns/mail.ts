@@ -14,12 +14,12 @@ import { orderLink } from '#http/shop/orders/mail/blocks.ts'
 import { isLinkable, getOrderLinks } from '#http/shop/orders/order-links.ts'
 import { findOrderNumber } from '#http/shop/orders/typed-number.ts'
 import type { ShopEvent } from '#node/api.ts'
-import type { withdrawalsModule } from './node/module.ts'
+import type { returnsModule } from './node/module.ts'
 import type { Statement, Withdrawal } from './node/withdrawal.ts'
 import { describeItems, getReturnAddress, listShown } from './returns.ts'
 import { listReceiptFacts } from './storefront.ts'
 
-type Rule = MailRule<ShopEvent<typeof withdrawalsModule>>
+type Rule = MailRule<ShopEvent<typeof returnsModule>>
 
 function factsTable(facts: readonly (readonly [label: string, value: string])[]): Block[] {
   const rows = facts.map(([label, value]) => ({ label, value }))

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { receiveWithdrawal } from '#features/withdrawals/node/commands.ts'
-import type { Withdrawal } from '#features/withdrawals/node/withdrawal.ts'
+import { receiveWithdrawal } from '#features/returns/node/commands.ts'
+import type { Withdrawal } from '#features/returns/node/withdrawal.ts'
 import type { Command } from '#node/core/log/commands.ts'
 import { runCommand } from '#node/core/state/apply.ts'
 import { application } from '#server/modules.ts'

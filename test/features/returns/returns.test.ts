@@ -2,8 +2,8 @@
 
 import { randomUUID } from 'node:crypto'
 import { describe, expect, test, vi } from 'vitest'
-import { countOffered, findPeriodEndMs } from '#features/withdrawals/node/returns.ts'
-import { returnsSetting } from '#features/withdrawals/schemas.ts'
+import { countOffered, findPeriodEndMs } from '#features/returns/node/returns.ts'
+import { returnsSetting } from '#features/returns/schemas.ts'
 import * as cards from '#test/features/gift-cards/card-shop.ts'
 import { configure, putCode, shippingRate } from '#test/fixtures/checkout.ts'
 import { forints } from '#test/fixtures/currencies.ts'

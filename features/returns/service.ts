@@ -1,7 +1,7 @@
 import type { AppContext } from '#http/core/context.ts'
-import { withdrawalsModule } from './node/module.ts'
+import { returnsModule } from './node/module.ts'
 
 /** Returns the node's service for withdrawals. */
 export function withdrawalsOf({ node }: AppContext) {
-  return node.servicesOf(withdrawalsModule).withdrawals
+  return node.servicesOf(returnsModule).withdrawals
 }

@@ -16,7 +16,7 @@ import { shopperOrderBlocks, orderNotices, scannedReturns } from '#http/shop/ord
 import { adminWithdrawalRoutes } from './admin-api.ts'
 import { adminWithdrawalPages, withdrawalNotices, openWithdrawalItems, scannedReturnCards } from './admin.ts'
 import { withdrawalMails } from './mail.ts'
-import { withdrawalsModule } from './node/module.ts'
+import { returnsModule } from './node/module.ts'
 import { adminReturnPages, returnPrefill } from './return-admin.ts'
 import { returnPages } from './return-pages.ts'
 import { returnsSetting, withdrawalEvents } from './schemas.ts'
@@ -24,7 +24,7 @@ import { withdrawalRoutes } from './store-api.ts'
 import { withdrawalPages, withdrawalButton, orderWithdrawalHtml, listWithdrawalLinks } from './storefront.ts'
 
 /** The withdrawal function of EU consumer law, and returns. */
-export const withdrawalsFeature = defineFeature({
+export const returnsFeature = defineFeature({
   needs: [accountsFeature, addressesFeature, catalogFeature, contentFeature, dashboardFeature, ordersFeature],
   routes: [
     tagged('orders', withdrawalRoutes),
@@ -40,7 +40,7 @@ export const withdrawalsFeature = defineFeature({
       position: 20,
       href: '/admin/withdrawals',
       label: msg('Withdrawals'),
-      count: (node) => node.servicesOf(withdrawalsModule).withdrawals.countOpen(),
+      count: (node) => node.servicesOf(returnsModule).withdrawals.countOpen(),
     },
     { section: 'settings', href: '/admin/returns', label: msg('Returns') },
   ],

@@ -10,7 +10,7 @@ import { emailField, createLimitSchema, requestObject } from '#http/core/routes/
 import { responseObject } from '#http/core/routes/response-schemas.ts'
 import type { Setting, ShopEvent } from '#node/api.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
-import type { withdrawalsModule } from './node/module.ts'
+import type { returnsModule } from './node/module.ts'
 import {
   requestedItemSchema,
   returnItemSchema,
@@ -189,7 +189,7 @@ export function pathWithdrawal(context: Context): string {
 }
 
 /** The `data` of the `withdrawal.*` events. */
-export const withdrawalEvents: EventFormat<ShopEvent<typeof withdrawalsModule>> = {
+export const withdrawalEvents: EventFormat<ShopEvent<typeof returnsModule>> = {
   subject: 'withdrawal',
   types: withdrawalEventTypes,
   fields: { withdrawal: withdrawalResponse.optional().describe('Its current state') },

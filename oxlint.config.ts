@@ -67,8 +67,9 @@ type Restriction = {
   readonly folders: readonly string[]
   readonly except?: readonly string[]
   /**
-   * Globs for the forbidden specifiers. A glob that starts with `!` permits its matches, and oxlint applies that
-   * permission to all restrictions of the folder (`findings/oxlint-negation-spans-patterns.sh`). So keep it narrow.
+   * Globs for the forbidden specifiers. A glob that starts with `!` permits its matches, and oxlint applies
+   * that permission to all restrictions of the folder (`test/findings/oxlint-negation-spans-patterns.sh`). So
+   * keep it narrow.
    */
   readonly group: string[]
   readonly allowImportNames?: string[]

@@ -58,7 +58,7 @@ export async function* streamZip(entries: AsyncIterable<ZipEntry>): AsyncGenerat
     await nextTurn()
   }
   // Insert a ZIP64 end record if there are too many entries for the classic one. client-zip switches to ZIP64
-  // for a large archive, but not for a large number of entries: findings/client-zip-many-entries.sh.
+  // for a large archive, but not for a large number of entries: test/findings/client-zip-many-entries.sh.
   if (count >= classicEntriesMax && pieces.at(-2)!.length !== zip64EndLength)
     pieces.splice(-1, 0, toZip64End(Buffer.from(pieces.at(-1)!), count))
   yield Buffer.concat(pieces)

@@ -10,8 +10,8 @@ export type Encoding = 'br' | 'gzip'
 const lengthMin = 1_200
 /**
  * A finished Brotli compressor retains its input and its last output chunk until the next full garbage
- * collection (findings/node-brotli-retains-buffers.sh). To limit that memory, output chunks are small, and
- * all texts reuse one input buffer.
+ * collection (test/findings/node-brotli-retains-buffers.sh). To limit that memory, output chunks are small,
+ * and all texts reuse one input buffer.
  */
 const chunkSize = 4_096
 const input = Buffer.allocUnsafeSlow(256 * 1024)

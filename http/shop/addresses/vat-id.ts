@@ -22,8 +22,8 @@ export function normalizeVatId(typed: string, country = ''): string | null {
  * Returns whether a VAT ID looks mistyped, because it breaks its country's format or has a wrong check digit.
  *
  * Countries issue new ranges of numbers, which the patterns of the jsvat library reject
- * (findings/jsvat-new-ranges.sh). So an ID is not suspect if it fails the patterns, but would match one after
- * replacing a single digit or letter.
+ * (test/findings/jsvat-new-ranges.sh). So an ID is not suspect if it fails the patterns, but would match one
+ * after replacing a single digit or letter.
  */
 export async function isVatIdSuspect(vatId: string | undefined): Promise<boolean> {
   if (vatId === undefined) return false

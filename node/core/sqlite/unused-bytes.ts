@@ -2,7 +2,7 @@
  * Overwrites the bytes of b-tree pages that hold no row, by the documented format
  * (https://sqlite.org/fileformat2.html, section 1.6). `secure_delete` is not enough: when SQLite rebuilds a
  * page, old copies of its rows stay in the page's unallocated space
- * (findings/sqlite-secure-delete-leftovers.sh).
+ * (test/findings/sqlite-secure-delete-leftovers.sh).
  */
 
 import { readSync, writeSync } from 'node:fs'

@@ -71,7 +71,7 @@ export function deleteClusterRows(database: Database.Database, layout: Layout): 
  * Journaling is off, because a crash discards the snapshot anyway.
  */
 export function stripSnapshot(database: Database.Database, layout: Layout, kind: CopyKind): SnapshotMetadata {
-  // SQLite turns the journal off only in unsafe mode (findings/better-sqlite3-journal-off-ignored.sh).
+  // SQLite turns the journal off only in unsafe mode (test/findings/better-sqlite3-journal-off-ignored.sh).
   database.unsafeMode().exec('PRAGMA journal_mode = OFF').unsafeMode(false)
   database.pragma('synchronous = OFF')
   database.pragma('secure_delete = ON')

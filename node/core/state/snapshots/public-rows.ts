@@ -17,7 +17,7 @@ type SchemaObject = { readonly type: string; readonly name: string; readonly sql
 export function copyPublicRows(shop: Database.Database, layout: Layout, file: string): Database.Database {
   const copy = new Database(file)
   try {
-    // SQLite turns the journal off only in unsafe mode (findings/better-sqlite3-journal-off-ignored.sh).
+    // SQLite turns the journal off only in unsafe mode (test/findings/better-sqlite3-journal-off-ignored.sh).
     copy.unsafeMode()
     copy.exec('PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF')
     shop.transaction(() => fill(copy, shop, layout))()

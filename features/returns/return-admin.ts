@@ -120,7 +120,7 @@ export const adminReturnPages = [
     noun: msg('return settings'),
     inputs: (input) => ({
       days: input.integer(t('Return period in days'), 0, 365, {
-        hint: t('From delivery or collection. With 0, customers have only the legal withdrawal form.'),
+        hint: t('From delivery or pickup. With 0, customers have only the legal withdrawal form.'),
       }),
       address: input.text(t('Where to send the parcel'), { lengthMax: addressLengthMax, rows: 5 }),
     }),

@@ -49,7 +49,7 @@ export const returnSettingsFields = {
     .int()
     .min(0)
     .max(365)
-    .describe('For how long after delivery or collection a return is offered. 0 is never'),
+    .describe('For how long after delivery or pickup a return is offered. 0 is never'),
   address: z.string().trim().min(1).max(addressLengthMax).describe('Where to send the parcel, as plain text'),
 }
 /** The setting of returns. Its name is stored, so it never changes. */

@@ -9,10 +9,10 @@ import { orderIdSchema, tagSchema, text } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { auditOrder, watchTransition } from './audit.ts'
 import { applyTransition } from './changes/apply-change.ts'
-import { applyCollection } from './changes/apply-collection.ts'
 import { applyExpiry } from './changes/apply-expiry.ts'
 import { applyHeldInvoice, applyInvoice } from './changes/apply-invoice.ts'
 import { applyMetadata } from './changes/apply-metadata.ts'
+import { applyPickup } from './changes/apply-pickup.ts'
 import { applyCorrection } from './changes/correction.ts'
 import { applyDeletion } from './changes/deletion.ts'
 import { applyConfirmation, applyHoldRelease, applyPacking } from './changes/marks.ts'
@@ -148,7 +148,7 @@ export const packOrders = command('order.pack', { level: 1, body: packingBody, a
 export const collectOrder = command('order.collect', {
   level: 4,
   body: transitionBody.pick({ order: true, by: true, revision: true }),
-  apply: applyCollection,
+  apply: applyPickup,
   ...resultByReference,
   audit: auditOrder('collected'),
 })

@@ -11,7 +11,7 @@ import {
   type Purchase,
   type WayToPay,
 } from '#node/shop/orders/payment-methods.ts'
-import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
+import { getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import type { SettingValue } from '#node/shop/settings/setting.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { invalidRequest } from '#util/field-errors.ts'

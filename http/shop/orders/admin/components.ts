@@ -44,7 +44,7 @@ import {
 } from '#node/shop/orders/ledger/ledger.ts'
 import { getConfirmationDeadline, isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { Hold, OrderRecord, OrderStatus } from '#node/shop/orders/order.ts'
-import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
+import { getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import {
   hasParcel,
   isBackordered,

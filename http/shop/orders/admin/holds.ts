@@ -29,7 +29,7 @@ import { getCashLedger, isOpenStatus, isSale } from '#node/shop/orders/ledger/le
 import { getConfirmationDeadline, isExpired } from '#node/shop/orders/ledger/lifecycle.ts'
 import { planTransition } from '#node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema, type OrderRecord } from '#node/shop/orders/order.ts'
-import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
+import { getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import { holdLabels, orderHref, stepForm, titledLines } from './components.ts'
 
 /**

@@ -38,7 +38,7 @@ import {
 import { submitOrderForm } from './forms.ts'
 import { returnCards } from './returns.ts'
 import { carrierList, suggestCarrier } from './ship.ts'
-import { deliveryHtml, nameAction, trackingFields, collectionCard } from './shipments.ts'
+import { deliveryHtml, nameAction, trackingFields, pickupCard } from './shipments.ts'
 
 /** The path of the packing page. Its parameter `order` is the number of the order to show. */
 export const packingPath = '/admin/orders/pack'
@@ -117,13 +117,13 @@ async function orderView(
 ): Promise<View> {
   const { shop } = visit
   await shop.node.catalog.preloadInSlices(order.lines)
-  const collection = collectionCard(visit, order)
+  const pickup = pickupCard(visit, order)
   const requested = await scannedReturns.render(visit, order)
   const returns = [...returnCards(visit, order), ...requested.flat()].filter((content) => content !== '')
   const head = html`<h2>${orderLink(order)} ${statusBadge(shop, order)}</h2>
-    ${staleNotice({ stale })} ${collection} ${returns}`
+    ${staleNotice({ stale })} ${pickup} ${returns}`
   if (!isReadyToShip(shop, order) || !hasParcel(order) || isFullyShipped(order)) {
-    const message = collection
+    const message = pickup
       ? t('Ready for pickup')
       : returns.length > 0 && t('This order has a return. Don’t pack it.')
     return message

@@ -91,7 +91,7 @@ import { holdCards, packingNotice } from './holds.ts'
 import { disputedAdvice, paymentCard } from './payment.ts'
 import { refundLinks } from './refund.ts'
 import { returnCards } from './returns.ts'
-import { parcelLeftCard, selectInStock, shipCard, shipmentCards, collectionCard } from './shipments.ts'
+import { parcelLeftCard, selectInStock, shipCard, shipmentCards, pickupCard } from './shipments.ts'
 
 /** Renders the price changes that caused an order to be refused, if any. */
 function changesTable({ i18n, node }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
@@ -321,7 +321,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     <div class="columns order-page">
       <div>
         <div class="first">
-          ${holdCards(visit, order, 'ignoreLimits' in errors)} ${collectionCard(visit, order)}
+          ${holdCards(visit, order, 'ignoreLimits' in errors)} ${pickupCard(visit, order)}
           ${next !== null && steps[next]}
         </div>
         ${mainCards}

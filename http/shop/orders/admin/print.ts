@@ -30,7 +30,7 @@ import { createPickList, getCurrentSku, loadOrders, type PickList } from '#http/
 import { orderSheets } from '#http/shop/orders/slots.ts'
 import { withLineMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
+import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import { isFullyShipped, listUnshippedLines, pickLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listContents, listShipments, type Shipment } from '#node/shop/orders/shipments/shipments.ts'
 import { invalidRequest } from '#util/field-errors.ts'

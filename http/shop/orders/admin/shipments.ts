@@ -38,7 +38,7 @@ import { isInReview, hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { isOpenStatus, isSale, getAmountDue } from '#node/shop/orders/ledger/ledger.ts'
 import { canReopen, getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
+import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import {
   listPreorderedDownloads,
   countUnshipped,
@@ -276,7 +276,7 @@ export async function shipCard(
 }
 
 /** Renders the form that records a pickup as collected, after what staff must settle first. */
-export function collectionCard({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
+export function pickupCard({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
   if (!awaitsPickup(order) || !canChange(staff, 'shipped')) return ''
   const due = getAmountDue(order)
   const amount = shop.i18n.money(due, order.currency)

@@ -28,7 +28,7 @@ import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import { withHold } from '#node/shop/orders/ledger/holds.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { getAmountToCollect } from '#node/shop/orders/shipments/collection.ts'
+import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 
 /**
  * An order as it was at the event that an e-mail reports. `now` is set if money was due then, and the order
@@ -122,8 +122,8 @@ export function howToPay(shop: AppContext, mailed: MailedOrder, shipment?: numbe
   const { i18n } = shop
   const current = getCurrentState(mailed)
   // The carrier collects a parcel's cash even if the customer has withdrawn.
-  const isCollected = shipment !== undefined && getAmountToCollect(mailed, shipment) > 0
-  const order = isCollected ? withHold(current, 'withdrawn', false) : current
+  const hasCashDue = shipment !== undefined && getAmountToCollect(mailed, shipment) > 0
+  const order = hasCashDue ? withHold(current, 'withdrawn', false) : current
   const way = findWayToPay(shop, order)
   if (way === null) return paragraph(getAmountToPay(order) > 0 ? i18n.t('pay.arranged') : '')
   const { method, instructions, url, payBy } = way

@@ -159,8 +159,8 @@ const expiryTexts = {
 function describeWithdrawal(i18n: I18n, order: OrderRecord): string {
   if (!isWithdrawn(order)) return i18n.t('order.withdrawnPart')
   // The carrier still collects the cash for a parcel that has shipped.
-  const isCollected = order.paymentMethod === 'on-delivery' && listShipments(order).length > 0
-  return `${i18n.t('order.withdrawn')} ${isUnpaid(order) && !isCollected ? i18n.t('order.withdrawnUnpaid') : ''}`
+  const hasCashDue = order.paymentMethod === 'on-delivery' && listShipments(order).length > 0
+  return `${i18n.t('order.withdrawn')} ${isUnpaid(order) && !hasCashDue ? i18n.t('order.withdrawnUnpaid') : ''}`
 }
 
 /**

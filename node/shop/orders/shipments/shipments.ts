@@ -52,19 +52,19 @@ export function isUnshipping(event: HistoryEvent): boolean {
 export function listAllShipments(order: Order, revision?: number): Shipment[] {
   const events = listEvents(order).slice(0, revision)
   const undoingsByNumber = Map.groupBy(events.filter(isShipmentUndo), ({ shipment }) => shipment)
-  const collections = events.filter(({ kind }) => kind === 'collected')
+  const pickups = events.filter(({ kind }) => kind === 'collected')
   return events.filter(isShipment).map(({ shipment: number, index, at, lines, overshipped }) => {
     const undoings = undoingsByNumber.get(number) ?? []
     const isCancelled = undoings.some((event) => lines.length === 0 || isUnshipping(event))
     const isOut = overshipped !== undefined && (isCancelled || undoings.length === 0)
-    const collection = !isCancelled && collections.find((event) => event.index > index)
+    const pickup = !isCancelled && pickups.find((event) => event.index > index)
     return {
       number,
       at,
       lines,
       ...(isOut && { overshipped }),
       isCancelled,
-      ...(collection && { collectedAt: collection.at }),
+      ...(pickup && { collectedAt: pickup.at }),
       ...order.tracking?.[number],
     }
   })

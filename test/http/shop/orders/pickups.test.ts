@@ -100,7 +100,7 @@ test('the pick list has each store’s pickups after the parcels', async () => {
   ])
 })
 
-test('the emails name the store, and a collection sends none', async () => {
+test('the emails name the store, and marking the order as collected sends none', async () => {
   const { app, place, ready, collect } = await start()
   const pickup = await place(store)
   await ready(pickup)

@@ -18,7 +18,7 @@ import {
 } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderPageQuery } from '#node/shop/orders/requests.ts'
-import { getUncollectable } from '#node/shop/orders/shipments/collection.ts'
+import { getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import { listUnshippedLines } from '#node/shop/orders/shipments/fulfillment.ts'
 import { listShipments } from '#node/shop/orders/shipments/shipments.ts'
 import { issueCard, toHash } from '#test/features/gift-cards/node/card-shop.ts'

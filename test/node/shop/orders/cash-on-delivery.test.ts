@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getAmountToCollect, getUncollectable } from '#node/shop/orders/shipments/collection.ts'
+import { getAmountToCollect, getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import { LedgerShop } from '#test/fixtures/ledger-shop.ts'
 import { replace, variant } from '#test/fixtures/stores.ts'
 

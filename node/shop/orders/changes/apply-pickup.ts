@@ -12,7 +12,7 @@ import { storeChange } from './store-change.ts'
  * Records that the customer has collected all that is ready for pickup. That has already happened, so neither
  * a hold nor an amount due prevents it. Repeating the command has no effect until more is ready.
  */
-export function applyCollection(
+export function applyPickup(
   tables: OrderRows,
   body: Pick<TransitionBody, 'order' | 'by' | 'revision'>,
   position: EntryPosition,

@@ -55,11 +55,10 @@ export type OrderTerms = {
    */
   readonly isFromHold?: true | undefined
   /**
-   * The variant of each gift that the shopper saw. An order that would lack one is refused. Set only from
-   * feature level 4 on.
+   * The variant of each gift that the shopper saw. An order that would lack one is refused.
    */
   readonly gifts?: readonly VariantId[] | undefined
-  /** The gift cards that pay, in sequence. Set only from feature level 4 on. */
+  /** The gift cards that pay, in sequence. */
   readonly giftCards?: readonly CardPayment[] | undefined
 }
 

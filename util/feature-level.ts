@@ -9,4 +9,4 @@ export const featureLevel = 5
  * The oldest feature level at which the shop works: that of the previous release. No code checks for this
  * level or a lower one. A cluster below it takes no orders until its upgrade is finalized.
  */
-export const oldestFeatureLevel = 3
+export const oldestFeatureLevel = 4

@@ -185,8 +185,8 @@ export const customerPages = [
  * contact, was never placed or was erased, or if the staff member may not view customers.
  */
 export const customerOfOrder = customerPaths.fill({
-  find: ({ shop, staff }, { id, contact = {}, number, erasure }) =>
-    (contact.email || (Object.keys(contact).length > 0 && shop.node.supports({ level: 4 }))) &&
+  find: ({ staff }, { id, contact = {}, number, erasure }) =>
+    Object.keys(contact).length > 0 &&
     number !== null &&
     !erasure &&
     hasPermission(staff, 'customers:read')

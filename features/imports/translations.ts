@@ -32,14 +32,6 @@ export async function writeTranslations(
 ): Promise<{ locale: string; count: number }[]> {
   const { node, i18n } = run.shop
   const { warnings } = run.tally
-  // The file's titles and descriptions are stored as each product's own translations.
-  if (inFile.size > 0 && !node.supports({ level: 4 })) {
-    warnings.add(
-      'unsupported',
-      'The translations were left out. Finalize the upgrade, and import the file again.',
-    )
-    return []
-  }
   const known = node.settings.read(languagesSetting).value
   const existing = known.languages.map((language) => language.locale)
   let planned = known

@@ -3,7 +3,6 @@
 import type { AppContext } from '#http/core/context.ts'
 import { fieldChange, limitChanges } from '#util/audit.ts'
 import { batches } from '#util/batches.ts'
-import { conflict } from '#util/errors.ts'
 import { getDictionary } from './language.ts'
 import { isMessageContext, toEntryId, toGeneralId, toSharedId } from './node/entry-ids.ts'
 
@@ -27,8 +26,7 @@ export type EntryChange = {
  * safe, because an unchanged translation is not written again.
  *
  * @returns The number of translations that have changed
- * @throws `conflict` for one product's own translation below feature level 4, and the errors of
- * `records.write`
+ * @throws The errors of `records.write`
  */
 export async function writeEntries(
   shop: AppContext,
@@ -44,8 +42,6 @@ export async function writeEntries(
         const context = table.toStoredContext(change.context)
         const id = toEntryId(source, context)
         const sharedId = toSharedId(id)
-        if (id !== sharedId && !shop.node.supports({ level: 4 }))
-          throw conflict('a product can have its own translations only after the upgrade is finalized')
         const hasEdit = (one: string): boolean => !isMessageContext(context) && table.getEdit(one) !== null
         // A product whose own translation is outdated does not read the shared entry.
         const hidesShared = id !== sharedId && hasEdit(id)

@@ -9,7 +9,7 @@ import type { earlierCostsQuery } from './schemas.ts'
 
 /**
  * Returns a page of earlier costs, newest first, each with the name of its variant.
- * @throws `invalid-request` for an unknown product, `no-primary`, or `conflict` until an upgrade is finalized
+ * @throws `invalid-request` for an unknown product, or `no-primary`
  */
 export async function listEarlierCosts(
   { node }: AppContext,

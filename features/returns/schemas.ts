@@ -55,7 +55,6 @@ export const returnSettingsFields = {
 /** The setting of returns. Its name is stored, so it never changes. */
 export const returnsSetting: Setting<{ days: number; address: string }> = {
   name: 'returns',
-  level: 4,
   schema: z.object(returnSettingsFields),
   initial: { days: 0, address: '' },
 }

@@ -30,20 +30,26 @@ const growth = {
 }
 
 /**
- * The fields of messages that both 1.0.0-rc.5 and this release always send, so that either may require them.
- * The first four are unused, and the next release can stop sending them.
+ * The intended changes of messages since 1.0.0. Empty this list after a release. That release neither requires
+ * nor reads the fields that are gone, and it always sends `toPrepare`.
  */
-const alwaysSent = new Set(['catalogDigest', 'best', 'lookedAt', 'isComplete', 'awaitingReturn', 'euSales'])
+const agreedChanges = new Set([
+  'announcement.properties.catalogDigest',
+  'orders request.body.properties.hasProvider',
+  'order-summary request.body.properties.hasProvider',
+  'order-summary response.properties.best',
+  'order-summary response.properties.lookedAt',
+  'order-summary response.properties.isComplete',
+  'order-summary response.required.toPrepare',
+])
 
 /** Returns the paths at which `now` differs from `released`, apart from what was added where it `mayGrow`. */
 function listChanges(released: unknown, now: unknown, mayGrow: RegExp, path: string): string[] {
   if (isDeepStrictEqual(released, now)) return []
   if (!isObject(released) || !isObject(now)) return [path]
-  if (/^(announcement|(order-summary|invoice-month) response)\.required$/.test(path)) {
-    const [one, other] = [released, now].map((names) =>
-      Object.values(names).filter((name) => !alwaysSent.has(name as string)),
-    )
-    return isDeepStrictEqual(one, other) ? [] : [path]
+  if (path.endsWith('.required')) {
+    const [one, other] = [released, now].map((names) => new Set(Object.values(names) as string[]))
+    return [...one!.symmetricDifference(other!)].map((name) => `${path}.${name}`)
   }
   if (mayGrow.test(path) && path.endsWith('.enum'))
     return Object.values(released).every((value) => Object.values(now).includes(value)) ? [] : [path]
@@ -140,14 +146,13 @@ describe.for([compatibleRelease])('so that this code can run in one cluster with
       const version = Number(/peerProtocol = .*newest: (\d+)/.exec(source)?.[1])
       expect(peerProtocol.oldest).toBeLessThanOrEqual(version)
       if (peerProtocol.newest > version) return
-      expect(
-        ['frames', 'rpcs', 'topics', 'commands'].flatMap((name) =>
-          compare(release, name, () => growth.fields),
-        ),
-      ).toEqual([])
+      const ofMessages = ['frames', 'rpcs', 'topics', 'commands'].flatMap((name) =>
+        compare(release, name, () => growth.fields),
+      )
       // Rows get a new choice only at a later feature level, which all nodes then have.
       const mayGrow = (key: string) => (key.endsWith(' request') ? growth.fields : growth.choices)
-      expect(['queries', 'results'].flatMap((name) => compare(release, name, mayGrow))).toEqual([])
+      const ofAnswers = ['queries', 'results'].flatMap((name) => compare(release, name, mayGrow))
+      expect(new Set([...ofMessages, ...ofAnswers])).toEqual(agreedChanges)
     },
   )
 

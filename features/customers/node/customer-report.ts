@@ -46,9 +46,6 @@ const shownNotesMax = 200
 const notedOrdersMax = 20_000
 const cursorList = 'customers'
 
-/** With `needsEmail`, the customers without an e-mail address are left out. */
-type Request = CustomerQuery & { readonly needsEmail?: boolean }
-
 const byEmail = `order_contacts INDEXED BY order_contacts_by_email`
 
 /** What identifies a customer: an e-mail address, or without one, the `contactKey` of the orders. */
@@ -180,12 +177,12 @@ function readCustomer(reader: Reader, identity: Identity, isDetailed: boolean): 
   }
 }
 
-function findCustomer(reader: Reader, id: string, needsEmail = false): Customer | null {
+function findCustomer(reader: Reader, id: string): Customer | null {
   const sql = `SELECT contact ->> '$.email' AS email FROM orders CROSS JOIN order_contacts USING (log_index)
     WHERE id = ? AND is_erasure_pending IS NULL UNION ALL SELECT json ->> 'email' FROM accounts WHERE id = ?`
   const email = reader.one<{ email: string | null }>(sql, id, id)?.email
   if (email) return readCustomer(reader, { email }, true)
-  const key = needsEmail ? undefined : reader.one<{ key: string }>(selectContactKey, id)?.key
+  const key = reader.one<{ key: string }>(selectContactKey, id)?.key
   return key === undefined ? null : readCustomer(reader, { email: '', key }, true)
 }
 
@@ -282,7 +279,7 @@ function scanAccounts(reader: Reader, { id: after }: Position, search: OrderSear
 
 function* readMatches(
   reader: Reader,
-  { limit, cursor, needsEmail }: Request,
+  { limit, cursor }: CustomerQuery,
   search: OrderSearch | null,
 ): Steps<CustomerPage> {
   const start = { key: Number.MAX_SAFE_INTEGER, id: '' }
@@ -295,7 +292,7 @@ function* readMatches(
         ? scanContacts(reader, position, search, limit + 1)
         : scanAccounts(reader, position, search)
     for (const { identity, ...place } of found) {
-      const customer = needsEmail && identity.email === '' ? null : readCustomer(reader, identity, false)
+      const customer = readCustomer(reader, identity, false)
       if (customer !== null && items.length === limit)
         return { items, next: encodeCursor(cursorList, position) }
       if (customer !== null) items.push(customer)
@@ -308,10 +305,10 @@ function* readMatches(
   return { items, next: position && encodeCursor(cursorList, position) }
 }
 
-function* readPage(reader: Reader, query: Request): Steps<CustomerPage> {
+function* readPage(reader: Reader, query: CustomerQuery): Steps<CustomerPage> {
   const { id, q } = query
   if (id !== undefined)
-    return { items: [findCustomer(reader, id, query.needsEmail)].filter((item) => item !== null), next: null }
+    return { items: [findCustomer(reader, id)].filter((item) => item !== null), next: null }
   const named = q?.includes('@') ? readCustomer(reader, { email: toStoredEmail(q) }, false) : null
   if (named !== null) return { items: [named], next: null }
   const search = q === undefined ? null : new OrderSearch(reader, q)
@@ -320,4 +317,4 @@ function* readPage(reader: Reader, query: Request): Steps<CustomerPage> {
 }
 
 /** Reads a page of customers, or one customer with all addresses and notes. */
-export const customerReport: Report<Request, CustomerPage> = { url: import.meta.url, read: readPage }
+export const customerReport: Report<CustomerQuery, CustomerPage> = { url: import.meta.url, read: readPage }

@@ -46,9 +46,7 @@ export function createCustomerService({ log, random, reports, shop }: Core<NoteR
   log.handleQuery(freeEmailsQuery, ({ emails }) =>
     emails.map((email) => shop.accounts.byEmail(email) === null),
   )
-  log.handleQuery(customersQuery, (request) =>
-    reports.run(customerReport, { ...request, needsEmail: !log.supports({ level: 4 }) }),
-  )
+  log.handleQuery(customersQuery, (request) => reports.run(customerReport, request))
   log.handleQuery(notesQuery, ({ order }) => shop.notes.list(order).filter((note) => !note.isAboutCustomer))
   const list = (request: CustomerQuery): Promise<CustomerPage> =>
     log.query(customersQuery, request, { isReport: true })

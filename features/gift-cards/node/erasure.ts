@@ -80,8 +80,7 @@ export const eraseCards = command('gift-card.erase', {
 export const personalData: PersonalData<GiftCardRows> = {
   // Somebody who deletes an account may still be about to get a present.
   isErasedWithAccount: false,
-  findIds: async (log, emailKey, afterId) =>
-    log.supports(cardsOfPerson) ? await log.query(cardsOfPerson, { emailKey, afterId }) : [],
+  findIds: (log, emailKey, afterId) => log.query(cardsOfPerson, { emailKey, afterId }),
   erase: (log, ids) => log.submit(eraseCards, { ids }),
   eraseRestored(rows, ids) {
     for (const id of ids) eraseCard(rows, id as OrderId)

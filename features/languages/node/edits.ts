@@ -150,12 +150,8 @@ export class EditRecorder {
       for (const id of ended.slice(0, rowsMax - edits.length)) rows.records.delete(editsKind, id, index)
       // An import runs after its request, so only its commands' bodies name the author.
       const { by = command.actor?.name } = body as { by?: string }
-      const author = rows.supports({ level: 4 }) && { by }
       for (const edit of edits)
-        rows.records.set(
-          { kind: editsKind, id: edit.id, json: JSON.stringify({ ...edit, ...author }) },
-          index,
-        )
+        rows.records.set({ kind: editsKind, id: edit.id, json: JSON.stringify({ ...edit, by }) }, index)
     }
   }
 

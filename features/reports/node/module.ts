@@ -53,12 +53,12 @@ export const reportsModule = defineModule({
     return {
       /**
        * Returns a page of earlier costs, newest first.
-       * @throws `no-primary`, `conflict` below level 4
+       * @throws `no-primary`
        */
       listEarlierCosts: (request: EarlierCostQuery) => log.query(earlierCostsQuery, request),
       /**
        * Corrects earlier costs, which changes the margin of their orders.
-       * @throws `not-found`, `no-primary`, `outcome-unknown`, `conflict` below level 4
+       * @throws `not-found`, `no-primary`, `outcome-unknown`
        */
       correctEarlierCosts: (items: Pick<EarlierCost, 'id' | 'cost'>[]) =>
         log.submit(correctEarlierCosts, { items }),

@@ -75,7 +75,7 @@ function holdWithdrawn(rows: WithdrawalRows, id: OrderId | undefined, index: Log
   const open = listOpen(id)
   const isPartial = open.length > 0 && open.every(({ statement }) => statement?.items !== undefined)
   const { isWithdrawalPartial = false, ...order } = rows.orders.get(id)!
-  if (isPartial !== isWithdrawalPartial && rows.supports({ level: 4 }))
+  if (isPartial !== isWithdrawalPartial)
     rows.orders.rewrite(isPartial ? { ...order, isWithdrawalPartial: true } : order, null)
 }
 

@@ -29,7 +29,7 @@ export const statementSchema = z.object({
   locale: requestLocaleSchema,
   /**
    * The message with which staff have declined a return. It is stored here, so that it is erased with the
-   * statement. It needs feature level 4.
+   * statement.
    */
   reply: text().min(1).max(statementLengthsMax.reply).optional(),
 })
@@ -89,7 +89,7 @@ export const withdrawalSchema = z.object({
   receipt: z.enum(['full', 'short', 'none']),
   /** When staff marked it as resolved, or null while it is open. */
   resolvedAt: text().nullable(),
-  /** Set if the withdrawal is a return: it names units of its order. It needs feature level 4. */
+  /** Set if the withdrawal is a return: it names units of its order. */
   return: z.object({ items: z.array(returnItemSchema), isDeclined: z.literal(true).optional() }).optional(),
 })
 /** A consumer's withdrawal from a contract (Directive 2011/83/EU, article 11a). */

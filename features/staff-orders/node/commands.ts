@@ -186,7 +186,7 @@ function payByReturn(
   const { read } = tables.orders
   const withReturn = (amount: number): OrderRecord => {
     const before = withRepricing(read(first.id), repriced, position.atMs)
-    return withOffset(tables, before, amount > 0 ? { ...goods, status: 'refunded', amount } : goods)
+    return withOffset(before, amount > 0 ? { ...goods, status: 'refunded', amount } : goods)
   }
   settleAhead(tables, [withReturn(0), order], repriced, position)
   const offsets = planOffsets(withVersions(read, [order, withReturn(0)]), order)

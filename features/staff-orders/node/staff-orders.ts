@@ -6,7 +6,7 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import { computeOrderId } from '#node/shop/orders/placing/checkout.ts'
-import { findCommandDay } from '#node/shop/orders/placing/today.ts'
+import { readToday } from '#node/shop/orders/placing/today.ts'
 import { requireFound } from '#util/errors.ts'
 import type { CommandId, OrderId, UserId } from '#util/ids.ts'
 import { createOrder, editOrder, loadSubject, requestPayment, setPaymentMethod } from './commands.ts'
@@ -35,7 +35,7 @@ function hashDraft({
 /** Creates, edits and exchanges orders for staff. The returned orders have no personal data. */
 export function createStaffOrderService(context: Core<OrderRows>) {
   const { clusterTime, log, stores } = context
-  const withDay = (draft: Draft) => ({ ...draft, ...findCommandDay(context) })
+  const withDay = (draft: Draft) => ({ ...draft, today: readToday(context) })
   log.handleQuery(previewQuery, async (draft) => {
     await stores.shop.products.preloadInSlices(draft.lines, context.clock)
     const subject = loadSubject(stores.shop, draft)

@@ -87,7 +87,7 @@ export function isOpen(
 
 /**
  * What a file says about a person beyond the address: the language, and in Souk's own export also the record
- * of the consent and the parts of the unsubscribe link. It needs feature level 4.
+ * of the consent and the parts of the unsubscribe link.
  */
 export const importedDetailsSchema = subscriberSchema
   .pick({ locale: true, source: true, wording: true, requestedAt: true, unsubscribedAt: true })

@@ -168,11 +168,7 @@ export class SubscriberService {
    */
   async importBatch(batch: readonly ImportedAddress[], wording: string): Promise<ImportOutcome[]> {
     const { log } = this.#context
-    const addresses = batch.map(({ details, ...one }) => ({
-      ...one,
-      ...this.#toAddress(one.email),
-      ...(details && log.supports({ level: 4 }) && { details }),
-    }))
+    const addresses = batch.map((one) => ({ ...one, ...this.#toAddress(one.email) }))
     return await log.submit(importSubscribers, { wording, addresses })
   }
 

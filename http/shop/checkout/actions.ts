@@ -104,8 +104,7 @@ export async function placeOrder(
   })
   if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
     await requireRecipient(attempt, body.contact)
-  // A node of the previous release can't store the gifts that the shopper saw.
-  const gifts = body.gifts?.length && shop.node.supports({ level: 4 }) ? body.gifts : undefined
+  const gifts = body.gifts?.length ? body.gifts : undefined
   const request = {
     key,
     ...body,

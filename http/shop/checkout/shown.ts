@@ -17,8 +17,8 @@ const shownSchema = z.object({
   gifts: giftsSchema,
   /** The code in the shopper's cookie. It differs in a later request if another tab has changed the code. */
   savedCode: z.string().optional(),
-  /** The currency of the form's amounts. A form from the previous release has none. */
-  currency: z.string().optional(),
+  /** The currency of the form's amounts. */
+  currency: z.string(),
   /** The id of each gift card that pays something, and its amount. */
   cards: z
     .array(z.tuple([z.string(), z.int()]))

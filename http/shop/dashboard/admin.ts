@@ -82,7 +82,7 @@ function changeText(now: number, before: number): string {
  * Renders the number of orders that are to be shipped, on hold or awaiting payment, each as a link to its
  * list. The tasks of other features follow.
  */
-function tasksHtml({ toShip, toPrepare = 0, awaitingPayment, onHold }: OrderSummary, others: Content): Html {
+function tasksHtml({ toShip, toPrepare, awaitingPayment, onHold }: OrderSummary, others: Content): Html {
   const task = (open: OpenOrders, count: number, text: string) => taskLink(listHref(open), count, text)
   return html`<div class="tasks">
     ${toShip === 0 && emptyState(t('Nothing to ship'))}

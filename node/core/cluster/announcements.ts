@@ -101,13 +101,12 @@ export class Announcer {
   #announce(): void {
     const { shop, selfId, rpc, raftDriver, members, clusterTime, fields } = this.#options
     if (!members.selfIsMember()) return
-    const { version, digest } = shop.versions.current()
+    const { version } = shop.versions.current()
     const { index, term, config } = shop.applied()
     const message: Omit<Announcement, 'clusterTimeMs' | 'calendar'> = {
       term: raftDriver.raft.term,
       primary: selfId,
       catalogVersion: version,
-      catalogDigest: digest,
       membersVersion: members.version(),
       ...fields.collect(announcementSchema),
       voters: [...config.voters],

@@ -160,7 +160,7 @@ export const updateMember = command('member.update', {
     // An operator's new capacity overrides any automatic reduction for overload, so reset the weight to its
     // default of 1.
     if (update.capacity !== undefined) delete member.weight
-    if (update.eligible === false && tables.supports({ level: 4 })) member.ineligibleByChoice = true
+    if (update.eligible === false) member.ineligibleByChoice = true
     if (update.eligible === true) delete member.ineligibleByChoice
     if (update.replaceable === true) member.replaceable = true
     if (update.replaceable === false) delete member.replaceable

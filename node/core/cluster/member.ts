@@ -22,7 +22,7 @@ export const memberRecordSchema = z.object({
   eligible: z.boolean(),
   /**
    * Set if an operator has made the member ineligible for its own sake, and not as the first step of a
-   * removal. Needs feature level 4.
+   * removal.
    */
   ineligibleByChoice: z.literal(true).optional(),
   draining: z.boolean(),

@@ -148,8 +148,6 @@ export const announcementSchema = z.object({
   term,
   primary: memberIdSchema,
   catalogVersion: index,
-  /** Nothing reads this field. It is still sent, because a node of feature level 3 requires it. */
-  catalogDigest: digestSchema.optional(),
   membersVersion: index,
   /** The Raft configuration, from which each member learns whether it should follow the log. */
   voters: z.array(memberIdSchema).max(9),

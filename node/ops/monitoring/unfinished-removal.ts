@@ -1,4 +1,3 @@
-import { targetVoterCount } from '#node/core/cluster/voters.ts'
 import type { Core } from '#node/core/core.ts'
 import { withValues } from '#util/message.ts'
 import type { Trouble } from '#util/troubles.ts'
@@ -21,23 +20,4 @@ export function findUnfinishedRemoval({ members, nodeConfig, selfId }: Core): Tr
       remedy: withValues('Finish the removal of {node} or cancel it, on the cluster page.', { node }),
     },
   ]
-}
-
-/**
- * Returns a trouble for each member that is not eligible and can't report why, because it runs a release
- * below feature level 4. It returns none if the shop has all the voters that its members allow.
- */
-export function findUnexplainedMembers({ members }: Core): Trouble[] {
-  const all = members.list()
-  const others = all.filter(({ eligible }) => !eligible)
-  if (targetVoterCount(all.length - others.length) === targetVoterCount(all.length)) return []
-  return others
-    .filter(({ level }) => level < 4)
-    .map(({ node }) => ({
-      kind: 'unfinished-removal',
-      nodes: [node],
-      sentence: withValues('{node} is not eligible to vote, so the shop has fewer voters.', { node }),
-      remedy:
-        'Unless you have chosen that, cancel its removal on the cluster page before you restart a voter.',
-    }))
 }

@@ -26,20 +26,13 @@ import type {
   ImageCopy,
   Product,
   ProductChange,
-  ProductFields,
   ProductOutcome,
   StoredProduct,
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 import { applySaleRules } from './sales.ts'
 import { validateFields, type Rejection } from './validation.ts'
-import {
-  exceedsPriorPrice,
-  formatVariantId,
-  listReplacedCosts,
-  type Variant,
-  deliveryNames,
-} from './variant.ts'
+import { exceedsPriorPrice, formatVariantId, type Variant } from './variant.ts'
 
 /**
  * Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large
@@ -127,21 +120,6 @@ function checkIfMatch(change: ProductChange, before: Product | null): Rejection 
 function checkKnownFields({ stored }: Row): Rejection | null {
   const field = findMissingField(stored, encodeFields(stored))
   return field === null ? null : { code: 'conflict', reason: describeUnknownField(field) }
-}
-
-/**
- * Refuses what needs feature level 4: to set one of the `deliveryFields`, or to replace a cost, which the
- * reports can't store for the earlier orders until then. `after` is null if the product is deleted.
- */
-function checkLevel({ tables }: Batch, before: Row | null, after: ProductFields | null): Rejection | null {
-  if (tables.supports({ level: 4 })) return null
-  if (after?.variants.some((variant) => deliveryNames.some((name) => variant[name])))
-    return {
-      code: 'conflict',
-      reason: 'customs data and release dates can be set once the upgrade is finalized',
-    }
-  if (listReplacedCosts(before?.product ?? null, after).length === 0) return null
-  return { code: 'conflict', reason: 'a cost can be changed or deleted once the upgrade is finalized' }
 }
 
 /** Records a change in the batch and its digest. Returns false if the version would exceed its size limit. */
@@ -246,8 +224,7 @@ function put(
   const rejection = validateFields(handle, fields, batch.currency, (id) =>
     owned.has(id) ? null : variants.findOwner(id),
   )
-  const refusal =
-    rejection ?? checkLevel(batch, before, fields) ?? checkGiftCard(batch.tables, before?.product, fields)
+  const refusal = rejection ?? checkGiftCard(batch.tables, before?.product, fields)
   if (refusal !== null) return rejected(handle, refusal)
   const earlier = before && { product: before.product, histories: readPriceHistories(before.stored) }
   const trustsCompareAtPrices = change.op === 'merge' && change.trustsCompareAtPrices === true
@@ -307,8 +284,7 @@ function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
       reason: withValues('another product has the handle {handle}', { handle }),
     })
   if (change.op !== 'delete') return put(batch, change, before ?? current)
-  const refusal = checkLevel(batch, before, null)
-  return refusal === null ? remove(batch, handle, before) : rejected(handle, refusal)
+  return remove(batch, handle, before)
 }
 
 /**

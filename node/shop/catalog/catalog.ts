@@ -12,7 +12,6 @@ import type { CommandId, Handle, Sku, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
 import { writeCatalog } from './commands.ts'
-import { omitRemovedDelivery } from './merge.ts'
 import {
   catalogHistoryEntrySchema,
   type CatalogHistoryEntry,
@@ -227,7 +226,7 @@ export class CatalogService {
   ): Promise<CatalogChangeResult> {
     const { log, nodeConfig } = this.#options
     const body = {
-      changes: log.supports({ level: 4 }) ? [...changes] : changes.map(omitRemovedDelivery),
+      changes: [...changes],
       ...(options.copiesImages && { copiesImages: true as const }),
       by,
       node: nodeConfig.node,

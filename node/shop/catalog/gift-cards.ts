@@ -12,7 +12,6 @@ import type { Rejection } from './validation.ts'
  */
 export const giftCardSetting: Setting<{ isMultiPurpose: boolean }> = {
   name: 'gift-cards',
-  level: 4,
   schema: z.object({ isMultiPurpose: z.boolean() }),
   initial: { isMultiPurpose: false },
 }

@@ -1,6 +1,6 @@
 import { askPeers } from '#node/core/ask-peers.ts'
 import type { Core } from '#node/core/core.ts'
-import { SoukError, conflict } from '#util/errors.ts'
+import { SoukError } from '#util/errors.ts'
 import { overloaded } from '#util/timing.ts'
 import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 
@@ -22,7 +22,7 @@ type ImportPreviewed = (id: string, importer: PreviewRequest) => Promise<string 
  * members.
  */
 export function createImportFinder(core: Core) {
-  const { log, rpc } = core
+  const { rpc } = core
   let findOwn: FindImports = () => []
   let importOwn: ImportPreviewed = () => Promise.resolve(null)
   rpc.handle(importJobsRpc, async (_from, { id }) => ({ imports: [...findOwn(id)] }))
@@ -40,15 +40,11 @@ export function createImportFinder(core: Core) {
     /**
      * Starts importing a previewed file on the node that stores it. Returns the job id, or null if no node has
      * the file.
-     * @throws SoukError `outcome-unknown` if a node does not respond, or `conflict` during an upgrade.
+     * @throws SoukError `outcome-unknown` if a node does not respond.
      */
     async importPreviewed(id: string, importer: PreviewRequest): Promise<string | null> {
       const own = await importOwn(id, importer)
       if (own !== null) return own
-      // An older node would drop these choices, and read the file in its own way.
-      const { sheet, encoding, decimalMark, dateOrder } = importer.choice ?? {}
-      if ((sheet ?? encoding ?? decimalMark ?? dateOrder) !== undefined && !log.supports({ level: 4 }))
-        throw conflict('you can choose how the file is read once the upgrade is finalized')
       const responses = await askPeers(core, importPreviewedRpc, { id, ...importer })
       const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
       // Don't report "not found" if a node did not respond: that node may have the file and may have started

@@ -1,6 +1,5 @@
 /** Computes a product's fields after a change. */
 
-import { omitUndefined } from '#util/id-schemas.ts'
 import type { VariantId } from '#util/ids.ts'
 import { nested, withValues, type MessageValue } from '#util/message.ts'
 import { mergeMetadata } from '#util/metadata.ts'
@@ -196,23 +195,4 @@ export function mergeFields(
     metadata: mergeMetadata(inherited?.metadata, patch.metadata),
   }
   return { fields, named, othersCount: others.length }
-}
-
-/**
- * Returns a change without the `deliveryFields` and the `isGiftCard` that it removes. Below feature level 4,
- * no product has those fields, and an older primary would refuse a change that names them.
- */
-export function omitRemovedDelivery<Change extends ProductChange>(change: Change): Change {
-  if (change.op === 'delete') return change
-  const variants = change.fields.variants?.map((variant) => {
-    const kept = { ...variant }
-    for (const name of deliveryNames) if (!kept[name]) delete kept[name]
-    return kept
-  })
-  const fields = omitUndefined({
-    ...change.fields,
-    variants,
-    isGiftCard: change.fields.isGiftCard || undefined,
-  })
-  return { ...change, fields }
 }

@@ -45,7 +45,6 @@ export const importPreviewedRpc = rpc('import-previewed', {
         metafields: text().max(100_000).optional(),
         consent: text().max(40).optional(),
         wording: text().max(2_000).optional(),
-        // These four need level 4.
         sheet: text().max(100).optional(),
         encoding: text().max(40).optional(),
         decimalMark: text().max(40).optional(),

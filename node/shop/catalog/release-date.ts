@@ -1,6 +1,9 @@
 import { z } from 'zod'
 
-/** The field `today` of a command, which its proposer gets from `findCommandDay`. */
+/**
+ * The field `today` of a command that adds lines to an order, or ships it. Its proposer gets it from
+ * `readToday`, because only the command knows all the order's lines, such as its gifts.
+ */
 export const commandDayField = z.iso.date().optional()
 
 /**

@@ -39,8 +39,8 @@ const scheduledSaleSchema = z.object({
 const noCountry = 'must be a two-letter country code, such as DE'
 
 /**
- * The fields that say how and when a variant can be delivered. They need feature level 4. A variant lacks them
- * until they are set, null removes them, and a change that does not name them keeps them.
+ * The fields that say how and when a variant can be delivered. A variant lacks them until they are set, null
+ * removes them, and a change that does not name them keeps them.
  */
 export const deliveryFields = {
   /** The Harmonized System's six digits, with any national digits. Dots and spaces are removed. */

@@ -78,7 +78,7 @@ export function createDiscountService({ clusterTime, log, shop }: Core<DiscountR
 
     /**
      * Returns the codes of the discounts that name a collection, promotions included. The read may be stale.
-     * @throws `no-primary`, or `conflict` below feature level 4
+     * @throws `no-primary`
      */
     listNaming: (collection: string): Promise<string[]> =>
       log.query(namingQuery, { collection }, { isLinearizable: false }),

@@ -185,7 +185,7 @@ export class ErasureService {
   /**
    * Like `preview`, for the customer of an order that has no e-mail address. That customer has only orders:
    * those with the same `contactKey`.
-   * @throws `no-primary`, or `conflict` below feature level 4
+   * @throws `no-primary`
    */
   async previewContact(order: OrderId): Promise<ErasureReport> {
     return await this.#visitContact(order)
@@ -200,7 +200,7 @@ export class ErasureService {
   /**
    * Returns whether an order's contact was erased. The order itself can't tell, because it may never have had
    * a contact.
-   * @throws `no-primary`, or `conflict` below feature level 4
+   * @throws `no-primary`
    */
   async hasLostContact(order: OrderId): Promise<boolean> {
     return await this.#context.log.query(lostContact, { order })

@@ -18,7 +18,7 @@ export type Visitor = (ids: OrderId[]) => Promise<unknown>
 
 /** Returns the orders with these ids, with what the report of an erasure says about each. */
 export function describeOrders(
-  { shop, log }: Pick<Core<OrderRows>, 'shop' | 'log'>,
+  { shop }: Pick<Core<OrderRows>, 'shop'>,
   { ids, next }: { readonly ids: readonly OrderId[]; readonly next: LogIndex | null },
 ): Page {
   const orders = ids
@@ -30,8 +30,7 @@ export function describeOrders(
         id: order.id,
         number: order.number,
         isClosed: isErasable(order),
-        ...(log.supports({ level: 4 }) &&
-          isUnpaid(shop.orders.get(order.id)!) && { isUnpaid: true as const }),
+        ...(isUnpaid(shop.orders.get(order.id)!) && { isUnpaid: true as const }),
         ...(last && { invoices: { count: heads.length, issuedAt: last.issuedAt } }),
       }
     })

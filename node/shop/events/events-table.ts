@@ -37,7 +37,7 @@ const select =
 
 /** The `shop_events` table. */
 export class EventTable extends Table {
-  readonly #rows: Pick<CoreRows, 'calendarMs' | 'timelines' | 'supports'>
+  readonly #rows: Pick<CoreRows, 'calendarMs' | 'timelines'>
   readonly #declared: ReadonlySet<string>
   /** How many events the running command has appended. Null until this process runs its first command. */
   #commandEventCount: number | null = null

@@ -55,7 +55,7 @@ export const invoiceSchema = z.object({
   amountDue: z.int(),
   /** For an invoice: the amount paid so far. Set only if it is neither 0 nor exactly the total. */
   amountPaid: z.int().optional(),
-  /** For an invoice: the part of the payments that gift cards have made. It needs feature level 4. */
+  /** For an invoice: the part of the payments that gift cards have made. */
   paidByGiftCard: z.int().optional(),
   /** For an invoice with an amount due: payment is due `days` calendar days after the instant `from`. */
   due: z.object({ from: text(), days: z.int() }).optional(),

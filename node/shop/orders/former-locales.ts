@@ -13,7 +13,7 @@ const toLanguage = (locale: string): string => locale.split('-')[0]!
 
 /** Implements the module's `observe`. Another format of prices, such as `de-CH` for `de`, is no change. */
 export function observeOwnLocale(rows: OrderRows, { body }: Command): ReturnType<Observer<OrderRows>> {
-  if (body.kind !== 'records.write' || !rows.supports({ level: 4 })) return null
+  if (body.kind !== 'records.write') return null
   const { changes } = body as typeof body & RecordsWrite
   if (!changes.some(({ kind, id }) => kind === settingsKind && id === 'brand')) return null
   const { locale } = rows.invoices.letterhead()

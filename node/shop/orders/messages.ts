@@ -47,12 +47,12 @@ const orderRequestSchema = z.object({
   offer: offerSchema.optional(),
   /**
    * The variant of each gift that the shopper saw. An order that would lack one is refused as `cart-changed`.
-   * It is not part of the request's hash. Set it only from feature level 4 on.
+   * It is not part of the request's hash.
    */
   gifts: giftsSchema.optional(),
   /**
    * One to five gift cards. Their amounts are not part of the request's hash, because a retry finds other
-   * balances. Set it only from feature level 4 on.
+   * balances.
    */
   giftCards: cardPaymentsSchema.optional(),
   /**
@@ -73,7 +73,7 @@ const orderRequestSchema = z.object({
  */
 export type RoutedOrderRequest = z.infer<typeof orderRequestSchema>
 
-/** An order with only the reasons for a refusal of feature level 3, because a message gains no choices. */
+/** An order without the reason `gift-card-changed`, which is newer than these messages: they gain no choices. */
 const sentOrderSchema = orderRecordSchema.extend({
   reason: refusalReasonSchema.exclude(['gift-card-changed']).optional(),
 })

@@ -115,9 +115,9 @@ export const itemsSchema = z.object({
       backordered: z.int().optional(),
       /** Set for the one free unit that a promotion has added. */
       isGift: z.literal(true).optional(),
-      /** For a gift: its price when it was ordered, in the shop's own currency. It needs feature level 4. */
+      /** For a gift: its price when it was ordered, in the shop's own currency. */
       catalogPrice: z.int().optional(),
-      /** For a pre-order: the release date that was promised. It needs feature level 4. */
+      /** For a pre-order: the release date that was promised. */
       releaseDate: text().optional(),
     }),
   ),
@@ -197,7 +197,7 @@ const historyEntrySchema = z.object({
   reference: text().optional(),
   /** The money that was paid, refunded, voided or written off. */
   amount: z.int().optional(),
-  /** For `paid` and `refunded`: the gift cards' shares of `amount`. It needs feature level 4. */
+  /** For `paid` and `refunded`: the gift cards' shares of `amount`. */
   giftCards: z.array(cardShareSchema).optional(),
   /**
    * The amount that the entry takes off what the customer owes. A cancellation stores no credit, because it
@@ -241,11 +241,10 @@ const historyEntrySchema = z.object({
   /** For `changed`: how the order is to be paid from then on. */
   paymentMethod: paymentMethodSchema.optional(),
   /**
-   * For `changed`: set if a delayed payment, such as a direct debit, has failed before it was booked. It
-   * needs feature level 4.
+   * For `changed`: set if a delayed payment, such as a direct debit, has failed before it was booked.
    */
   isPaymentFailure: z.literal(true).optional(),
-  /** For `changed`: the customer has collected all that was ready for pickup. It needs feature level 4. */
+  /** For `changed`: the customer has collected all that was ready for pickup. */
   isCollected: z.literal(true).optional(),
   /** Set on a void that gives the order units to ship again, so that a `shipped` order becomes open again. */
   isUnshipping: z.literal(true).optional(),
@@ -332,7 +331,7 @@ export const orderRecordSchema = z.object({
   holds: z.array(holdSchema).optional(),
   /**
    * With the hold `withdrawn`: set if the open withdrawals name only some of the items, so that the order is
-   * still to be paid. It needs feature level 4.
+   * still to be paid.
    */
   isWithdrawalPartial: z.literal(true).optional(),
   /**

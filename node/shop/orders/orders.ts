@@ -51,7 +51,7 @@ import { orderChanged } from './placing/insert.ts'
 import { Outbox } from './placing/outbox.ts'
 import { followOrderOutcomes } from './placing/outcome-puller.ts'
 import { handleSoldOutQuery, readAvailabilityIndex } from './placing/sold-out.ts'
-import { findCommandDay, readToday } from './placing/today.ts'
+import { readToday } from './placing/today.ts'
 import { watchLastUnits } from './placing/troubles.ts'
 import { OrderReads } from './reads/reads.ts'
 import { createOrderSubscriptions, type OrderSubscriptions } from './reads/subscriptions.ts'
@@ -337,7 +337,7 @@ export class OrderService {
    * allowed
    */
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
-    const body = { order: id, ...change, ...(change.to === 'shipped' && findCommandDay(this.#context)) }
+    const body = { order: id, ...change, ...(change.to === 'shipped' && { today: readToday(this.#context) }) }
     return await this.#addContact(await this.#log.propose(transitionOrder, command, body))
   }
 

@@ -71,13 +71,11 @@ export const orderPageQuerySchema = z.object({
   open: openOrdersSchema.optional(),
   /** Only the orders that are listed for review after a restore or recovery. */
   review: z.literal(true).optional(),
-  /** Ignored. Only a node of feature level 3 sends it. */
-  hasProvider: z.boolean().optional(),
   /** Exact match on the order number. */
   number: text().max(40).optional(),
   /** The code of a discount code or of a promotion that the order has. */
   discount: discountCodeSchema.optional(),
-  /** The exact name of the shipping method. Like `pickup`, it needs feature level 4. */
+  /** The exact name of the shipping method. */
   shippingMethod: text().max(200).optional(),
   /** Only the pickups that are still `to-collect`, only those of them that have goods `ready`, or `none`. */
   pickup: z.enum(['to-collect', 'ready', 'none']).optional(),

@@ -161,7 +161,7 @@ export function applySession(
   const isRecorded = known.index >= 0 && !known.isUndone
   const hasFailed = isLateFailure(stored, session) && isUnpaid(order) && getRevision(order) < changesMax
   if (session.status === 'paid' && !isRecorded) recordPayment(tables, marked, session, position)
-  else if (hasFailed && tables.supports({ level: 4 })) recordFailure(tables, marked, session, position)
+  else if (hasFailed) recordFailure(tables, marked, session, position)
   else if (!hasSameMarks) tables.orders.update(marked, position.index, 'changed')
   tables.deadlines.hold(id, record.sessions.some(isActive))
   if (session.status === 'paid') tables.unmatched.settleSession(session.id, session.provider)

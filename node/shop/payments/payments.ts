@@ -227,11 +227,6 @@ export class GatewayService {
     throw overloaded('the order’s payment changed repeatedly during this request; try again')
   }
 
-  /** Whether the cluster has the feature level of `chooseMethod`. */
-  get canChooseMethod(): boolean {
-    return this.#context.log.supports(chooseMethod)
-  }
-
   /**
    * Switches an order to a method without a gateway, for its shopper. Idempotent.
    * @throws `conflict` unless `maySwitchTo` allows it, or after the deadline; `no-primary`, `outcome-unknown`

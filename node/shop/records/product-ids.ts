@@ -6,7 +6,6 @@
  * So each handle always has exactly one id, even before its product exists and after it was deleted.
  */
 
-import type { LogRows } from '#node/core/log/rows.ts'
 import type { LogIndex } from '#util/ids.ts'
 import type { Stored } from './kind.ts'
 import type { RecordRows, RecordsTable, NamingRecord } from './records-table.ts'
@@ -70,17 +69,12 @@ function swapPermanentIds(table: RecordsTable, one: string, other: string, index
  * There is one exception. Records may still refer to a deleted product that had the new handle. If no record
  * refers to the renamed product, it takes the deleted product's place in those records.
  */
-export function keepProductId(
-  rows: RecordRows & Pick<LogRows, 'supports'>,
-  from: string,
-  to: string,
-  index: LogIndex,
-): void {
+export function keepProductId(rows: RecordRows, from: string, to: string, index: LogIndex): void {
   const { records: table } = rows
   const own = toProductId(table, from)
   const other = toProductId(table, to)
   const isReplacement = table.isNamed(other) && !table.isNamed(own)
-  if (isReplacement && rows.supports({ level: 4 })) swapPermanentIds(table, own, other, index)
+  if (isReplacement) swapPermanentIds(table, own, other, index)
   // Write the rows even if the ids stay the same. That raises their revision, so a concurrent write that
   // still uses the old handle fails its precondition and is rebuilt.
   const pairs = [

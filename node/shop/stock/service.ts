@@ -4,11 +4,9 @@ import type { Core } from '#node/core/core.ts'
 import type { QueryOptions } from '#node/core/log/reads.ts'
 import { query } from '#node/core/module.ts'
 import { changeTimeoutMs, type CatalogService } from '#node/shop/catalog/catalog.ts'
-import { omitRemovedDelivery } from '#node/shop/catalog/merge.ts'
 import type { CatalogChangeResult } from '#node/shop/catalog/product.ts'
 import { variantsMax } from '#node/shop/catalog/variant.ts'
 import { dayMs } from '#util/durations.ts'
-import { conflict } from '#util/errors.ts'
 import { text, variantIdSchema } from '#util/id-schemas.ts'
 import type { CommandId, VariantId } from '#util/ids.ts'
 import { trackReads, trackValue } from '#util/read-set.ts'
@@ -61,16 +59,6 @@ type ImportOptions = {
   readonly copiesImages: boolean
   /** The catalog version that this node must have before the call returns. By default, the new one. */
   readonly ownVersion?: number
-}
-
-/** Removes what a node below feature level 4 doesn't know, such as the rounds of a product's stock. */
-function omitUnsupported(product: ImportedProduct): ImportedProduct {
-  const stock = product.stock?.map((one) =>
-    one === null || typeof one === 'string'
-      ? one
-      : { quantity: one.quantity, allowsOversell: one.allowsOversell },
-  )
-  return { ...product, change: omitRemovedDelivery(product.change), ...(stock && { stock }) }
 }
 
 /**
@@ -153,14 +141,12 @@ export class StockService {
   }
 
   /**
-   * Returns the edits of exports that were applied to each variant, oldest round first, like `getLevels`. The
-   * map is empty below feature level 4.
+   * Returns the edits of exports that were applied to each variant, oldest round first, like `getLevels`.
    * @throws `no-primary`
    */
   async listEdits(variants: readonly VariantId[]): Promise<Map<VariantId, StockEdit[]>> {
     const { log } = this.#context
     const edits = new Map<VariantId, StockEdit[]>()
-    if (!log.supports(editsQuery)) return edits
     for (const some of chunk(variants, variantsMax)) {
       const lists = await log.query(editsQuery, { variants: some })
       for (const [index, list] of lists.entries()) edits.set(some[index]!, list)
@@ -195,7 +181,6 @@ export class StockService {
   /**
    * Commits product changes with the stock of up to 2,048 variants. Otherwise it is like
    * `CatalogService.change`.
-   * @throws `conflict` for `expectedQuantities` below feature level 4
    */
   async import(
     products: readonly ImportedProduct[],
@@ -203,10 +188,8 @@ export class StockService {
     { by, importId, copiesImages, ownVersion }: ImportOptions,
   ): Promise<CatalogChangeResult> {
     const { log, nodeConfig } = this.#context
-    if (products.some(({ expectedQuantities }) => expectedQuantities) && !log.supports({ level: 4 }))
-      throw conflict('a preview that sets stock can be confirmed once the upgrade is finalized')
     const body = {
-      products: log.supports({ level: 4 }) ? [...products] : products.map(omitUnsupported),
+      products: [...products],
       importId,
       by,
       node: nodeConfig.node,

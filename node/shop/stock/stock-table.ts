@@ -52,23 +52,14 @@ export class StockTable extends PublishingTable<typeof stockEventTypes> {
   constructor(
     database: Database,
     availability: AvailabilityTable,
-    rows: Pick<CatalogRows, 'variants' | 'supports'>,
+    { variants }: Pick<CatalogRows, 'variants'>,
     appendEvent: AppendEvent<typeof stockEventTypes>,
   ) {
     super(database, appendEvent)
-    const { variants } = rows
     this.edits = new StockEditsTable(database)
     this.#availability = availability
     this.#variants = variants
     variants.addedByCommand.on((added, earlier, index) => this.#startTracking(added, earlier, index))
-    // A node below feature level 4 takes each row for that of a variant in the catalog, so keep no other row
-    // yet.
-    variants.changedByCommand.on((before) => {
-      if (before === null || rows.supports({ level: 4 })) return
-      for (const { id } of before.variants)
-        if (variants.findOwner(id) === null) this.connection.run('DELETE FROM stock WHERE variant = ?', id)
-      this.#isUsed.invalidate()
-    })
   }
 
   /** Returns a variant's stock, or null if it is not tracked. */

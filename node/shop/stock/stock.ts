@@ -97,7 +97,7 @@ export const importedStockSchema = z.union([
     /** Only a quantity starts tracking. */
     quantity: stockQuantitySchema.optional(),
     allowsOversell: z.boolean().optional(),
-    /** Set if staff entered the quantity in an export of this round. It needs feature level 4. */
+    /** Set if staff entered the quantity in an export of this round. */
     round: stockEditSchema.shape.round.optional(),
   }),
 ])
@@ -113,7 +113,7 @@ export const importedProductSchema = z.object({
   stock: importedStocksSchema.optional(),
   /**
    * Preconditions of `stock`, in the same order: the variant's quantity, null if it is not tracked, or `*`
-   * for any. A variant that fails its precondition keeps its stock. It needs feature level 4.
+   * for any. A variant that fails its precondition keeps its stock.
    */
   expectedQuantities: z
     .array(z.union([z.int(), z.null(), z.literal('*')]))

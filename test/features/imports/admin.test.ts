@@ -138,14 +138,6 @@ describe('a confirmed import', () => {
     expect((await admin('stock/SHIRT-S')).json).toMatchObject({ quantity: 8, allowsOversell: true })
   })
 
-  test('is refused if it sets stock before the upgrade is finalized', async () => {
-    const { app, clerk, confirm, count } = await setUp()
-    const address = await preview(clerk, app, 'SKU,Quantity\nLAMP,1\n')
-    vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level <= 3)
-    expect(await confirm(address)).toContain('once the upgrade is finalized')
-    expect(await count('LAMP')).toBeNull()
-  })
-
   test('changes a product whose images were only copied since its preview', async () => {
     const { app, clerk, admin, confirm } = await setUp()
     const address = await preview(clerk, app, 'SKU,Price\nLAMP,5\n')

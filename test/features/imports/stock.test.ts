@@ -3,8 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'csv-parse/sync'
 import { stringify } from 'csv-stringify/sync'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { LogClient } from '#node/core/log/client.ts'
+import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { parseSku } from '#util/ids.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
@@ -154,15 +153,6 @@ describe('importing Souk’s own export', () => {
       expect(await buy(app, 'BOWL')).toBe(201)
       await load(file)
       expect(await readStock(app)).toContain('BOWL 1')
-    })
-
-    test('is not noticed while the cluster may have nodes that can’t store edits', async () => {
-      const { load, exported } = await startImportingShop()
-      await load(trays)
-      const supports = vi.spyOn(LogClient.prototype, 'supports').mockImplementation(({ level }) => level <= 3)
-      onTestFinished(() => supports.mockRestore())
-      await load(edit(await exported(), { 'TRAY-BLK': { [quantity]: '5' } }))
-      expect(await exported()).toContain(',was 5,')
     })
   })
 

@@ -1,6 +1,6 @@
 /** Translating on a product's page changes only that product, unless staff choose all products. */
 
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
 import { buy, listDocuments, pay, startShop } from './order-shop.ts'
@@ -157,13 +157,6 @@ test('a file that was exported from a product’s list translates only that prod
   const { confirm } = await preview(app, client, text.replace(',Bank,', ',Bank,Tirelire'))
   await confirm()
   expect(await readTitles()).toEqual({ bench: 'Bank', box: 'Tirelire' })
-})
-
-test('until an upgrade is finalized, only the shared translation can be written', async () => {
-  const { app, translate } = await start()
-  vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 4)
-  expect((await translate('bench', 'Banc')).status).toBe(409)
-  expect((await translate('bench', 'Banc', ['all'])).status).toBe(303)
 })
 
 test('a product that takes the place of a deleted product in a collection keeps its own translation', async () => {

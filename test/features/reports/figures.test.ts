@@ -1,6 +1,6 @@
 /** The figures of a sales report. `test/node/shop/orders/ledger-report.ts` has its property. */
 
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { bestSellersReport } from '#features/reports/node/best-sellers.ts'
 import type { SalesRequest } from '#features/reports/node/report.ts'
 import { periodOrdersMax, scanOrders } from '#features/reports/node/scan.ts'
@@ -293,24 +293,6 @@ describe('a sale keeps its cost', () => {
     correct(mistyped!.id)
     expect(findRow(shop, 'mug')?.margin).toBe(3_000 - 400 - 500 - 600)
   })
-
-  test('from before an upgrade, because no cost can be replaced until the upgrade is finalized', () => {
-    const shop = new LedgerShop()
-    const supports = vi.spyOn(shop.voter.shop, 'supports').mockImplementation(({ level }) => level < 4)
-    shop.create({ mug: 10 })
-    setCost(shop, 'mug', 'mug', 400)
-    const changes: ProductChange[] = [
-      { op: 'merge', handle: mug, fields: withCost(usd(1_200)) },
-      { op: 'delete', handle: mug },
-    ]
-    const refusal = { outcome: 'rejected', code: 'conflict' }
-    expect(shop.voter.run({ kind: 'catalog.write', changes, by: 'test' }).result).toMatchObject({
-      value: { outcomes: [refusal, refusal] },
-    })
-    supports.mockRestore()
-    setCost(shop, 'mug', 'mug', 1_200)
-    expect(findRow(shop, 'mug')?.margin).toBe(6_000)
-  })
 })
 
 describe('the rows', () => {
@@ -448,9 +430,8 @@ describe('by discount', () => {
 
   test('free shipping below feature level 4 is counted as having no known amount', () => {
     const shop = new SockShop(['SHIP'])
-    const supports = vi.spyOn(shop.voter.shop, 'supports').mockImplementation(({ level }) => level < 4)
-    shop.checkOut({ sock: 1 })
-    supports.mockRestore()
+    const order = shop.checkOut({ sock: 1 })
+    shop.voter.shop.orders.rewrite({ ...order, quote: { ...order.quote!, waivedShipping: undefined } }, null)
     shop.checkOut({ sock: 1 })
     expect(report(shop, { by: 'discount' }).items).toMatchObject([
       { orders: 2, discount: 690, ordersWithoutAmount: 1 },

@@ -234,23 +234,6 @@ describe('a request', () => {
       { state: 'completed', items: [{ settled: 1 }] },
     ])
   })
-
-  test('needs feature level 4, while the legal form does not', async () => {
-    const { app, ask } = await start()
-    const { shop } = app.host.stores
-    shop.setClusterLevel({ ...shop.clusterLevel()!, level: 3 })
-    vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 4)
-    expect((await ask([one])).status).toBe(409)
-    const json = { name: 'Ada', email: contact.email, order: 'S-000001' }
-    const { json: receipt } = await fetchFrom(app, '/api/withdrawals', { json })
-    const resolved = await callAdmin(
-      app,
-      `withdrawals/${String(receipt['id'])}`,
-      { status: 'resolved' },
-      'PATCH',
-    )
-    expect(resolved.json).toMatchObject({ status: 'resolved' })
-  })
 })
 
 describe('staff', () => {

@@ -121,7 +121,6 @@ export class Intruder {
       term: maxInteger,
       primary: this.id,
       catalogVersion: maxInteger,
-      catalogDigest: digest,
       membersVersion: maxInteger,
       ordersIndex: maxInteger,
       revocationsIndex: maxInteger,

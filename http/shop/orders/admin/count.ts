@@ -13,6 +13,6 @@ export function countOrders({ orders }: NodeApi): Promise<OrderSummary> {
 
 /** Counts the orders that wait for staff: those to ship or to prepare for pickup, and those on hold. */
 export async function countOpenOrders(node: NodeApi): Promise<number> {
-  const { toShip, toPrepare = 0, onHold } = await countOrders(node)
+  const { toShip, toPrepare, onHold } = await countOrders(node)
   return toShip + toPrepare + onHold
 }

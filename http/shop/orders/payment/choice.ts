@@ -13,10 +13,10 @@ import { conflict } from '#util/errors.ts'
  * order. The list is empty unless the shopper has tried to pay online.
  */
 export function listOtherMethods({ node }: AppContext, order: OrderRecord): OtherMethod[] {
-  const { payments, gateways, quotes } = node
+  const { payments, quotes } = node
   const hasTried =
     payments.getMethod(order) === 'online' || findLatest(order, 'payment-failed', 'method-changed')
-  if (!hasTried || !gateways.canChooseMethod) return []
+  if (!hasTried) return []
   const { name, address, country } = order.contact ?? {}
   const hasRecipient = [name, address].every((text) => /[\p{L}\p{N}]/u.test(text ?? ''))
   const offered = payments.listMethods({

@@ -140,7 +140,7 @@ export function createHistoryMonitor(core: Core<ForkRows>, bucket: Bucket) {
       // Tasks that run at the same time may each upload a record. The extra copies are harmless.
       const fields = { index, startedAtMs: Math.max(0, clock.wallMs()) }
       const stem = formatStem({ ...getId(core), writtenBy: generations }, 'history', fields)
-      const replaces = shop.supports({ level: 4 }) ? shop.timelines.current()?.replaces : undefined
+      const replaces = shop.timelines.current()?.replaces
       const rivals = shop.otherHistories.list()
       const bytes = encodeObject([encodeBlock([{ generations, rivals, replaces }])])
       await bucket.put(createKey(stem, bytes, random, signer), bytes)

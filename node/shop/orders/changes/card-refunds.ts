@@ -19,7 +19,7 @@ export function withCards(
   // Store credit for a disputed payment could pay the customer twice, and store credit for a gift card would
   // escape a later chargeback of that card's purchase.
   const isBarred = isCardPurchase(order) || hasHold(order, 'disputed')
-  const canSpend = () => hooks && tables.supports({ level: 4 }) && tables.currency.findOffered(order.currency)
+  const canSpend = () => hooks && tables.currency.findOffered(order.currency)
   if (isStoreCredit && (isBarred || !canSpend()))
     return { problem: 'this order can’t be refunded as store credit', path: 'isStoreCredit' }
   if (isCardPurchase(order)) return hooks?.checkPurchase(order, plan) ?? plan

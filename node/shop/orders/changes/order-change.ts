@@ -135,7 +135,7 @@ export const transitionBody = z.object({
   keepsCredit: z.boolean().optional(),
   /**
    * For `refunded`: issue a gift card instead of paying money back. What gift cards have paid still returns to
-   * those cards. It needs feature level 4.
+   * those cards.
    */
   isStoreCredit: z.literal(true).optional(),
   /**

@@ -17,11 +17,9 @@ import { recordEntry, storeChange } from './store-change.ts'
  * Appends an entry that moves money between related orders. If that entry would end an open order like a full
  * refund, it gets `keepsLines`, so that the order's free items still ship.
  */
-export function withOffset(tables: OrderRows, order: OrderRecord, entry: HistoryEntry): OrderRecord {
+export function withOffset(order: OrderRecord, entry: HistoryEntry): OrderRecord {
   const after = withEntry(order, entry)
-  return isAborted(order.status, after.status) && tables.supports({ level: 4 })
-    ? withEntry(order, { ...entry, keepsLines: true })
-    : after
+  return isAborted(order.status, after.status) ? withEntry(order, { ...entry, keepsLines: true }) : after
 }
 
 /**
@@ -43,7 +41,7 @@ export function settleExchanges(
   const { read } = tables.orders
   const append = (id: OrderId, amount: number, other: OrderId): void => {
     const before = read(id)
-    const after = withOffset(tables, before, {
+    const after = withOffset(before, {
       ...bySystem(amount > 0 ? 'paid' : 'refunded', position.atMs),
       amount: Math.abs(amount),
       exchange: { order: other, number: read(other).number! },

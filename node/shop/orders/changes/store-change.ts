@@ -116,8 +116,10 @@ export function recordChange(
   { index, atMs }: EntryPosition,
 ): OrderRecord {
   const { awaitsPickup: _awaited, ...marked } = withMarks(given)
-  const isAwaited = awaitsPickup(given) && tables.supports({ level: 4 })
-  const changed = withInvoicedRevision(tables, isAwaited ? { ...marked, awaitsPickup: true } : marked)
+  const changed = withInvoicedRevision(
+    tables,
+    awaitsPickup(given) ? { ...marked, awaitsPickup: true } : marked,
+  )
   const { withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.checkoutSettings
   const due = listDueDocuments(tables, changed, seller !== null && isDueForInvoice(before, changed))

@@ -166,7 +166,7 @@ export function applyOrderPlace(
   // Anybody can reserve limited stock or a limited discount code for free by choosing payment on delivery. So
   // such an order expires unless staff confirm or ship it in time.
   const needsConfirmation = isOnDelivery && rest > 0 && unpaidItems.length > 0
-  // `today` is missing if the proposer has yet to learn of feature level 4. The day of UTC then decides.
+  // Without `today`, the day of UTC decides.
   const placed = withCustomerTexts(tables, {
     ...base,
     ...planFulfillment(

@@ -6,7 +6,7 @@ import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
 import { hasErrorCode } from '#util/errors.ts'
 import type { CommandId, Tag } from '#util/ids.ts'
-import { findCommandDay } from './today.ts'
+import { readToday } from './today.ts'
 
 /**
  * A committed order and the tags (ids) of the cart entries that it bought. They may differ from the entries
@@ -50,7 +50,7 @@ export async function proposeOrder(
   const { tags, ...order } =
     refusal ??
     (await log
-      .propose(placeOrder, `order:${intent.id}` as CommandId, { intent, ...findCommandDay(context) }, options)
+      .propose(placeOrder, `order:${intent.id}` as CommandId, { intent, today: readToday(context) }, options)
       .catch(refuseFailed))
   return { order, tags }
 }

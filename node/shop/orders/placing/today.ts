@@ -4,7 +4,7 @@ import type { Core } from '#node/core/core.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { Temporal } from '#util/temporal.ts'
 
-type Context = Pick<Core<OrderRows>, 'shop' | 'clusterTime' | 'log'>
+type Context = Pick<Core<OrderRows>, 'shop' | 'clusterTime'>
 
 const quarterHourMs = 900_000
 /** The latest result of `readToday`. In every time zone, a day begins at a full quarter of an hour. */
@@ -20,12 +20,4 @@ export function readToday({ shop, clusterTime }: Context): string {
     known = { key, day: start.toPlainDate().toString() }
   }
   return known.day
-}
-
-/**
- * Returns the field `today` for a command that adds lines to an order, or ships it. Only the command knows all
- * the order's lines, such as its gifts. The field needs feature level 4, as a release date does.
- */
-export function findCommandDay(context: Context) {
-  return context.log.supports({ level: 4 }) && { today: readToday(context) }
 }

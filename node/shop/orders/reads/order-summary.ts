@@ -74,9 +74,6 @@ export const summaryReport: Report<SummaryQuery, OrderSummary> = {
       awaitingReturn: countOrders(reader, { open: 'awaiting-return' }),
       refundDue: countOrders(reader, { payment: 'refund-due' }),
       hours,
-      best: [],
-      lookedAt: 0,
-      isComplete: true,
     }
   },
 }

@@ -16,7 +16,7 @@ import {
   type OrderPage,
   type OrderPageQuery,
 } from '#node/shop/orders/requests.ts'
-import { ignoreExpected, SoukError, conflict, rethrowUnexpected, rethrowUnless } from '#util/errors.ts'
+import { ignoreExpected, SoukError, rethrowUnexpected, rethrowUnless } from '#util/errors.ts'
 import { createSearchPageSchema, orderIdSchema, userIdSchema } from '#util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '#util/ids.ts'
 import { pageReport } from './order-pages.ts'
@@ -131,14 +131,9 @@ export class OrderReads {
 
   async list(query: OrderPageQuery): Promise<OrderPage> {
     const { user, status, payment, open, limit, cursor, number, q, from, to } = query
-    const delivery = query.shippingMethod ?? query.pickup
-    if (delivery !== undefined && !this.#context.log.supports({ level: 4 })) {
-      // Staff must still see what is to ship, so that list keeps its pickups until then.
-      if (query.pickup === 'none') return await this.list({ ...query, pickup: undefined })
-      throw conflict('this filter can be used once the upgrade is finalized')
-    }
     const isPlain = [
-      delivery,
+      query.shippingMethod,
+      query.pickup,
       payment,
       open,
       query.email,

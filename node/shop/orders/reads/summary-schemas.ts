@@ -1,10 +1,8 @@
 import { z } from 'zod'
-import { variantReferenceShape } from '#node/shop/catalog/variant.ts'
-import { orderPageQuerySchema } from '#node/shop/orders/requests.ts'
 import { text } from '#util/id-schemas.ts'
 
 /** A query for the sales since the hour `from`, such as `2026-12-24T08`. */
-export const summaryQuerySchema = orderPageQuerySchema.pick({ hasProvider: true }).extend({
+export const summaryQuerySchema = z.object({
   from: text().max(40),
   /**
    * The minutes at which to split their hours, such as `2026-12-24T18:30`, where a day begins in India. The
@@ -27,8 +25,8 @@ export const orderSummarySchema = z.object({
    * `refund-due`.
    */
   toShip: z.int(),
-  /** The pickups in the list `to-ship`, which `toShip` doesn't count. A node of feature level 3 omits it. */
-  toPrepare: z.int().optional(),
+  /** The pickups in the list `to-ship`, which `toShip` doesn't count. */
+  toPrepare: z.int(),
   onHold: z.int(),
   unresolved: z.int(),
   awaitingPayment: z.int(),
@@ -36,12 +34,6 @@ export const orderSummarySchema = z.object({
   /** The number of orders in the list `awaiting-return`. */
   awaitingReturn: z.int(),
   hours: z.array(orderHourSchema),
-  /** Nothing reads these three constants. They are sent because a node of feature level 3 requires them. */
-  best: z
-    .array(z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), total: z.int() }))
-    .optional(),
-  lookedAt: z.int().optional(),
-  isComplete: z.boolean().optional(),
 })
 /** Sales per hour, and counts of the orders that need attention. */
 export type OrderSummary = z.infer<typeof orderSummarySchema>

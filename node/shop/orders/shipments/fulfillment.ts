@@ -34,14 +34,14 @@ export function withBackorders({ availability }: OrderRows, lines: readonly Orde
 function withCatalogFacts(tables: OrderRows, line: OrderLine, today: string): OrderLine {
   const releaseDate = findRelease(tables.pricing.releaseDate(line.variant), () => today)
   const catalogPrice = line.isGift && tables.variants.get(line.variant)?.price
-  const isAdded = (releaseDate ?? catalogPrice) && tables.supports({ level: 4 })
+  const isAdded = releaseDate ?? catalogPrice
   return isAdded ? { ...line, ...omitUndefined({ releaseDate, catalogPrice }) } : line
 }
 
 /**
  * Returns a new order's lines with what the current catalog and stock say about their delivery, such as
  * `requiresShipping` and `backordered`. That is stored, so later changes to the catalog don't affect the order.
- * `today` comes from `findCommandDay`. Without it, no release date is promised.
+ * `today` comes from `readToday`. Without it, no release date is promised.
  */
 export function planFulfillment(
   tables: OrderRows,

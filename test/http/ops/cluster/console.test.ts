@@ -181,20 +181,6 @@ test('the console offers to finish or cancel a removal that was interrupted', as
   await vi.waitFor(async () => expect(await page(app)).toMatch(/is healthy[^]*any one node/), waitTimeoutMs)
 })
 
-test('the headline names a member of 1.0.0-rc.5 that has lost its vote, which can’t report that itself', async () => {
-  const { app, cluster } = await startShop({ nodes: 3 })
-  await app.node.cluster.patchMember(cluster.host('n3').name, { eligible: false })
-  await vi.waitFor(async () => expect(await page(app)).toContain('is healthy'), waitTimeoutMs)
-  const { members } = cluster.host('n1').parts
-  const older = members.list().map((member) => ({ ...member, level: 3 }))
-  vi.spyOn(members, 'list').mockReturnValue(older)
-  await vi.waitFor(async () => {
-    const text = await page(app)
-    expect(text).toContain('<h1>n3 is not eligible to vote')
-    expect(card(text, 'n3')).toContain('n3/keep">Cancel removal')
-  }, waitTimeoutMs)
-})
-
 test('the console does not offer to remove the only node', async () => {
   const { app } = await startShop({ nodes: 1 })
   expect(card(await page(app), 'n1')).toMatch(/n1\/drain">Drain…<\/a>\s*<\/nav>/)

@@ -12,6 +12,7 @@ import { configure, taxRate } from '#test/fixtures/checkout.ts'
 import { setLanguages, translate } from '#test/fixtures/languages.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '#test/fixtures/shop.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
+import { oldestFeatureLevel } from '#util/feature-level.ts'
 import { parseHandle, parseSku } from '#util/ids.ts'
 import { isMoney } from '#util/money.ts'
 
@@ -175,13 +176,14 @@ describe('a change', () => {
   )
 })
 
-/** The fields that release 1.0.0-rc.5 can store. Don't add a later field here. */
+/** The fields that release 1.0.0 can store. Don't add a later field here. */
 const previousFields = {
   product:
-    'title description vendor category tags images status options seoTitle seoDescription metadata attributes',
+    'title description vendor category tags images status options seoTitle seoDescription metadata attributes ' +
+    'isGiftCard',
   variant:
     'sku options title price compareAtPrice saleEndsAt image barcode weightGrams taxable requiresShipping ' +
-    'taxClass unitPriceMeasurement scheduledSale metadata cost',
+    'taxClass unitPriceMeasurement scheduledSale metadata cost customsCode originCountry releaseDate',
 }
 const newerPaths = paths.filter((path) => {
   const fields = path.startsWith('variant.') ? previousFields.variant : previousFields.product
@@ -192,7 +194,7 @@ test.for(newerPaths)('%s is refused while the cluster may have nodes that can’
   const app = await startEmptyShop()
   await write(app, 'PUT', { title: 'Tea', variants: [{ id: 'tin', price: usd(1_500) }] })
   const { shop } = app.host.stores
-  shop.setClusterLevel({ ...shop.clusterLevel()!, level: 3 })
+  shop.setClusterLevel({ ...shop.clusterLevel()!, level: oldestFeatureLevel })
   const { status, text } = await send(app, 'PATCH', toPatch(path))
   expect(status).toBe(409)
   expect(text).toContain('the upgrade is finalized')

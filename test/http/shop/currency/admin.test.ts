@@ -52,19 +52,6 @@ describe('the form', () => {
   })
 })
 
-test('no currency can be added until the upgrade is finalized', async () => {
-  const { app } = await startShop()
-  const { shop } = app.host.stores
-  shop.setClusterLevel({ ...shop.clusterLevel()!, level: 3 })
-  const { code, ...json } = zloty
-  const refused = await fetchFrom(app, `/api${path}/${code}`, { method: 'PATCH', headers: asAdmin, json })
-  expect(refused.json).toMatchObject({ status: 409, detail: expect.stringMatching(/upgrade/) })
-  const { status, text } = await (await AdminClient.at(app)).post(`${path}/new`, typed)
-  expect(status).toBe(409)
-  expect(text).toMatch(/role="alert"[^]*?upgrade/)
-  expect(app.node.currency.listOffered()).toEqual(['USD'])
-})
-
 test('the API sets rates within a fifth, and never a bank account', async () => {
   const { app } = await startShop()
   await app.node.currency.put({ ...zloty, account })

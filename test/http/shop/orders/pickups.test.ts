@@ -1,6 +1,6 @@
 /** A pickup is made ready and then collected, and stays apart from the parcels. */
 
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { configure, shippingRate } from '#test/fixtures/checkout.ts'
 import { asAdmin, fetchFrom } from '#test/fixtures/shop.ts'
@@ -151,17 +151,4 @@ test('the packing page has no form for an order that awaits its payment', async 
   const { text } = await client.get(`/admin/orders/pack?order=${number}`)
   expect(text).toContain('Don’t pack this order')
   expect(readFormFields(text, 'shipped')).toEqual({})
-})
-
-test('until the upgrade is finalized, a pickup can be made ready, but neither collected nor listed', async () => {
-  const { app, place, call, ready, collect } = await start()
-  const pickup = await place(store)
-  const { shop } = app.host.stores
-  shop.setClusterLevel({ ...shop.clusterLevel()!, level: 3 })
-  vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 4)
-  expect((await ready(pickup)).status).toBe(200)
-  expect((await app.node.orders.get(pickup.id)).order.awaitsPickup).toBeUndefined()
-  expect((await collect(pickup)).status).toBe(409)
-  expect((await call('orders?pickup=ready')).status).toBe(409)
-  expect((await call('orders?open=to-ship&pickup=none')).status).toBe(200)
 })

@@ -218,9 +218,9 @@ test('stock follows its variant to another product, and a deleted variant has it
 test('a variant that was deleted with a low stock below feature level 4 is restored as sold out', async () => {
   const cluster = await stockedCluster(1)
   await setLamps(cluster, 1)
-  const { shop } = cluster.hosts[0]!.stores
-  shop.setClusterLevel({ ...shop.clusterLevel()!, level: 3 })
   await cluster.changeCatalog(remove('lamp'))
+  // Below level 4, the variant's row was deleted with it.
+  cluster.hosts[0]!.stores.connections.shop.database.exec('DELETE FROM stock')
   expect(await countLamps(cluster)).toBeUndefined()
   await cluster.changeCatalog(replace('lamp', { variants: [variant('LAMP')] }))
   expect(await countLamps(cluster)).toBe(0)

@@ -186,10 +186,7 @@ export const customerPages = [
  */
 export const customerOfOrder = customerPaths.fill({
   find: ({ staff }, { id, contact = {}, number, erasure }) =>
-    Object.keys(contact).length > 0 &&
-    number !== null &&
-    !erasure &&
-    hasPermission(staff, 'customers:read')
+    Object.keys(contact).length > 0 && number !== null && !erasure && hasPermission(staff, 'customers:read')
       ? customerHref(id)
       : null,
 })

@@ -11,17 +11,17 @@ import { expect, test } from 'vitest'
 import { buyerContact } from '#test/fixtures/invoices.ts'
 import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
 import type { Json } from '#test/fixtures/shop.ts'
-import { history, installRelease, releases } from '#test/formats/releases.ts'
+import { compatibleRelease, history, installRelease, releases } from '#test/formats/releases.ts'
 import { needs } from '#test/harness/requirements.ts'
 import { runProgram } from '#test/harness/run-program.ts'
 import { allAlive, waitForConvergence, waitForPrimary } from '#test/processes/cluster-state.ts'
 import { root } from '#test/repository/sources.ts'
+import { featureLevel, oldestFeatureLevel } from '#util/feature-level.ts'
 import { useRelease } from './released-data.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 const mug = { title: 'Mug', variants: [{ sku: 'MUG', price: usd(1_200), cost: usd(400) }] }
-const newCost = { variants: [{ sku: 'MUG', cost: usd(450) }] }
 
 /** Sends requests below /api/ to one node, by default as the admin. */
 function connect(cluster: TestCluster, node: string) {
@@ -51,11 +51,11 @@ function connect(cluster: TestCluster, node: string) {
   return { send, call }
 }
 
-async function setUp(cluster: TestCluster, product: object = mug): Promise<void> {
+async function setUp(cluster: TestCluster): Promise<void> {
   const { call } = connect(cluster, 'n1')
   const replace = (path: string, json: object) => call(`PUT admin/${path}`, json, { 'if-match': '*' })
   await call('PUT admin/products/sock', { title: 'Sock', variants: [{ sku: 'SOCK', price: usd(1_000) }] })
-  await call('PUT admin/products/mug', product)
+  await call('PUT admin/products/mug', mug)
   await replace('checkout-settings', {
     country: 'DE',
     pricesIncludeTax: true,
@@ -156,7 +156,24 @@ async function refundAndEdit(cluster: TestCluster, node: string, order: Json): P
   return [refunded!['amount'], balance!['amount']]
 }
 
-/** Asserts that a node serves a cart, its checkout, a report, the customers and an import's preview. */
+/**
+ * Saves the whole mug with a cost that is one cent above `cost`, and asserts that the earlier cost is kept. A
+ * node must not send the defaults of new fields with it, which an older primary would refuse.
+ */
+async function raiseCost(cluster: TestCluster, node: string, cost: number): Promise<void> {
+  const { call } = connect(cluster, node)
+  await call('PUT admin/products/mug', { ...mug, variants: [{ ...mug.variants[0], cost: usd(cost + 1) }] })
+  expect(await call('GET admin/earlier-costs?limit=1')).toMatchObject({ items: [{ cost: usd(cost) }] })
+}
+
+async function readLevel(cluster: TestCluster): Promise<unknown> {
+  return (await connect(cluster, 'n1').call('GET cluster'))['upgrade']!['featureLevel']
+}
+
+/**
+ * Asserts that a node serves a cart, its checkout, the dashboard's counts, a report, the customers and an
+ * import's preview.
+ */
 async function expectPagesServed(cluster: TestCluster, node: string): Promise<void> {
   const read = async (path: string, init: RequestInit): Promise<string> => {
     const response = await fetch(cluster.url(node, path), { redirect: 'manual', ...init })
@@ -172,6 +189,7 @@ async function expectPagesServed(cluster: TestCluster, node: string): Promise<vo
   for (const path of ['/cart', '/checkout'])
     expect(await read(path, { headers: { cookie: cookie.join('; ') } })).toContain('$21.00')
 
+  expect(await read('/admin', { headers: cluster.adminHeaders() })).toMatch(/orders? to ship/)
   const year = new Date().getUTCFullYear()
   const report = await call(`GET admin/reports/sales?from=${year - 1}-12-01&to=${year + 1}-02-01&by=variant`)
   expect(JSON.stringify(report['items'])).toContain('SOCK')
@@ -188,7 +206,7 @@ test(
   'a shop keeps its carts, orders and translations, and sells at the same prices, during a rolling upgrade and a rollback, and after the upgrade is finalized',
   needs(history),
   async () => {
-    const old = installRelease(releases.find(({ version }) => version === '1.0.0-rc.5')!)
+    const old = installRelease(compatibleRelease)
     await withCluster({ nodes: 3, release: old }, async (cluster) => {
       await setUp(cluster)
       const promoted = { total: { amount: 2_100 }, promotions: [{ code: 'THIRD' }, { code: 'SHIP' }] }
@@ -197,6 +215,7 @@ test(
       const upgraded = new Set<string>()
       const describeRelease = (node: string): string => (upgraded.has(node) ? 'new' : 'old')
       const pairs = new Set<string>()
+      let cost = 400
       /** Restarts a node on another release. Each node then sells, and changes an order of another node. */
       const move = async (node: string, tree: string): Promise<void> => {
         await cluster.stop(node)
@@ -207,22 +226,14 @@ test(
         else upgraded.delete(node)
         const primary = await waitForPrimary(cluster, nodes)
         await work.continueAt(node)
-        for (const newer of upgraded)
-          expect(await connect(cluster, newer).send('GET admin/earlier-costs')).toMatchObject({ status: 409 })
-        // An older primary applies its own rule, which replaces the cost.
-        for (const editor of upgraded.has(primary) ? nodes : [])
-          expect(await connect(cluster, editor).send('PATCH admin/products/mug', newCost)).toMatchObject({
-            status: 409,
-            json: { detail: expect.stringContaining('once the upgrade is finalized') },
-          })
         for (const seller of nodes) {
           pairs.add(`${describeRelease(seller)} node, ${describeRelease(primary)} primary`)
           await expectPagesServed(cluster, seller)
           expect(await refundAndEdit(cluster, seller, open)).toEqual([700, 1_200])
           open = await buy(cluster, seller)
           expect(open).toMatchObject(promoted)
-          // Saving a product must not send the new fields' defaults, which an older primary would refuse.
-          await connect(cluster, seller).call('PUT admin/products/mug', mug)
+          await raiseCost(cluster, seller, cost)
+          cost += 1
         }
       }
       for (const node of nodes) await move(node, root)
@@ -230,6 +241,7 @@ test(
       for (const node of nodes) await move(node, root)
       expect(pairs).toContain('old node, new primary')
       expect(pairs).toContain('new node, old primary')
+      expect(await readLevel(cluster)).toBe(oldestFeatureLevel)
 
       const SOUK_ADMIN_TOKEN_FILE = join(cluster.directory, 'admin-token')
       const env = { ...cluster.env, SOUK_URL: cluster.url('n1'), SOUK_ADMIN_TOKEN_FILE }
@@ -241,22 +253,20 @@ test(
       await work.finishAt('n2')
       expect(await refundAndEdit(cluster, 'n2', open)).toEqual([700, 1_200])
       expect(await buy(cluster, 'n3')).toMatchObject(promoted)
-      const { call } = connect(cluster, 'n2')
-      await call('PATCH admin/products/mug', newCost)
-      expect(await call('GET admin/earlier-costs')).toMatchObject({ items: [{ cost: usd(400) }] })
+      await raiseCost(cluster, 'n2', cost)
+      expect(await readLevel(cluster)).toBe(featureLevel)
       for (const node of nodes) expect(cluster.log(node)).not.toMatch(/is invalid here|diverged|is damaged/)
     })
   },
 )
 
 test(
-  'a node stops with advice in a cluster of 1.0.0-rc.4, which keeps selling, and can go back',
+  'a node stops with advice in a cluster of 1.0.0-rc.5, which keeps selling, and can go back',
   needs(history),
   async () => {
-    const old = installRelease(releases.find(({ version }) => version === '1.0.0-rc.4')!)
+    const old = installRelease(releases.find(({ version }) => version === '1.0.0-rc.5')!)
     await withCluster({ nodes: 3, release: old }, async (cluster) => {
-      // That release has no costs.
-      await setUp(cluster, { ...mug, variants: [{ sku: 'MUG', price: usd(1_200) }] })
+      await setUp(cluster)
       await cluster.stop('n2')
       useRelease(cluster, root)
       await expect(cluster.command('start', 'n2')).rejects.toThrow('Go back to that release on this host')

@@ -139,10 +139,10 @@ test.for(releases)(
 )
 
 test(
-  'a stopped cluster of 1.0.0-rc.4 waits for a member that is gone, and opens once that is removed',
+  'a stopped cluster of 1.0.0-rc.5 waits for a member that is gone, and opens once that is removed',
   needs(history),
   async () => {
-    const release = installRelease(releases.find(({ version }) => version === '1.0.0-rc.4')!)
+    const release = installRelease(releases.find(({ version }) => version === '1.0.0-rc.5')!)
     await withCluster({ nodes: 3, release }, async (cluster) => {
       await addSampleProducts(cluster, nodes)
       await placeOrder(cluster)

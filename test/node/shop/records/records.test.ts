@@ -12,6 +12,7 @@ import { readAuditPage } from '#test/fixtures/reports.ts'
 import { startCluster } from '#test/fixtures/simulated-cluster.ts'
 import { settingWrite } from '#test/fixtures/stores.ts'
 import type { Host } from '#test/sim/machines/host.ts'
+import { featureLevel } from '#util/feature-level.ts'
 import type { Handle } from '#util/ids.ts'
 import { ReadSet } from '#util/read-set.ts'
 
@@ -259,4 +260,12 @@ test('if two concurrent writes each add a record only if no record refers to a p
     })
   await cluster.run(Promise.all([addOnly('a'), addOnly('b')]))
   expect(records.listIdsWithProduct(guides, 'lamp')).toEqual(['a'])
+})
+
+test('a kind of a new feature level is refused until the upgrade is finalized', async () => {
+  const { write } = await start()
+  const atLevel = (level: number) => defineRecords({ ...definition, name: `guides-${level}`, level })
+  await write((batch) => batch.put(atLevel(featureLevel), guide('hats')))
+  const refused = write((batch) => batch.put(atLevel(featureLevel + 1), guide('hats')))
+  await expect(refused).rejects.toThrow('only after the upgrade is finalized')
 })

@@ -60,10 +60,11 @@ describe('pages and endpoints', () => {
 
   /**
    * Returns whether a file has only types, schemas and plain functions. A file of a module qualifies if it has
-   * no class or service, and loads only zod, hashing and other files that qualify.
+   * no class or service, and loads only zod, es-toolkit, hashing and other files that qualify.
    */
   function isValueFile(path: string): boolean {
-    if (findModule(path) === undefined) return sharedValues.test(path) || /^(zod|node:crypto)$/.test(path)
+    if (findModule(path) === undefined)
+      return sharedValues.test(path) || /^(zod|es-toolkit\/\w+|node:crypto)$/.test(path)
     const { hasService, imports } = analyzeFile(path)
     return !hasService && imports.every(({ target, typeOnly }) => typeOnly || isValueFile(target))
   }

@@ -256,6 +256,12 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
     errors[name] = value.errors['']!
     return undefined
   }
+  // Staff may have switched to a currency that lacks the chosen method. Don't take another method for them,
+  // because an order that is paid on delivery ships unpaid.
+  const methods: string[] = shop.node.payments.listMethods({ currency: currency.code })
+  const { paymentMethod } = typed
+  if (paymentMethod !== undefined && methods.length > 0 && !methods.includes(paymentMethod))
+    errors['paymentMethod'] = t('Choose how this order is paid in {currency}.', { currency: currency.code })
   const rows = listRows(typed)
   const code = read(inputs.discountCode, 'discountCode')
   const draft: Draft = {

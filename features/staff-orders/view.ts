@@ -290,15 +290,23 @@ function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
   return field({ ...form, typed }, { name: 'shippingMethod', label: t('Shipping method'), choices })
 }
 
+/** Renders the choice of a payment method, even if there is only one, so that staff see how the order is paid. */
+function paymentHtml({ shop, form, currency: { code: currency } }: DraftPage): Html {
+  const methods = shop.node.payments.listMethods({ currency })
+  if (methods.length === 0)
+    return finePrint(t('No payment method takes {currency}, so tell the customer how to pay.', { currency }))
+  const offered = methods.map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])
+  const choices: Choice[] = form.errors?.['paymentMethod'] ? [['', ''], ...offered] : offered
+  return field(form, { name: 'paymentMethod', label: t('Payment method'), choices })
+}
+
 function termsHtml(page: DraftPage): Html {
   const { shop, task, form } = page
   const { shippingPrice, discountCode } = createDraftInputs(shop, page.currency)
-  const methods = task.kind === 'edit' ? [] : shop.node.payments.listMethods({ currency: page.currency.code })
-  const choices = methods.map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])
   const fields = [
     shippingPrice.definition.render(form, 'shippingPrice'),
     discountCode.definition.render(form, 'discountCode'),
-    choices.length > 1 ? field(form, { name: 'paymentMethod', label: t('Payment method'), choices }) : '',
+    task.kind === 'edit' ? '' : paymentHtml(page),
   ]
   return section(t('Shipping and payment'), fields)
 }

@@ -81,3 +81,32 @@ test('the form prices a new order in the chosen currency', async () => {
   const saved = await admin.post('/admin/orders/new', { ...typed, 'price-0': '9000', confirm: '9000' })
   expect((await admin.get(`${saved.headers.get('location')!}/edit`)).text).toMatch(/HUF\s9,000/)
 })
+
+test('the form asks how an order is paid if its currency lacks the chosen method', async () => {
+  const app = await openShop()
+  const account = { holder: 'Loom Street', iban: 'DE89370400440532013000', bic: '', bank: '' }
+  const bankTransfer = { enabled: true, instructions: '', account }
+  await app.node.payments.configure({ bankTransfer, onDelivery: { enabled: true, instructions: '' } }, null)
+  const admin = await AdminClient.at(app)
+  const variant = app.node.catalog.product('lamp' as never)!.variants[0]!.id
+  const typed = {
+    ...contact,
+    key: 'k',
+    currency: 'HUF',
+    'variant-0': variant,
+    'quantity-0': '1',
+    'price-0': '9000',
+  }
+  const submit = (paymentMethod: string) =>
+    admin.post('/admin/orders/new', { ...typed, paymentMethod, confirm: '9000' })
+
+  const { status, text } = await submit('bank-transfer')
+  expect(status).toBe(400)
+  expect(text).toContain('Choose how this order is paid in HUF.')
+  expect(readFormFields(text, 'draft')).toMatchObject({ paymentMethod: '' })
+  expect((await submit('')).status).toBe(400)
+
+  await submit('on-delivery')
+  const { items } = app.host.stores.shop.orders.page({ limit: 9 })
+  expect(items).toMatchObject([{ currency: 'HUF', paymentMethod: 'on-delivery' }])
+})

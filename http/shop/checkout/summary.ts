@@ -100,14 +100,30 @@ function isOnlineOnly({ shop: { node }, cart: { currency } }: Checkout): boolean
   )
 }
 
+/**
+ * Returns the first currency in which a purchase that can't be paid gets another payment method, such as a
+ * currency that has a bank account. The total is left out, because it differs in that currency.
+ */
+function findPayableCurrency({ shop: { node }, purchase }: PricedCheckout): string | undefined {
+  if (node.payments.isPayable(purchase)) return undefined
+  const { total: _total, ...anyTotal } = purchase
+  const offered = node.payments.listMethods(anyTotal)
+  return node.currency
+    .listOffered()
+    .find((currency) =>
+      node.payments.listMethods({ ...anyTotal, currency }).some((method) => !offered.includes(method)),
+    )
+}
+
 /** Returns the message that explains why no payment method is available for the order, or '' if one is. */
-export function paymentRefusalText({ shop, cart, purchase }: PricedCheckout): string {
+export function paymentRefusalText(checkout: PricedCheckout): string {
+  const { shop, cart, purchase } = checkout
   const { i18n, node } = shop
   if (node.payments.isPayable(purchase)) return ''
   if (node.payments.hasProvider && node.payments.listMethods().length === 0)
     return i18n.t('pay.none.provider')
   const { currency } = cart
-  if (node.payments.listMethods({ currency }).length === 0) return i18n.t('pay.none.currency', { currency })
+  if (findPayableCurrency(checkout) !== undefined) return i18n.t('pay.none.currency', { currency })
   const reason = node.payments.hasProvider ? 'amount' : purchase.requiresShipping ? 'country' : 'items'
   return i18n.t(`pay.none.${reason}`, { total: i18n.money(purchase.total ?? 0, currency) })
 }
@@ -123,7 +139,12 @@ export function paymentRemark(checkout: PricedCheckout): Html {
   const next = isNext
     ? html`<p class="pay-next">${checkout.shop.i18n.t('checkout.payNext')} ${marks}</p>`
     : ''
-  return html`<div id="payment-remark">${refusal === '' ? next : paragraph(refusal, 'pay-next error')}</div>`
+  const currency = findPayableCurrency(checkout)
+  const link =
+    currency &&
+    textLink(`/checkout?currency=${currency}`, checkout.shop.i18n.t('pay.inCurrency', { currency }))
+  const remark = refusal === '' ? next : paragraph(html`${refusal} ${link}`, 'pay-next error')
+  return html`<div id="payment-remark">${remark}</div>`
 }
 
 /** Renders the choice of a payment method, unless nothing is to pay. `checkout.js` replaces it by its id. */

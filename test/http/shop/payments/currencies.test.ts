@@ -6,7 +6,15 @@ import { forints, zloty } from '#test/fixtures/currencies.ts'
 import { configure } from '#test/fixtures/invoices.ts'
 import { connectMollie } from '#test/fixtures/mollie.ts'
 import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
-import { asAdmin, fetchFrom, followLink, guest, stockedShop, type ShopOptions } from '#test/fixtures/shop.ts'
+import {
+  addCourse,
+  asAdmin,
+  fetchFrom,
+  followLink,
+  guest,
+  stockedShop,
+  type ShopOptions,
+} from '#test/fixtures/shop.ts'
 import { Shopper } from '#test/fixtures/shopper.ts'
 import { signEvent, StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { AdminClient, readFormFields } from '#test/http/admin-client.ts'
@@ -63,10 +71,22 @@ test('if no method takes a currency, the checkout, the API and the settings page
   const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await shopper.open('/checkout?currency=HUF')
-  expect(shopper.text).toContain('No payment method is available for HUF')
+  expect(shopper.text).toContain('This order can’t be paid in HUF')
   expect((await clerk.get('/admin/payments')).text).toMatch(
     /PLN[^]*Bank transfer[^]*HUF[^]*orders are refused/,
   )
+})
+
+test('a cart that can’t be paid on delivery leads to a currency that has a bank account', async () => {
+  const { app } = await start()
+  await addCourse(app)
+  const shopper = new Shopper(app)
+  await shopper.post('/cart/items', { sku: 'COURSE', quantity: '1', key: 'a' })
+  await shopper.open('/checkout?currency=HUF')
+  expect(shopper.text).toContain('can’t be paid in HUF. <a href="/checkout?currency=USD">Pay in USD</a>')
+  await shopper.open('/checkout?currency=USD')
+  expect(shopper.text).toContain('Bank transfer')
+  expect(shopper.text).not.toContain('can’t be paid')
 })
 
 test('a transfer in złoty has the złoty account in the API, the e-mail and the invoice, and no QR code', async () => {

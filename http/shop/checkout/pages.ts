@@ -189,13 +189,15 @@ async function findObjection(checkout: Checkout, hash: string): Promise<View | n
   const { quoted, codeError } = priced
   // An unavailable item changes the total too, but placing the order gives the true reason.
   if (quoted.items.length < cart.items.length) return null
+  const shownTotal = readShownTotal(hash) ?? cart.total
+  const hasSameTotal = quoted.quote.total === shownTotal
   // If a promotion has started since the form was shown, the order is placed at the total that the form
   // showed.
   const mayHaveNewPromotion =
     quoted.quote.promotions !== undefined &&
-    quoted.quote.total < (readShownTotal(hash) ?? cart.total) &&
+    quoted.quote.total < shownTotal &&
     (priced.enteredCode ?? '') === (checkout.typed['discountCode'] ?? '')
-  const mayKeepTotal = quoted.hash === hash || mayHaveNewPromotion
+  const mayKeepTotal = hasSameTotal || mayHaveNewPromotion
   const problem = codeError ?? quoted.refusal ?? quoted.shippingProblem
   const hasSameCards =
     mayHaveNewPromotion ||
@@ -204,7 +206,7 @@ async function findObjection(checkout: Checkout, hash: string): Promise<View | n
   // If an order already exists for this idempotency key, the submission is a retry, so let it through. If the
   // lookup fails, the form is shown again with the same key, so the shopper still can't order twice.
   if ((await bestEffort(findOrderByKey({ shop, user: cart.user, key }))) !== null) return null
-  const otherwise = quoted.hash === hash ? 'review' : 'totalChanged'
+  const otherwise = hasSameTotal ? 'review' : 'totalChanged'
   const reason =
     codeError !== null ? 'discountInvalid' : quoted.shippingProblem === null ? otherwise : 'notShippable'
   const name = reason === 'review' && !hasSameCards ? 'giftCard.changed' : (`checkout.${reason}` as const)

@@ -37,7 +37,7 @@ const quoteResponse = responseObject('Quote', {
     .array(z.object({ ...shortageSchema.shape, variant: z.string(), sku: z.string().nullable() }))
     .describe('The variants of which the cart has more than is left. `available` is null if it is above 5'),
   missingForFreeShipping: missingForFreeShippingField,
-  hash: z.string().describe('Identifies the cart and this total, for `POST /api/orders`'),
+  hash: z.string().describe('Identifies the cart, this total and these gifts, for `POST /api/orders`'),
   shippingOptions: z
     .array(shippingOptionResponse)
     .describe('In the merchant’s order. Empty if no rate applies or is needed'),

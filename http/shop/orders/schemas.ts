@@ -89,7 +89,8 @@ export const orderBody = requestObject('NewOrder', {
   gifts: giftsSchema
     .optional()
     .describe(
-      'The `variant` of each gift that the shopper saw. An order without one is refused as `cart-changed`',
+      'The `variant` of each gift that the shopper saw. An order without one is refused as `cart-changed`. ' +
+        'Default: the gifts of the `hash`',
     ),
 })
 

@@ -19,11 +19,14 @@ export const quantityMax = 999
 export const orderLinesMax = 500
 /** The most gift cards that one order buys. */
 export const boughtCardsMax = 100
+/** Room in a cart's `hash` for 25 gifts, in base64, whose ids have 255 characters of three bytes each. */
+const shownGiftsLengthMax = 25_600
 /**
- * Maximum length of the cart `hash` that clients see: 64 hex digits, a dot, in base64 up to five bytes for
- * each line's price, a dot, and the total.
+ * Maximum length of the cart `hash` that clients see. Dots separate its parts: 64 hex digits, in base64 up to
+ * five bytes for each line's price, the total, and the gifts.
  */
-export const shownCartLengthMax = 64 + 1 + Math.ceil((orderLinesMax * 5 * 4) / 3) + 1 + 16
+export const shownCartLengthMax =
+  64 + 1 + Math.ceil((orderLinesMax * 5 * 4) / 3) + 1 + 16 + 1 + shownGiftsLengthMax
 
 const lineShape = { ...variantReferenceShape, title: text(), quantity: z.int() }
 const linesSchema = z.array(z.object(lineShape))

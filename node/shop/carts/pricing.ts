@@ -80,6 +80,20 @@ export function readShownTotal(token: string): number | null {
 }
 
 /**
+ * Appends the variants of the gifts that the shopper saw to a `hash` that has a total. A variant's id has no
+ * line break.
+ */
+export function withShownGifts(token: string, gifts: readonly VariantId[]): string {
+  return `${token}.${Buffer.from(gifts.join('\n')).toString('base64url')}`
+}
+
+/** Returns the gifts that `withShownGifts` appended, or undefined. They are not validated. */
+export function readShownGifts(token: string): string[] | undefined {
+  const encoded = token.split('.', 4)[3]
+  return encoded ? Buffer.from(encoded, 'base64url').toString().split('\n') : undefined
+}
+
+/**
  * Splits a client's cart `hash` into the hash and the displayed prices in id order (null if absent or
  * invalid).
  */

@@ -1,7 +1,7 @@
 import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
-import { cartTotal, withShownTotal, encodeCartToken } from '#node/shop/carts/pricing.ts'
+import { cartTotal, withShownGifts, withShownTotal, encodeCartToken } from '#node/shop/carts/pricing.ts'
 import type { Measurement } from '#node/shop/catalog/unit-price.ts'
 import {
   getDiscountStatus,
@@ -21,13 +21,13 @@ import type { UserId, VariantId } from '#util/ids.ts'
 import { LruMap } from '#util/lru.ts'
 import { trackReads } from '#util/read-set.ts'
 import { TimeSlice } from '#util/timing.ts'
-import { listQuotes, type BestQuoteRows } from './best-quote.ts'
+import { listGiftVariants, listQuotes, type BestQuoteRows } from './best-quote.ts'
 import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { submitSettings } from './commands.ts'
 import { quoteQuery } from './messages.ts'
 import { hasOption } from './offer.ts'
 import { canBeGift, listPromotions } from './promotions.ts'
-import type { Quote, QuoteChoices, QuoteResult } from './quote.ts'
+import type { QuoteChoices, QuoteResult } from './quote.ts'
 import { listRateClasses } from './tax-rate.ts'
 import { startScheduledRates } from './tax-schedule.ts'
 import { findClassRate, findTax, type DestinationTax, type TaxRules } from './tax.ts'
@@ -55,14 +55,20 @@ export type CartQuote = QuoteResult & {
 /** A quote as the primary sends it. */
 type PricedCart = Omit<CartQuote, 'items'>
 
-/** Returns the hash with which a shopper agrees to a cart and its total. */
-function toHash(cart: CartView, { total }: Quote): string {
+/** Returns the hash with which a shopper agrees to a cart, its total and its gifts. */
+function toHash(cart: CartView, total: number, gifts: readonly VariantId[]): string {
+  if (gifts.length > 0) return withShownGifts(withShownTotal(cart.hash, total), gifts)
   return total === cart.total ? cart.hash : withShownTotal(cart.hash, total)
 }
 
 /** Completes the quote of a cart's `orderable` part. An order is compared with the whole cart. */
-function toCartQuote(cart: CartView, orderable: CartView, priced: PricedCart): CartQuote {
-  return { ...priced, items: orderable.items, hash: toHash(cart, priced.quote) }
+function toCartQuote(
+  cart: CartView,
+  orderable: CartView,
+  priced: PricedCart,
+  gifts = listGiftVariants(priced.quote),
+): CartQuote {
+  return { ...priced, items: orderable.items, hash: toHash(cart, priced.quote.total, gifts) }
 }
 
 /** Returns whether a payment method can take a total in minor units. */
@@ -217,7 +223,11 @@ export class QuoteService {
   estimate(whole: CartView, choices: Omit<QuoteRequest, 'discountCode'> = {}): CartQuote {
     const cart = this.selectNextOrder(whole)
     const orderable = this.#omitUnavailable(cart)
-    return toCartQuote(cart, orderable, this.#price(orderable, choices).priced)
+    const { priced } = this.#price(orderable, choices)
+    // Leave a gift out of the hash if only voters know whether it is in stock. Otherwise this node would give
+    // out the same hash again after each refusal.
+    const gifts = listGiftVariants(priced.quote).filter((gift) => !this.#isGiftInDoubt(gift, orderable))
+    return toCartQuote(cart, orderable, priced, gifts)
   }
 
   /**
@@ -300,19 +310,27 @@ export class QuoteService {
   }
 
   /**
+   * Returns whether this node can't tell that a gift has a unit left after the paid lines and the other gifts
+   * have theirs. Only voters know the quantity.
+   */
+  #isGiftInDoubt(gift: VariantId, { items }: CartView): boolean {
+    const { shop } = this.#context
+    if (shop.replicationMode() === 'log') return false
+    return shop.availability.isLow(gift) || items.some(({ variant }) => variant === gift)
+  }
+
+  /**
    * Returns whether this node may price a cart differently than the primary. If so, the quote must come from
    * the primary, or the shopper would see the same wrong total again after every refusal.
    */
-  #mayDifferFromPrimary({ user, items }: CartView): boolean {
-    const { clock, log, members, release, selfId, shop } = this.#context
+  #mayDifferFromPrimary(cart: CartView): boolean {
+    const { clock, log, members, release, selfId } = this.#context
     const primary = log.primary()?.id ?? selfId
     if (primary === selfId) return false
-    // Only voters know whether a gift has a unit left after the paid lines and the other gifts have theirs.
-    const isContested = ({ value }: Discount): boolean =>
-      value.type === 'gift' &&
-      (shop.availability.isLow(value.variant) || items.some(({ variant }) => variant === value.variant))
-    if (shop.replicationMode() !== 'log' && this.#listActive().some(isContested)) return true
-    const sinceRefusalMs = clock.monotonicMs() - (this.#refusedAtMs.peek(user) ?? -Infinity)
+    const isInDoubt = ({ value }: Discount): boolean =>
+      value.type === 'gift' && this.#isGiftInDoubt(value.variant, cart)
+    if (this.#listActive().some(isInDoubt)) return true
+    const sinceRefusalMs = clock.monotonicMs() - (this.#refusedAtMs.peek(cart.user) ?? -Infinity)
     return members.get(primary)?.release !== release || sinceRefusalMs < hourMs
   }
 
@@ -399,7 +417,11 @@ export class QuoteService {
       return other === undefined ? best : { ...other, unpayableTotal: best.quote.total }
     }
     const result = findPayable(choices.shippingMethod)
-    const priced: PricedCart = { ...result, hash: toHash(cart, result.quote), discountRefusal }
+    const priced: PricedCart = {
+      ...result,
+      hash: toHash(cart, result.quote.total, listGiftVariants(result.quote)),
+      discountRefusal,
+    }
     return { priced, isDiscounted: promotions.length > 0 || discount !== undefined, findPayable }
   }
 }

@@ -15,10 +15,12 @@ import {
   cartHash,
   cartTotal,
   decodeCartToken,
+  readShownGifts,
   readShownTotal,
   sortBySku,
   hashContents,
 } from '#node/shop/carts/pricing.ts'
+import { giftsSchema } from '#node/shop/discounts/discount.ts'
 import type { RoutedOrderRequest } from '#node/shop/orders/messages.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -174,9 +176,10 @@ function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapsho
 }
 
 function toTerms({ request, isFromHold }: CheckoutInput, subtotal: number): OrderIntent['terms'] {
-  const { hash, shippingMethod, discountCode, client, locale, gifts, giftCards, availabilityIndex } = request
+  const { hash, shippingMethod, discountCode, client, locale, giftCards, availabilityIndex } = request
   const paymentMethod = request.paymentMethod ?? request.defaultPaymentMethod
   const total = hash === '*' ? undefined : (readShownTotal(hash) ?? subtotal)
+  const gifts = request.gifts ?? giftsSchema.safeParse(readShownGifts(hash)).data
   return {
     ...omitUndefined({
       total,

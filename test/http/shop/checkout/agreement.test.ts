@@ -223,29 +223,52 @@ describe('a gift', () => {
     expect(orders()).toEqual([])
   })
 
-  test.for([
-    [false, 201],
-    [true, 409],
-  ])(
-    'that has run out refuses an order of the API only if that lists it (%s)',
-    async ([isListed, status]) => {
-      const { app, give } = await start()
+  describe('that the API has shown,', () => {
+    async function startCart() {
+      const { app, give, orders } = await start()
       await give('LAMP')
       const { token } = await guest(app)
-      const { json: cart } = await fetchFrom(app, '/api/cart/items', {
-        token,
-        json: { sku: 'SHIRT-S', quantity: 1 },
-      })
+      const call = (path: string, json: object, key = 'a') =>
+        fetchFrom(app, path, { token, json, headers: { 'idempotency-key': key } })
+      const { json: cart } = await call('/api/cart/items', { sku: 'SHIRT-S', quantity: 1 })
+      const { json: quote } = await call('/api/cart/quote', {})
+      const bodies = {
+        'the cart’s hash': { hash: cart['hash'] },
+        'the quote’s hash': { hash: quote['hash'] },
+        'a list of gifts': { hash: '*', gifts: [findId(app, 'LAMP')] },
+      }
+      return { app, give, orders, call, bodies }
+    }
+    const ways = ['the cart’s hash', 'the quote’s hash', 'a list of gifts'] as const
+
+    test.for(ways)('and that has run out, refuses an order with %s once', async (way) => {
+      const { app, orders, call, bodies } = await startCart()
       await setStock(app.node, 'LAMP', 0)
-      const json = { hash: cart['hash'], ...(isListed && { gifts: [findId(app, 'LAMP')] }) }
-      const response = await fetchFrom(app, '/api/orders', {
-        token,
-        json,
-        headers: { 'idempotency-key': 'a' },
+      const { status, json } = await call('/api/orders', bodies[way], 'b')
+      expect({ status, json }).toMatchObject({
+        status: 409,
+        json: { type: '/problems/cart-changed', cart: { gifts: [] } },
       })
-      expect(response.status).toBe(status)
-    },
-  )
+      await call('/api/orders', { hash: json['cart']?.['hash'] }, 'c')
+      expect(orders()).toMatchObject([{ lines: [{ sku: 'SHIRT-S' }] }])
+    })
+
+    test('and that another has replaced, refuses the order', async () => {
+      const { give, call, bodies } = await startCart()
+      await give('SHIRT-M')
+      const { json } = await call('/api/orders', bodies['the quote’s hash'], 'b')
+      expect(json).toMatchObject({ type: '/problems/cart-changed' })
+    })
+
+    test('and that an order has taken the last of, does not refuse that order’s retry', async () => {
+      const { app, orders, call, bodies } = await startCart()
+      await setStock(app.node, 'LAMP', 1)
+      const first = await call('/api/orders', bodies['the quote’s hash'], 'b')
+      const retry = await call('/api/orders', bodies['the quote’s hash'], 'b')
+      expect(retry.json['id']).toBe(first.json['id'])
+      expect(orders()).toMatchObject([{ lines: [{ sku: 'SHIRT-S' }, { isGift: true }] }])
+    })
+  })
 
   test('is not named on the page of a product that needs no parcel', async () => {
     const { app, open, give } = await start()
@@ -254,6 +277,15 @@ describe('a gift', () => {
     expect(await open('/products/shirt')).toContain('A present')
     expect(await open('/products/course')).not.toContain('A present')
   })
+})
+
+test('a gift that starts during the checkout is added to the order', async () => {
+  const { add, give, openTab, orders } = await start()
+  await add('SHIRT-S')
+  const order = await openTab()
+  await give('LAMP')
+  await order()
+  expect(orders()).toMatchObject([{ total: 5_890, lines: [{}, { isGift: true }] }])
 })
 
 test('a gift and a promotion that start during the checkout refuse nothing', async () => {

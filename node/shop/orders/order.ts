@@ -393,6 +393,8 @@ export const orderRecordSchema = z.object({
    * because the order has the account's e-mail address.
    */
   isMatchedByEmail: z.literal(true).optional(),
+  /** Never stored. For a pending order: what its gift cards will pay once it is placed. */
+  pendingCards: z.array(cardShareSchema.pick({ last4: true, amount: true })).optional(),
   /** Set on an exchange: the original order, whose returned items this order replaces. */
   exchangeFor: orderReferenceSchema.optional(),
   /** Set while the order has an awaited return. It is derived from the history, and stored for an index. */

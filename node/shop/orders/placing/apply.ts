@@ -19,14 +19,13 @@ import { getOrderAtRevision, withEntry } from '#node/shop/orders/ledger/state-ma
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { planFulfillment } from '#node/shop/orders/shipments/fulfillment.ts'
-import type { Quote } from '#node/shop/quotes/quote.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { OrderId } from '#util/ids.ts'
 import { checkAlreadySold, checkPrices, toReference, type Refusal } from './cart-checks.ts'
 import { startConfirmation, startDeadline } from './deadlines.ts'
 import { insert, withPersonal, type PlaceResult } from './insert.ts'
 import { getRest, getShownTotal, pickPaymentMethod } from './intent.ts'
-import { checkIntent, toCustomer } from './pricing.ts'
+import { checkIntent, listQuotedLines, toCustomer } from './pricing.ts'
 import { listUnpaidItems } from './unpaid-limits.ts'
 
 function lineTitle(tables: OrderRows, line: IntentLine): string {
@@ -51,19 +50,6 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
     catalogVersion: tables.versions.current().version,
     createdAt: formatInstant(intent.createdAtMs),
   }
-}
-
-/** Returns the lines with the unit prices that their quote charges. */
-function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote | undefined): OrderRecord['lines'] {
-  if (!quote?.isHomeTaxDeducted) return lines
-  return lines.map((line, index) => ({ ...line, unitPrice: quote.lines[index]!.amount / line.quantity }))
-}
-
-/** Returns the lines of a quote's gifts, which follow the paid lines. */
-function listGiftLines({ variants }: OrderRows, quote: Quote | undefined): OrderRecord['lines'] {
-  return (quote?.promotions ?? []).flatMap(({ variant }) =>
-    variant ? { variant, ...variants.getLabel(variant), quantity: 1, unitPrice: 0, isGift: true } : [],
-  )
 }
 
 /**
@@ -169,11 +155,7 @@ export function applyOrderPlace(
   // Without `today`, the day of UTC decides.
   const placed = withCustomerTexts(tables, {
     ...base,
-    ...planFulfillment(
-      tables,
-      [...withQuotedPrices(base.lines, amounts.quote), ...listGiftLines(tables, amounts.quote)],
-      today ?? at,
-    ),
+    ...planFulfillment(tables, listQuotedLines(tables, base.lines, amounts.quote), today ?? at),
     number: tables.orders.nextNumber(),
     status: 'placed',
     ...(isFurther(conversion) && { conversion }),

@@ -9,7 +9,6 @@ import {
   type OrderIntent,
   type OrderOutcome,
 } from '#crdt/types.ts'
-import { formatInstant } from '#node/core/log/outcome.ts'
 import {
   atShownPrices,
   cartHash,
@@ -33,7 +32,7 @@ import { withValues } from '#util/message.ts'
 import { sumMetadataSizeBytes } from '#util/metadata.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { truncate } from '#util/unicode.ts'
-import { choiceFields, getShownTotal, orderIntentSchema, pickPaymentMethod } from './intent.ts'
+import { choiceFields, orderIntentSchema } from './intent.ts'
 import { findEvidence, stripIntent } from './refusals.ts'
 
 /** Hex digits in an order id: 128 bits, so that the ids of different idempotency keys never collide. */
@@ -253,27 +252,6 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
 export function validateIntent(intent: OrderIntent): OrderIntent | null {
   const parsed = compiled(orderIntentSchema).safeParse(intent)
   return parsed.success ? (parsed.data as OrderIntent) : null
-}
-
-/** Returns the `pending` order that the shopper sees until the intent is committed. */
-export function pendingOrder(intent: OrderIntent): OrderRecord {
-  const createdAt = formatInstant(intent.createdAtMs)
-  return {
-    id: intent.id,
-    number: null,
-    user: intent.user,
-    status: 'pending',
-    bodyHash: intent.bodyHash,
-    currency: intent.currency,
-    ...omitUndefined({ locale: intent.terms.locale }),
-    lines: [...intent.lines],
-    total: getShownTotal(intent),
-    ...pickPaymentMethod(intent, getShownTotal(intent)),
-    catalogVersion: intent.catalogVersion,
-    createdAt,
-    history: [{ status: 'pending', at: createdAt, by: 'user' }],
-    ...pickPersonalData(intent),
-  }
 }
 
 /**

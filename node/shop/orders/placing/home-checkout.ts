@@ -17,10 +17,10 @@ import {
   keyReused,
   computeOrderId,
   toOrderOutcome,
-  pendingOrder,
   withIntentData,
 } from './checkout.ts'
 import type { Outbox } from './outbox.ts'
+import { pendingOrder } from './pending-order.ts'
 import { proposeOrder, type OrderResult } from './propose.ts'
 import { trimRefusedIntent } from './refusals.ts'
 import { checkSoldOut, mayBeSoldOut } from './sold-out.ts'
@@ -195,6 +195,6 @@ export class HomeCheckout {
     for (const intent of intents) this.#outbox.track(intent)
     if (!intents.some(({ bodyHash }) => isSameRequest(bodyHash, request))) throw keyReused()
     const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs())
-    return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(first)
+    return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(this.#context.shop, first)
   }
 }

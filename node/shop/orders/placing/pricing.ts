@@ -16,6 +16,7 @@ import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import { findShownQuote, listLostGifts } from '#node/shop/quotes/best-quote.ts'
 import { hasRates } from '#node/shop/quotes/checkout-settings.ts'
 import { listPromotions } from '#node/shop/quotes/promotions.ts'
+import type { Quote } from '#node/shop/quotes/quote.ts'
 import { isGuest, type VariantId } from '#util/ids.ts'
 import { orderTotalMax } from '#util/money.ts'
 import { checkCart, type Refusal } from './cart-checks.ts'
@@ -55,7 +56,7 @@ function findDiscount(
  * Prices an order request (intent). Returns a refusal instead if its discount code is invalid, its
  * destination can't be shipped to, or its total is too large or differs from the total that the shopper saw.
  */
-function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
+export function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
   const subtotal = sumValue(intent.lines)
   const { lines } = intent
   const { total: shown, shippingMethod } = intent.terms
@@ -88,6 +89,28 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
   return (shown ?? total) === total
     ? { total, quote, discount }
     : { reason: 'total-changed', newTotal: total }
+}
+
+/** Returns the lines with the unit prices that their quote charges. */
+function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote | undefined): OrderRecord['lines'] {
+  if (!quote?.isHomeTaxDeducted) return lines
+  return lines.map((line, index) => ({ ...line, unitPrice: quote.lines[index]!.amount / line.quantity }))
+}
+
+/** Returns the lines of a quote's gifts, which follow the paid lines. */
+function listGiftLines({ variants }: OrderRows, quote: Quote | undefined): OrderRecord['lines'] {
+  return (quote?.promotions ?? []).flatMap(({ variant }) =>
+    variant ? { variant, ...variants.getLabel(variant), quantity: 1, unitPrice: 0, isGift: true } : [],
+  )
+}
+
+/** Returns the lines of an order with this quote: the paid `lines` at the quote's prices, and then its gifts. */
+export function listQuotedLines(
+  tables: OrderRows,
+  lines: OrderRecord['lines'],
+  quote: Quote | undefined,
+): OrderRecord['lines'] {
+  return [...withQuotedPrices(lines, quote), ...listGiftLines(tables, quote)]
 }
 
 /** Returns the shares of an intent's gift cards, undefined if it has none, or null if they can't pay. */

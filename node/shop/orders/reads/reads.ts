@@ -8,7 +8,7 @@ import { pendingOrdersMax, pendingOrdersRpc } from '#node/shop/orders/messages.t
 import { orderRecordSchema, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderContext } from '#node/shop/orders/orders-table.ts'
 import { findAccess } from '#node/shop/orders/owner.ts'
-import { pendingOrder } from '#node/shop/orders/placing/checkout.ts'
+import { pendingOrder } from '#node/shop/orders/placing/pending-order.ts'
 import {
   orderPageQuerySchema,
   type CommittedPage,
@@ -272,13 +272,15 @@ export class OrderReads {
     const targets = this.#listHolders(user).filter((member) => member !== this.#context.selfId)
     const responses = await Promise.all(targets.map((member) => this.#fetchPending(member, user)))
     const all = [...this.#localPending(user), ...responses.flat()]
+    // The last copy of an order wins, so put those last that a node was able to price.
+    all.sort((one, other) => Number(one.quote !== undefined) - Number(other.quote !== undefined))
     const byId = new Map(all.map((item) => [item.id, item]))
     return [...byId.values()].toSorted((one, other) => (one.createdAt < other.createdAt ? 1 : -1))
   }
 
   #localPending(user: UserId): OrderRecord[] {
     const intents = this.#pendingIntents(user).slice(0, pendingOrdersMax)
-    return intents.map(pendingOrder)
+    return intents.map((intent) => pendingOrder(this.#context.shop, intent))
   }
 
   async #fetchPending(member: MemberId, user: UserId): Promise<OrderRecord[]> {

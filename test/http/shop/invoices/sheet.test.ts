@@ -91,3 +91,18 @@ test('a French document has a space before each colon', () => {
   const lines = [seller, ...parties].flatMap((party) => party.lines).join('\n')
   expect(new Set(lines.match(/.:/g))).toEqual(new Set(['\u00a0:']))
 })
+
+test.each([
+  [5_000, /^Prepaid by gift card: €50.00. Amount due/],
+  [7_000, /^Already paid: €70.00. Of that, by gift card: €50.00. Amount due/],
+])('an invoice with %i paid counts a gift card’s part once', (amountPaid, terms) => {
+  const total = 10_380
+  const { remarks } = read({
+    total,
+    paidAt: null,
+    amountPaid,
+    paidByGiftCard: 5_000,
+    amountDue: total - amountPaid,
+  })
+  expect(remarks).toContainEqual(expect.stringMatching(terms))
+})

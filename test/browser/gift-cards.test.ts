@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Page } from 'playwright-core'
 import { expect, onTestFinished, test } from 'vitest'
-import { callAdmin, contact, startCardShop } from '#test/features/gift-cards/card-shop.ts'
+import { callAdmin, contact, issue, startCardShop } from '#test/features/gift-cards/card-shop.ts'
 import { setLanguages } from '#test/fixtures/languages.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
 import { adminToken } from '#test/fixtures/shop.ts'
@@ -12,6 +12,7 @@ import { StripeConnection } from '#test/fixtures/stripe/connection.ts'
 import { needs } from '#test/harness/requirements.ts'
 import { readMails } from '#test/http/shop/mail/mailbox.ts'
 import { chromium, fillIn, launchBrowser, newPage } from './browser.ts'
+import { inspect } from './merchant.ts'
 
 /** The shop needs its own URL before it starts. */
 async function findFreePort(): Promise<number> {
@@ -95,3 +96,50 @@ test('a card is bought, spent beside Stripe, and refunded to', needs(chromium), 
   await page.press('[name=code]', 'Enter')
   expect(await page.textContent('.gift-card .amount')).toMatch(/50,00\s€/)
 })
+
+test(
+  'without a quorum, an order shows its checkout’s amounts, and that it was not canceled',
+  needs(chromium),
+  async () => {
+    const port = await findFreePort()
+    const baseURL = `http://127.0.0.1:${port}`
+    const { app, cluster } = await startCardShop({
+      nodes: 3,
+      http: { publicUrl: baseURL },
+      nodeConfig: { orderWaitMs: 100 },
+    })
+    const { code } = await issue(app, 2_000)
+    await listenLocally(app.app, { port })
+    const browser = await launchBrowser()
+    onTestFinished(() => browser.close())
+    const page = await newPage(browser, { baseURL, viewport: { width: 390, height: 844 } })
+    await page.goto('/products/book')
+    await add(page)
+    await page.goto('/checkout')
+    await page.click('#discount-panel summary')
+    await page.fill('#code', code)
+    await page.press('#code', 'Enter')
+    await page.waitForSelector('#total-preview:has-text("Amount due: €6.90")')
+    await fillIn(page, '.checkout', contact)
+    await inspect(page, 'card-checkout')
+
+    const lost = cluster.hosts.filter((host) => host !== app.host)
+    for (const host of lost) host.kill()
+    await page.click('#order')
+    await page.waitForSelector('[data-status=pending]')
+    expect((await page.innerText('.order-contents')).replaceAll(/\s+/g, ' ')).toMatch(
+      /Shipping.* €6.90 Total €26.90 .*Gift card …\w{4} −€20.00 Amount due €6.90/,
+    )
+    await page.click('summary:text("Cancel order")')
+    await page.click('text=Yes, cancel order')
+    await page.waitForSelector('[role=alert]:has-text("your order still stands")')
+    await inspect(page, 'card-pending')
+    for (const host of lost) host.start()
+    await page.waitForSelector('[data-status=placed]')
+    await inspect(page, 'card-placed', 'your order still stands')
+    await page.click('summary:text("Cancel order")')
+    await page.click('text=Yes, cancel order')
+    await page.waitForSelector('[data-status=cancelled]')
+    await inspect(page, 'card-cancelled', 'enter its code')
+  },
+)

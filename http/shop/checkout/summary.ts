@@ -7,7 +7,7 @@ import { privateThumbnail } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { decidesTax } from '#http/shop/addresses/api-input.ts'
 import { countryName } from '#http/shop/addresses/countries.ts'
-import { cardsHtml } from '#http/shop/carts/gift-cards.ts'
+import { cardsHtml, getRest } from '#http/shop/carts/gift-cards.ts'
 import { metadataHtml } from '#http/shop/carts/metadata.ts'
 import { codePanel } from '#http/shop/carts/storefront/code-panel.ts'
 import {
@@ -256,11 +256,14 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   </div>`
 }
 
-/** Renders the total that a phone shows above the form, as a link to the summary below it. */
-export function totalPreview({ shop: { i18n }, cart, quoted }: PricedCheckout): Html {
+/** Renders the amount due that a phone shows above the form, as a link to the summary below it. */
+export function totalPreview({ shop: { i18n }, cart, quoted, entered }: PricedCheckout): Html {
+  const { total } = quoted.quote
+  const due = getRest(total, entered.cards)
+  const amount = i18n.money(due, cart.currency)
   return html`<a id="total-preview" class="total-preview spread" href="#summary">
     <span>${i18n.t('checkout.summary')}</span>
-    ${strongText(i18n.money(quoted.quote.total, cart.currency))}
+    ${strongText(due === total ? amount : i18n.labeled(i18n.t('pay.due'), amount))}
   </a>`
 }
 

@@ -7,12 +7,15 @@ import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import { formatPages } from '#http/core/routes/responses.ts'
 import { toLocalTimestamp } from '#http/core/ui/i18n/days.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import { findTender } from '#http/shop/carts/gift-cards.ts'
 import { toBookTaxes } from '#node/shop/invoices/books.ts'
 import { getRemainder, getEditedTotal, listStoredCredits } from '#node/shop/orders/ledger/credits.ts'
 import { getCurrent, type CurrentItems, deductCredits } from '#node/shop/orders/ledger/current.ts'
-import { findLatest, getLatest } from '#node/shop/orders/ledger/events.ts'
+import { findLatest, getLatest, listEventsOf } from '#node/shop/orders/ledger/events.ts'
+import { sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getCashLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { listTransfers } from '#node/shop/orders/ledger/references.ts'
+import { listTenders } from '#node/shop/orders/ledger/tenders.ts'
 import { countReturned } from '#node/shop/orders/ledger/units.ts'
 import { getStaffMetadata } from '#node/shop/orders/metadata.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
@@ -146,7 +149,8 @@ const orderedColumns: Columns<Row> = {
   'Line tax rate': lineColumn(({ quote }, { index }) => ({ value: quote.lines[index]!.rate })),
   'Line tax': lineColumn(({ taxes }, { index, price }) => price(taxes.lines[index]!)),
   'Line returned': lineColumn(({ returned }, { index }) => ({ value: String(returned[index]) })),
-  'Payment method': ({ order }) => order.paymentMethod,
+  'Payment method': ({ order }) =>
+    listTenders(order).findLast(({ method }) => method !== 'gift-card')?.method ?? order.paymentMethod,
   Holds: ({ order }) => order.holds?.join(', '),
   Company: ({ contact }) => contact.company,
   'VAT ID': ({ contact }) => contact.vatId,
@@ -178,6 +182,13 @@ const currentColumns: Columns<Row> = {
 const promotionColumns: Columns<Row> = {
   Promotions: ({ order }) => order.quote?.promotions?.map(({ code }) => code).join(', '),
   'Line promotion': lineColumn(({ quote }, { index }) => quote.lines[index]!.promotion),
+}
+
+/** The gift cards' parts of `Paid` and `Refunded`. Only a shop that has issued a card has these columns. */
+const cardColumns: Columns<Row> = {
+  'Paid by gift card': ({ order, accounts, price }) => accounts && price(sumCardPayments(order)),
+  'Refunded to gift card': ({ order, accounts, price }) =>
+    accounts && price(sumBy(listEventsOf(order, 'refunded'), sumCards)),
 }
 
 /**
@@ -265,6 +276,7 @@ export async function exportOrders(
     ...promotionColumns,
     Language: ({ order }) => order.locale ?? shop.branding.brand.locale,
     ...(hasForeignOrders(shop.node) && listBookColumns(shop.node.catalog.currency())),
+    ...(findTender(shop) && cardColumns),
   }
   const toText = (order: OrderRecord): string => {
     const currency = shop.node.currency.resolve(order.currency)

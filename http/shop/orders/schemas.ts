@@ -284,7 +284,9 @@ export const orderResponse = responseObject('Order', {
   ),
   paymentMethod: paymentMethodSchema
     .optional()
-    .describe('Absent if the order is free, or the shop offered none'),
+    .describe(
+      'The chosen method. Absent if the order is free, or the shop offered none. `history` has the payments',
+    ),
   amountToCollect: moneyResponse
     .optional()
     .describe('What is due on delivery, and in no shipment yet. The next parcel must collect it'),

@@ -13,7 +13,12 @@ import type { StorefrontParts } from '#http/core/ui/layouts/parts.ts'
 import { withProblemStatus } from '#http/core/ui/problem-view.ts'
 import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { brandMarks } from '#http/shop/orders/payment/brands.ts'
-import { otherMethodsHtml, paymentNotice, payButtons } from '#http/shop/orders/payment/notices.ts'
+import {
+  onlinePaymentHtml,
+  otherMethodsHtml,
+  paymentNotice,
+  payButtons,
+} from '#http/shop/orders/payment/notices.ts'
 import { listWaysToPay } from '#http/shop/orders/payment/provider.ts'
 import { pathOrder } from '#http/shop/orders/schemas.ts'
 import {
@@ -43,7 +48,8 @@ async function forwardView(request: AppRequest, access: OrderAccess, gateway?: s
       ${paragraph(i18n.write('order.arrived', { number: strongText(order.number) }))} ${content}
     </section>`,
   })
-  if (gateway === undefined) return page(paragraph(payButtons(shop, order)), otherMethodsHtml(shop, access))
+  if (gateway === undefined)
+    return page(onlinePaymentHtml(i18n, order, payButtons(shop, order)), otherMethodsHtml(shop, access))
   try {
     const url = await startPayment(request, order, gateway, access.link?.sharesAddress ?? true)
     const view = page(paragraph(i18n.t('pay.onward')), paragraph(buttonLink(url, i18n.t('pay.now'), 'pay')))

@@ -144,14 +144,14 @@ describe('an order’s page', () => {
     const exchange = { returns: [{ line: 0, quantity: 1 }], lines: [{ sku: 'MUG', quantity: 1 }] }
     const headers = { ...asAdmin, 'idempotency-key': 'exchange' }
     await fetchFrom(app, `/api/admin/orders/${id}/exchanges`, { headers, json: exchange })
-    const remark = 'What a gift card has paid is refunded to that card.'
+    const remark = new RegExp(`You will receive a refund[^]{1,40}Gift card …${card.code.slice(-4)}\\W+€8.00`)
     const readPage = async () => toWords(await fetchFrom(app, `/orders/${id}`, { token }))
-    expect(await readPage()).toContain(remark)
-    expect((await readMails(app)).at(-1)!.text).toContain(remark)
+    expect(await readPage()).toMatch(remark)
+    expect((await readMails(app)).at(-1)!.text).toMatch(remark)
     expect(toWords(await clerk.get(`/admin/orders/${id}`))).toContain('gets €8.00. Refund €8.00')
     await clerk.post(`/admin/orders/${id}`, { status: 'refunded', key: 'r', amount: '8.00', toCards: 'true' })
     expect(await readBalance(app, card.id)).toBe(3_110)
-    expect(await readPage()).not.toContain(remark)
+    expect(await readPage()).not.toMatch(remark)
   })
 
   test('staff get the code of store credit only while the shop can’t mail it', async () => {

@@ -30,11 +30,10 @@ export function showProblem(text) {
   const page = parseHtml(text)
   /** @param {string} selector */
   const read = (selector) => page.querySelector(selector)?.textContent
-  // In the admin, prefix the message with the error page's heading. The admin may also respond with a
-  // re-rendered form instead of an error page. The message then comes from the form's alert.
-  const parts = document.documentElement.matches('.admin')
-    ? [read('.problem > h1'), read('.problem > p') ?? read('.notice[role=alert]')]
-    : [read('.problem > p')]
+  // The response may be a re-rendered form instead of an error page. The message then comes from the form's
+  // alert. In the admin, prefix the message with the error page's heading.
+  const message = read('.problem > p') ?? read('.notice[role=alert]')
+  const parts = document.documentElement.matches('.admin') ? [read('.problem > h1'), message] : [message]
   showNotice(parts.filter(Boolean).join(': ') || document.body.dataset.again)
 }
 

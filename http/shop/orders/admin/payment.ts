@@ -44,6 +44,7 @@ import {
 } from '#node/shop/orders/ledger/ledger.ts'
 import { getDeadline } from '#node/shop/orders/ledger/lifecycle.ts'
 import { listVoidable } from '#node/shop/orders/ledger/references.ts'
+import { listTenders } from '#node/shop/orders/ledger/tenders.ts'
 import { planEntryVoid, planMoneyVoid } from '#node/shop/orders/ledger/voids.ts'
 import { referenceLengthMax, type OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
@@ -330,11 +331,14 @@ function describePayment(order: OrderRecord): string {
     : t(paymentMessages[payment])
 }
 
-/** Returns the name of a payment method, with the providers through which the customer has paid. */
-function describeMethod(method: PaymentMethod, record: PaymentRecord | null): string {
-  const used = record?.sessions.filter(({ status }) => status === 'paid' || status === 'processing') ?? []
-  const providers = [...new Set(used.map(({ provider }) => provider))].join(', ')
-  return method === 'online' && providers !== '' ? providers : t(methodLabels[method])
+/** Returns how an order is paid, or ''. An online payment has its provider's name, also while it is processed. */
+function describeTenders(order: OrderRecord, record: PaymentRecord | null): string {
+  const processing = record?.sessions.findLast(({ status }) => status === 'processing')?.provider
+  const names = listTenders(order).map(({ method, provider }) => {
+    if (method === 'gift-card') return t('Gift card')
+    return provider ?? (method === 'online' ? processing : undefined) ?? t(methodLabels[method])
+  })
+  return [...new Set(names)].join(', ')
 }
 
 /**
@@ -348,12 +352,11 @@ export function paymentCard(
   record: PaymentRecord | null,
   isNext: boolean,
 ): Html | '' {
-  const { payment, paymentMethod: method, number, total } = order
+  const { payment, number, total } = order
   if (number === null || (total === 0 && payment === undefined)) return ''
   const deadline = getDeadline(order)
-  const methodHtml =
-    method &&
-    paragraph(tHtml('Payment method: <strong>{method}</strong>', { method: describeMethod(method, record) }))
+  const method = describeTenders(order, record)
+  const methodHtml = method && paragraph(tHtml('Payment method: <strong>{method}</strong>', { method }))
   const expiry =
     deadline &&
     t('Unless it is paid, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })

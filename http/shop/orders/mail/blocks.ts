@@ -14,8 +14,9 @@ import { listMetadata, type TitledLine } from '#http/shop/carts/metadata.ts'
 import { withSoldTexts } from '#http/shop/orders/language.ts'
 import { listOrderFields } from '#http/shop/orders/metadata.ts'
 import { isLinkable, getOrderLinks } from '#http/shop/orders/order-links.ts'
-import { nameMethod } from '#http/shop/orders/payment/brands.ts'
+import { nameTenders } from '#http/shop/orders/payment/brands.ts'
 import { findWayToPay, findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
+import type { Refund } from '#http/shop/orders/payment/refund-parts.ts'
 import { createTransferQr, listTransferFacts } from '#http/shop/orders/payment/transfer.ts'
 import {
   describeLine,
@@ -33,9 +34,9 @@ import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery
 /**
  * An order as it was at the event that an e-mail reports. `now` is set if money was due then, and the order
  * has changed since. An e-mail can be sent long after its event, so only `getCurrentState` says what is to be
- * paid.
+ * paid. `dueRefund` divides the refund that was due at the event, unless money has moved since.
  */
-export type MailedOrder = OrderRecord & { readonly now?: OrderRecord }
+export type MailedOrder = OrderRecord & { readonly now?: OrderRecord; readonly dueRefund?: Refund }
 
 /** Returns the state of an order that decides whether an e-mail asks for money. */
 export function getCurrentState(order: MailedOrder): OrderRecord {
@@ -103,7 +104,7 @@ export function orderDetails(shop: AppContext, order: OrderRecord): Block[] {
   const facts = table('facts', [
     ...listAddresses(i18n, order).map(({ title, lines }) => ({ label: title, value: lines.join('\n') })),
     { label: i18n.t('shipping.method'), value: shippingMethodText(i18n, order) },
-    { label: i18n.t('pay.method'), value: method === null ? '' : nameMethod(shop, order, method) },
+    { label: i18n.t('pay.method'), value: nameTenders(shop, order, method ?? undefined) },
     { label: i18n.t('checkout.note'), value: note },
     ...listOrderFields(shop, order),
     { label: i18n.t('sheet.orderDate'), value: placedAt ? formatZonedTime(i18n, placedAt) : '' },

@@ -15,6 +15,7 @@ import { trackingUrl } from '#http/shop/orders/carriers.ts'
 import { withSoldTexts } from '#http/shop/orders/language.ts'
 import { listOrderFields } from '#http/shop/orders/metadata.ts'
 import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
+import { listRefundRows } from '#http/shop/orders/payment/refund-parts.ts'
 import { destinationLines, describeDelay } from '#http/shop/orders/storefront/components.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedTooLate } from '#node/shop/orders/ledger/due.ts'
@@ -178,7 +179,11 @@ const refunded: Report<'refunded'> = (shop, order, number, event) => {
       : { title: lines[line]!.title, quantity, metadata: order.lineMetadata?.[line] ?? undefined },
   )
   const sum = i18n.money(before.refunded + amount, currency)
+  const toCards = sumCards(event)
   const remarks = [
+    toCards > 0 && toCards < amount
+      ? i18n.t('mail.refunded.delay', { amount: i18n.money(amount - toCards, currency) })
+      : '',
     isAborted(before.status, status) && !hasShipment(order) ? i18n.t('mail.refunded.cancelled') : '',
     credit?.fee ? i18n.labeled(i18n.t('sheet.fee'), i18n.money(credit.fee, currency)) : '',
     before.refunded > 0 ? i18n.t('mail.refunded.sum', { amount: sum }) : '',
@@ -186,9 +191,9 @@ const refunded: Report<'refunded'> = (shop, order, number, event) => {
   const values = { number, amount: i18n.money(amount, currency) }
   return {
     ...opening(i18n, 'refunded', values),
-    ...(sumCards(event) === amount && { intro: i18n.t('mail.refunded.toCards', values) }),
+    ...(toCards > 0 && { intro: i18n.t('mail.refunded.toCards', values) }),
     blocks: [
-      ...table('amounts', listCardRows(i18n, order, event.giftCards)),
+      ...table('amounts', listRefundRows(i18n, order, event)),
       ...remarks.flatMap(paragraph),
       ...refundDue(i18n, order),
       ...orderLink(shop, order, 'button'),

@@ -24,6 +24,8 @@ import { listLegalTexts } from '#http/shop/content/mail.ts'
 import { loadOrder } from '#http/shop/orders/actions.ts'
 import { translateOrder } from '#http/shop/orders/language.ts'
 import { isLinkable } from '#http/shop/orders/order-links.ts'
+import { mayHaveCards } from '#http/shop/orders/payment/gift-cards.ts'
+import { loadDueRefund } from '#http/shop/orders/payment/refund-parts.ts'
 import {
   explainExpiry,
   formatCredited,
@@ -34,7 +36,7 @@ import type { ShopEvent } from '#node/api.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, isWithdrawn } from '#node/shop/orders/ledger/due.ts'
 import { getLatest } from '#node/shop/orders/ledger/events.ts'
-import { listExchanges, sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
+import { listExchanges, sumHeld, sumOffset } from '#node/shop/orders/ledger/exchanges.ts'
 import { listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getPublishedName, getRevision } from '#node/shop/orders/ledger/history.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
@@ -68,10 +70,11 @@ import { earlierBalances, refundDue, explainChange } from './order-state.ts'
  * Returns the paragraphs for the confirmation of an exchange order: which items the customer sends back, how
  * much of their value pays for the new order, and what is still owed on the earlier orders.
  */
-function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly OrderRecord[]): Block[] {
+function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly MailedOrder[]): Block[] {
   if (first === undefined) return []
   const { entry, credit } = listExchanges(first).find((exchange) => exchange.order === order.id)!
   const then = getOrderAtRevision(first, entry + 1)
+  const isUnchanged = getLedger(first).balance === getLedger(then).balance
   const money = createMoneyFormat(i18n, order)
   const value = credit.total
   const offset = sumOffset(order)
@@ -81,7 +84,7 @@ function exchanged(i18n: I18n, order: OrderRecord, [first, ...others]: readonly 
     ...paragraph(i18n.t('mail.placed.exchange', returned)),
     ...explainChange(i18n, then),
     ...paragraph(isPlain ? '' : i18n.t('mail.placed.offset', { amount: money(offset) })),
-    ...earlierBalances(i18n, [then, ...others]),
+    ...earlierBalances(i18n, [isUnchanged ? first : then, ...others]),
   ]
 }
 
@@ -99,7 +102,8 @@ export function withEarlierOrders(compose: typeof placed): MailRule['draft'] {
       if (stale) throw noPrimary('cannot read the original order of this exchange without a quorum')
       earlier.push(translateOrder(shop, order))
     }
-    return await forOrder((_shop, order, number) => compose(shop, order, number, earlier))(shop, event)
+    const divided = await Array.fromAsync(earlier, (order) => withDueRefund(shop, order))
+    return await forOrder((_shop, order, number) => compose(shop, order, number, divided))(shop, event)
   }
 }
 
@@ -290,6 +294,15 @@ async function withCurrentState({ node }: AppContext, order: OrderRecord): Promi
   return getRevision(now) > getRevision(order) ? { ...order, now } : order
 }
 
+/** Adds where a due refund goes, unless money has moved since the event. A later e-mail then reports that. */
+async function withDueRefund(shop: AppContext, order: MailedOrder): Promise<MailedOrder> {
+  if (getLedger(order).balance >= 0 || !mayHaveCards(order)) return order
+  const { order: now } = await shop.node.orders.get(order.id)
+  return sumHeld([now]) === sumHeld([order])
+    ? { ...order, dueRefund: await loadDueRefund(shop, order) }
+    : order
+}
+
 /**
  * Returns a function that drafts the customer's email for an order event. `ifPlaced` composes the email for
  * an order that was placed.
@@ -302,7 +315,7 @@ export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRul
     if (record === undefined) return null
     const isPaid = getLedger(record).paid > 0 && isPaidOrShipped(record)
     const shown = isPaid || isByStaff(record) ? record : omitTypedText(shop, record)
-    const order = await withCurrentState(shop, translateOrder(shop, shown))
+    const order = await withDueRefund(shop, await withCurrentState(shop, translateOrder(shop, shown)))
     const { isRefusedLate, number } = order
     const content = isRefusedLate ? ifRefused?.(shop, order) : number && ifPlaced(shop, order, number)
     return content ? { ...content, customer: record.contact?.email } : null

@@ -4,24 +4,29 @@ import type { AppContext } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { paragraph, table, type Block } from '#http/core/ui/mail/content.ts'
 import { listOrderFields } from '#http/shop/orders/metadata.ts'
-import { withCardRemark } from '#http/shop/orders/payment/gift-cards.ts'
+import { listRefundRows } from '#http/shop/orders/payment/refund-parts.ts'
 import { formatCredited } from '#http/shop/orders/storefront/components.ts'
 import { listEvents, getLatest } from '#node/shop/orders/ledger/events.ts'
 import { hasLostOffset } from '#node/shop/orders/ledger/exchanges.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { getLedger, getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
-import { nextSteps, orderSummary } from './blocks.ts'
+import { nextSteps, orderSummary, type MailedOrder } from './blocks.ts'
+
+/** Lists where the parts of an order's due refund go. */
+function refundParts(i18n: I18n, order: MailedOrder): Block[] {
+  return order.dueRefund ? table('amounts', listRefundRows(i18n, order, order.dueRefund)) : []
+}
 
 /**
- * Returns a paragraph that says how much the shop owes the customer, if anything. It is omitted during a
+ * Says how much the shop owes the customer, if anything, and where it goes. That is omitted during a
  * dispute, because the customer's bank may return the money instead.
  */
-export function refundDue(i18n: I18n, order: OrderRecord): Block[] {
+export function refundDue(i18n: I18n, order: MailedOrder): Block[] {
   const { balance } = getLedger(order)
   if (balance >= 0 || hasHold(order, 'disputed')) return []
   const amount = i18n.money(-balance, order.currency)
-  return paragraph(withCardRemark(i18n, order, i18n.t('mail.refundDue', { amount })))
+  return [...paragraph(i18n.t('mail.refundDue', { amount })), ...refundParts(i18n, order)]
 }
 
 /**
@@ -50,16 +55,13 @@ export function explainChange(i18n: I18n, order: OrderRecord): Block[] {
  * Returns a paragraph for each of the `earlier` orders (those that an exchange order replaces) that still has
  * a balance, saying what the customer or the shop owes.
  */
-export function earlierBalances(i18n: I18n, earlier: readonly OrderRecord[]): Block[] {
+export function earlierBalances(i18n: I18n, earlier: readonly MailedOrder[]): Block[] {
   return earlier.flatMap((order) => {
     const { balance } = getExpectedLedger(order)
     if (balance === 0 || hasHold(order, 'disputed')) return []
     const values = { number: order.number!, amount: i18n.money(Math.abs(balance), order.currency) }
-    return paragraph(
-      balance > 0
-        ? i18n.t('mail.due.text', values)
-        : withCardRemark(i18n, order, i18n.t('mail.refundDueFor', values)),
-    )
+    if (balance > 0) return paragraph(i18n.t('mail.due.text', values))
+    return [...paragraph(i18n.t('mail.refundDueFor', values)), ...refundParts(i18n, order)]
   })
 }
 

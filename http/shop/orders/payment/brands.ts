@@ -8,7 +8,8 @@ import type { AppContext } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
-import { listPayments, getLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { getCashLedger } from '#node/shop/orders/ledger/ledger.ts'
+import { listTenders, type Tender } from '#node/shop/orders/ledger/tenders.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
 import type { GatewayDefinition } from '#node/shop/payments/gateway.ts'
@@ -39,21 +40,22 @@ export function namePayButton(i18n: I18n, gateway: GatewayDefinition): string {
 }
 
 /**
- * Returns the name of an order's payment method. For `online`, it names the brands of the gateways that were
- * used. Before a payment, it names brands only if the shop has a single gateway, because an order doesn't
- * store which gateway its shopper chose.
+ * Returns the name of a means of payment. For `online`, that is the brands of the gateway that was used. Before
+ * a payment, it names brands only if the shop has a single gateway, because an order doesn't store which
+ * gateway its shopper chose.
  */
-export function nameMethod(shop: AppContext, order: OrderRecord, method: PaymentMethod): string {
-  const { paid, balance } = getLedger(order)
-  if (paid > 0 && paid === sumCardPayments(order) && balance <= 0) return shop.i18n.t('giftCard.title')
-  if (method !== 'online') return shop.i18n.t(`pay.method.${method}`)
-  const payments = listPayments(order)
-  const all = shop.node.gateways.list()
-  if (payments.length === 0) return nameBrands(shop.i18n, all.length === 1 ? all : [])
-  const used = all.filter((gateway) =>
-    payments.some(({ by, name }) => by === 'system' && name === gateway.name),
-  )
-  return nameBrands(shop.i18n, used)
+function nameTender({ i18n, node }: AppContext, order: OrderRecord, { method, provider }: Tender): string {
+  if (method === 'gift-card') return i18n.t('giftCard.title')
+  if (method !== 'online') return i18n.t(`pay.method.${method}`)
+  const all = node.gateways.list()
+  const isPaid = getCashLedger(order).paid > sumCardPayments(order)
+  return nameBrands(i18n, !isPaid && all.length === 1 ? all : all.filter(({ name }) => name === provider))
+}
+
+/** Returns how an order is paid, such as "Gift card, PayPal", or ''. See `listTenders`. */
+export function nameTenders(shop: AppContext, order: OrderRecord, chosen?: PaymentMethod): string {
+  const names = listTenders(order, chosen).map((tender) => nameTender(shop, order, tender))
+  return [...new Set(names)].join(', ')
 }
 
 /**

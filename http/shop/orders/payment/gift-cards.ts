@@ -20,11 +20,14 @@ export function listCardRows(
   }))
 }
 
-/** Completes the `promise` of a refund, if gift cards still have a share in the order. */
-export function withCardRemark(i18n: I18n, order: OrderRecord, promise: string): string {
-  return listCardShares([order]).some(({ amount }) => amount > 0)
-    ? `${promise} ${i18n.t('giftCard.back')}`
-    : promise
+/** Returns what canceling an order does for its gift cards, or '' if they have no share in it. */
+export function describeCardReturn(i18n: I18n, order: OrderRecord): string {
+  return listCardShares([order]).some(({ amount }) => amount > 0) ? i18n.t('giftCard.back') : ''
+}
+
+/** Returns whether a gift card has paid for an order, or may have paid for a related order. */
+export function mayHaveCards(order: OrderRecord): boolean {
+  return (order.exchangeFor ?? listExchanges(order)[0] ?? listCardShares([order])[0]) !== undefined
 }
 
 /**
@@ -32,8 +35,8 @@ export function withCardRemark(i18n: I18n, order: OrderRecord, promise: string):
  * @throws `no-primary` if the order has a card or an exchange
  */
 export async function previewCardRefund(shop: AppContext, order: OrderRecord, amount: number) {
-  const mayHaveCards = order.exchangeFor ?? listExchanges(order)[0] ?? listCardShares([order])[0]
-  return (amount > 0 && mayHaveCards && (await findTender(shop)?.previewRefund(shop, order.id, amount))) || []
+  if (amount <= 0 || !mayHaveCards(order)) return []
+  return (await findTender(shop)?.previewRefund(shop, order.id, amount)) ?? []
 }
 
 /** Returns whether staff may refund an order as store credit. */

@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
+import { bestEffort } from '#http/core/routes/page.ts'
 import {
   buttonLink,
   factList,
@@ -16,13 +17,14 @@ import {
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { orderPath, mayChange, type OrderAccess } from '#http/shop/orders/storefront/access.ts'
+import { toFact } from '#http/shop/quotes/totals.ts'
 import { getAmountToPay, hasFailedPayment } from '#node/shop/orders/ledger/due.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { getAmountToCollect, getUncollectable } from '#node/shop/orders/shipments/cash-on-delivery.ts'
 import { namePayButton } from './brands.ts'
 import { listOtherMethods } from './choice.ts'
-import { withCardRemark } from './gift-cards.ts'
 import { type HowToPay, createPaymentPath, findPaymentUrl, findWayToPay, listWaysToPay } from './provider.ts'
+import { listRefundRows, loadDueRefund } from './refund-parts.ts'
 import { createTransferQr, listTransferFacts } from './transfer.ts'
 
 /** Renders "Pay now" if the order is payable. */
@@ -109,9 +111,24 @@ function instructionsHtml(i18n: I18n, order: OrderRecord, way: HowToPay): Html {
 function actionNotice(shop: AppContext, order: OrderRecord): Html | '' {
   if (findPaymentUrl(shop, order) === null) return ''
   const button = buttonLink(createPaymentPath(shop, order), shop.i18n.t('pay.instructions'), 'pay')
-  return html`<div class="notice how-to-pay">
-    <p class="to-pay row spread">${shop.i18n.t('pay.open')} ${button}</p>
-  </div>`
+  return html`<div class="notice how-to-pay">${onlinePaymentHtml(shop.i18n, order, button)}</div>`
+}
+
+/** Renders the promise of a refund, and where its parts go. Those are left out if they can't be read in time. */
+async function refundNotice(shop: AppContext, order: OrderRecord) {
+  const { i18n } = shop
+  const refund = await bestEffort(loadDueRefund(shop, order))
+  const rows = refund === null ? [] : listRefundRows(i18n, order, refund)
+  if (rows.length === 0) return await quietNotice(i18n.t('pay.back'))
+  return await html`<div class="notice">${i18n.t('pay.back')} ${factList('totals', rows.map(toFact))}</div>`
+}
+
+/** Renders that an order awaits an online payment, with its amount and the `buttons` that lead to it. */
+export function onlinePaymentHtml(i18n: I18n, order: OrderRecord, buttons: Html): Html {
+  const amount = i18n.money(getAmountToPay(order), order.currency)
+  return html`<p class="to-pay row spread">
+    <span>${i18n.t('pay.open')}<br />${strongText(i18n.labeled(i18n.t('pay.due'), amount))}</span> ${buttons}
+  </p>`
 }
 
 /**
@@ -126,7 +143,7 @@ export function paymentNotice(
 ): Html | '' {
   const { i18n } = shop
   const { payment } = order
-  if (payment === 'refund-due') return quietNotice(withCardRemark(i18n, order, i18n.t('pay.back')))
+  if (payment === 'refund-due') return refundNotice(shop, order)
   if (payment === 'paid' && isAwaited) return notice(i18n.t('pay.arrived'))
   if (order.isShopperActionNeeded) return actionNotice(shop, order)
   if (order.isPaymentProcessing) return notice(i18n.t('pay.processing'))
@@ -142,7 +159,7 @@ export function paymentNotice(
   }
   const main =
     own.method === 'online'
-      ? html`<p class="to-pay row spread">${i18n.t('pay.open')} ${payButtons(shop, order)}</p>`
+      ? onlinePaymentHtml(i18n, order, payButtons(shop, order))
       : html`<h2>${i18n.t(`pay.method.${own.method}`)}</h2>
           ${instructionsHtml(i18n, order, own)}`
   const alternative =

@@ -46,3 +46,8 @@ export function findWayToPay(shop: AppContext, order: OrderRecord): HowToPay | n
 export function findPaymentUrl(shop: AppContext, order: OrderRecord): string | null {
   return findWayToPay(shop, order)?.url ?? null
 }
+
+/** Returns whether an order is to be paid online, and its shopper has yet to complete the provider's page. */
+export function awaitsOnlinePayment(shop: AppContext, order: OrderRecord): boolean {
+  return !order.isPaymentProcessing && findPaymentUrl(shop, order) !== null
+}

@@ -76,8 +76,9 @@ async function cancel(visit: Visit): Promise<Response> {
     return seeOther(shop, `/orders/${id}${query}`, ...count, ...restoreChoices(visit, order))
   } catch (error) {
     rethrowUnless(error, 'conflict', 'no-primary', 'outcome-unknown', 'overloaded')
-    const reason = error.code === 'conflict' ? 'order.cancelLate' : 'order.cancelFailed'
-    return await failureView(visit, { found, link: null }, reason, error)
+    // Redirect, because the browser treats a 503 as a lost request, and shows only a passing message.
+    if (error.code !== 'conflict') return seeOther(shop, `/orders/${id}?cancel=failed`)
+    return await failureView(visit, { found, link: null }, 'order.cancelLate', error)
   }
 }
 
@@ -90,7 +91,8 @@ async function choose(visit: Visit): Promise<Response> {
   const { paymentMethod } = check(choiceForm, await readForm(context), 'form')
   try {
     await chooseMethod(shop, access.found.order, paymentMethod)
-    return seeOther(shop, orderPath(access))
+    // The switch completes the purchase, so the shopper gets the confirmation.
+    return seeOther(shop, orderPath(access, '', { new: 'true', switched: 'true' }))
   } catch (error) {
     rethrowUnless(error, 'conflict')
     return await failureView(visit, access, 'pay.choiceRefused', error)

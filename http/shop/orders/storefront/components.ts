@@ -1,5 +1,6 @@
 /** Storefront components that display an order. */
 
+import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { Read } from '#http/core/routes/response-schemas.ts'
@@ -14,8 +15,10 @@ import {
   smallText,
   textLink,
   totalLine,
+  type Fact,
 } from '#http/core/ui/components.ts'
 import { formatEmail } from '#http/core/ui/email.ts'
+import { formatSignedMoney } from '#http/core/ui/format.ts'
 import type { I18n, MessageKey } from '#http/core/ui/i18n/messages.ts'
 import { privateThumbnail } from '#http/core/ui/image.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
@@ -25,8 +28,9 @@ import { itemTitle } from '#http/shop/carts/storefront/components.ts'
 import { formatRelease } from '#http/shop/catalog/backorders.ts'
 import { deliveryText } from '#http/shop/catalog/storefront/delivery.ts'
 import { translateOrder, withSoldTexts } from '#http/shop/orders/language.ts'
-import { nameMethod } from '#http/shop/orders/payment/brands.ts'
+import { nameTenders } from '#http/shop/orders/payment/brands.ts'
 import { listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
+import { listRefundRows } from '#http/shop/orders/payment/refund-parts.ts'
 import { discountRefusalText } from '#http/shop/quotes/codes.ts'
 import { toFact, totalsHtml } from '#http/shop/quotes/totals.ts'
 import { withCustomerTitles } from '#node/shop/orders/customer-texts.ts'
@@ -258,8 +262,35 @@ export function listBalance(i18n: I18n, order: OrderRecord, isAsking = !isWithdr
   return { rows, due: row(balance > 0 ? 'pay.due' : 'pay.refundDue', balance) }
 }
 
+/** Like `listBalance`, for a pending order. Nothing is booked yet, so it lists what the gift cards will pay. */
+function listPendingBalance(i18n: I18n, { pendingCards = [], total, currency }: OrderRecord) {
+  const rows = pendingCards.map(({ last4, amount }) => ({
+    label: last4 === undefined ? i18n.t('giftCard.title') : i18n.t('giftCard.named', { last4 }),
+    value: `−${i18n.money(amount, currency)}`,
+  }))
+  const rest = total - sumBy(pendingCards, ({ amount }) => amount)
+  return {
+    rows,
+    due: rows.length === 0 ? [] : [{ label: i18n.t('pay.due'), value: i18n.money(rest, currency) }],
+  }
+}
+
+/** Renders the totals. An order that was never priced has only its lines and the total that its shopper saw. */
+function orderTotalsHtml(i18n: I18n, order: OrderRecord): Html {
+  const { currency } = order
+  const { quote } = getCurrent(order)
+  const rest = order.number === null && order.quote === undefined ? order.total - quote.subtotal : 0
+  const facts: Fact[] = [
+    [i18n.t('totals.subtotal'), i18n.money(quote.subtotal, currency)],
+    [i18n.t('totals.rest'), formatSignedMoney(i18n, rest, currency)],
+  ]
+  return html`${rest !== 0 && factList('totals', facts)}
+  ${totalsHtml(withSoldTexts(i18n, order), quote, currency)}`
+}
+
 function balanceHtml(i18n: I18n, order: OrderRecord): Html[] {
-  const { rows, due } = listBalance(i18n, order)
+  const { rows, due } =
+    order.status === 'pending' ? listPendingBalance(i18n, order) : listBalance(i18n, order)
   return [factList('totals', rows.map(toFact)), ...due.map(({ label, value }) => totalLine(label, value))]
 }
 
@@ -339,8 +370,7 @@ function orderLines(shop: AppContext, order: OrderRecord): Html | '' {
   const { i18n, node } = shop
   if (order.lines.length === 0) return ''
   const { currency } = order
-  const { lines, quote } = getCurrent(order)
-  const rows = lines.map((line) => ({
+  const rows = getCurrent(order).lines.map((line) => ({
     photo: privateThumbnail(node.catalog.variant(line.variant)?.image),
     title: line.title,
     metadata: metadataHtml(shop, line),
@@ -348,7 +378,7 @@ function orderLines(shop: AppContext, order: OrderRecord): Html | '' {
     sum: i18n.money(line.unitPrice * line.quantity, currency),
   }))
   const items = rows.length === 0 ? mutedText(i18n.t('order.noItems')) : lineList(rows)
-  return html`${items} ${totalsHtml(withSoldTexts(i18n, order), quote, currency)} ${balanceHtml(i18n, order)}`
+  return html`${items} ${orderTotalsHtml(i18n, order)} ${balanceHtml(i18n, order)}`
 }
 
 /** Renders an order's status history. */
@@ -356,14 +386,17 @@ export function orderHistory(i18n: I18n, stored: OrderRecord): Html {
   const order = withCustomerTitles(stored, i18n.translate)
   const items = listEvents(order).map((event) => {
     const label = describeEvent(i18n, order, event)
-    return (
-      label &&
-      html`<li>
-        ${label}
-        <small><time datetime="${event.at}">${i18n.time(event.at)}</time></small>
-        ${listGone(i18n, order, event).map((text) => smallText(text, 'subline'))}
-      </li>`
-    )
+    if (label === null) return ''
+    const parts = event.kind === 'refunded' ? listRefundRows(i18n, order, event) : []
+    const details = [
+      ...listGone(i18n, order, event),
+      ...parts.map((part) => i18n.labeled(part.label, part.value)),
+    ]
+    return html`<li>
+      ${label}
+      <small><time datetime="${event.at}">${i18n.time(event.at)}</time></small>
+      ${details.map((text) => smallText(text, 'subline'))}
+    </li>`
   })
   return html`<h2>${i18n.t('order.history')}</h2>
     <ol class="history">
@@ -454,5 +487,5 @@ export function orderContents(shop: AppContext, stored: OrderRecord): Html {
       ${paragraph(text)}`
   return html`${exchangesHtml(i18n, order)} ${shipmentsHtml(shop, order)} ${orderLines(shop, order)}
   ${method('shipping.method', shippingMethodText(i18n, order))}
-  ${method('pay.method', order.paymentMethod && nameMethod(shop, order, order.paymentMethod))}`
+  ${method('pay.method', nameTenders(shop, order))}`
 }

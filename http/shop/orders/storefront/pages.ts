@@ -9,6 +9,7 @@ import { costs } from '#http/core/server/rate-limits/costs.ts'
 import {
   alert,
   buttonLink,
+  factList,
   hiddenWithKey,
   nextPageLink,
   notice,
@@ -32,8 +33,9 @@ import { formatCurrentTotal, requireOrder } from '#http/shop/orders/actions.ts'
 import { renderInOrderLanguage } from '#http/shop/orders/language.ts'
 import { orderFieldsHtml } from '#http/shop/orders/metadata.ts'
 import { getOrderLinks } from '#http/shop/orders/order-links.ts'
+import { describeCardReturn, listCardRows } from '#http/shop/orders/payment/gift-cards.ts'
 import { payLink, paymentNotice } from '#http/shop/orders/payment/notices.ts'
-import { findWayToPay } from '#http/shop/orders/payment/provider.ts'
+import { awaitsOnlinePayment, findWayToPay } from '#http/shop/orders/payment/provider.ts'
 import { ordersQuery } from '#http/shop/orders/schemas.ts'
 import {
   shopperOrderDocuments,
@@ -42,7 +44,10 @@ import {
   accountOrdersBlocks,
   shopperOrderNotices,
 } from '#http/shop/orders/slots.ts'
+import { toFact } from '#http/shop/quotes/totals.ts'
+import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedPayment, isResumable } from '#node/shop/orders/ledger/due.ts'
+import { findLatest } from '#node/shop/orders/ledger/events.ts'
 import { sumCardPayments, isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
@@ -88,6 +93,8 @@ function confirmation(shop: AppContext, access: OrderAccess, viewer: Viewer, pay
   const { order } = access.found
   const { id, status, number, contact } = order
   const name = contact?.name
+  const thanks = name === undefined ? i18n.t('order.thanksAll') : i18n.t('order.thanks', { name })
+  const isAbandoned = paying === 0 && awaitsOnlinePayment(shop, order)
   const isPending = status === 'pending'
   const isMailed = (contact?.email ?? '') !== '' && shop.node.mail.isConfigured()
   const news = !hasParcel(order)
@@ -101,7 +108,7 @@ function confirmation(shop: AppContext, access: OrderAccess, viewer: Viewer, pay
     : i18n.write('order.arrived', { number: strongText(number) })
   const registerOffer =
     viewer === 'guest' && paragraph(i18n.write('order.register', { link: register }), 'notice no-print')
-  return html`<h1>${name === undefined ? i18n.t('order.thanksAll') : i18n.t('order.thanks', { name })}</h1>
+  return html`<h1>${isAbandoned ? i18n.t('pay.openTitle') : thanks}</h1>
     <p role="status">${arrival}</p>
     ${statusNotice(shop, order)} ${paymentNotice(shop, order, access, paying > 0)}
     <h2>${i18n.t('order.next')}</h2>
@@ -111,6 +118,17 @@ function confirmation(shop: AppContext, access: OrderAccess, viewer: Viewer, pay
       ${isPending ? '' : html`<li>${i18n.t(viewer === 'account' ? 'order.nextList' : 'order.nextFind')}</li>`}
     </ol>
     ${registerOffer}`
+}
+
+/** Renders the top of the page for a shopper who returns from a payment that has failed. */
+function paymentFailure(shop: AppContext, access: OrderAccess): Html {
+  const { i18n } = shop
+  const { order } = access.found
+  // The notice about the payment names a failure that the order has recorded.
+  return html`<h1>${i18n.t('pay.declinedTitle')}</h1>
+    ${!hasFailedPayment(order) && alert(i18n.t('pay.declined'))}
+    ${paragraph(i18n.write('order.arrived', { number: strongText(order.number) }))}
+    ${statusNotice(shop, order)} ${paymentNotice(shop, order, access)}`
 }
 
 /**
@@ -130,7 +148,7 @@ function cancelForm(i18n: I18n, order: OrderRecord): Html {
   return html`<details class="confirm">
     <summary role="button" class="secondary outline">${i18n.t('order.cancel')}</summary>
     <form method="post" action="/orders/${id}/cancel">
-      ${paragraph(isRequest ? request : `${i18n.t('order.cancelAsk')} ${outcome}`)}
+      ${paragraph(isRequest ? request : `${i18n.t('order.cancelAsk')} ${outcome} ${describeCardReturn(i18n, order)}`)}
       ${secondaryButton(i18n.t(isRequest ? 'order.cancelRequest' : 'order.cancelDo'))}
     </form>
   </details>`
@@ -146,7 +164,8 @@ function pollingAttributes({ shop, context }: Visit, access: OrderAccess, isNew:
   const isAwaited = isReturning && findWayToPay(shop, order) !== null
   if (order.status !== 'pending' && !isAwaited) return ''
   const next = paying > 0 ? { paying: `${paying + 1}`, from: context.req.query('from') ?? '' } : {}
-  const path = orderPath(access, '', { new: isNew ? 'true' : '', ...next })
+  const cancel = context.req.query('cancel') ?? ''
+  const path = orderPath(access, '', { new: isNew ? 'true' : '', cancel, ...next })
   return html`hx-get="${path}" hx-trigger="every 2s"`
 }
 
@@ -188,21 +207,35 @@ async function readReturn(shop: AppContext, order: OrderRecord, query: FormValue
   const status = record?.sessions.at(-1)?.status
   return {
     paying: status === 'failed' || status === 'expired' ? 0 : paying,
-    isDeclined: status === 'failed' && !hasFailedPayment(order),
+    isDeclined: status === 'failed',
   }
 }
 
-/** Renders what **Cancel order** has done with an unpaid order's items. `restored` is `all` or `some`. */
-function restoredNotice(i18n: I18n, { status }: OrderRecord, { restored, from }: FormValues) {
-  if (status !== 'cancelled' || restored === undefined) return ''
+/** Renders what **Cancel order** has done with an unpaid order's items and gift cards. `restored` is `all` or `some`. */
+function restoredNotice(i18n: I18n, order: OrderRecord, { restored, from }: FormValues) {
+  if (order.status !== 'cancelled' || restored === undefined) return ''
+  // An order has no codes of its cards, so they can't be put back into the cart.
+  const cards = listCardRows(i18n, order, findLatest(order, 'refunded')?.giftCards).map(toFact)
   const items = i18n.t(restored === 'all' ? 'order.cancelledBack' : 'order.cancelledSome')
   const next =
     from === 'checkout'
       ? buttonLink('/checkout', i18n.t('cart.checkout'))
       : buttonLink('/cart', i18n.t('cart.show'))
   return html`<div class="notice" role="status">
-    ${paragraph(`${i18n.t('order.cancelDone')} ${items}`)} ${paragraph(next)}
+    ${paragraph(`${i18n.t('order.cancelDone')} ${items}`)}
+    ${cards.length > 0 && [paragraph(i18n.t('order.cancelledCards')), factList('totals', cards)]}
+    ${paragraph(next)}
   </div>`
+}
+
+/**
+ * Renders that a cancellation was not confirmed, for as long as the order stands. `?cancel=failed` is in the
+ * page's URL, so that the warning outlasts a reload, and the placement of a pending order.
+ */
+function notCancelledNotice(i18n: I18n, order: OrderRecord, { cancel }: FormValues): Html | '' {
+  const stands = (isOpen(order) || isSale(order.status)) && !hasHold(order, 'cancellation-requested')
+  if (cancel !== 'failed' || !stands) return ''
+  return alert(i18n.t(isOpen(order) && !hasShipment(order) ? 'order.cancelFailed' : 'order.cancelLate'))
 }
 
 /** Renders an order's page. `message` says why the visitor's last action has failed. */
@@ -233,14 +266,17 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
     wantsConfirmation &&
     (isOpen(order) || (status === 'shipped' && !hasParcel(order))) &&
     !isPaidEarlier &&
+    !isDeclined &&
     !hasHold(order, 'withdrawn') &&
     !hasFailedPayment(order)
   const doubt = doubtText(i18n, order)
 
   const head = isNew
     ? confirmation(shop, access, viewer, paying)
-    : html`${headline(shop, order)} ${restoredNotice(i18n, order, query)}
-      ${paymentNotice(shop, order, access, paying > 0)}`
+    : isDeclined
+      ? paymentFailure(shop, access)
+      : html`${headline(shop, order)} ${restoredNotice(i18n, order, query)}
+        ${paymentNotice(shop, order, access, paying > 0)}`
   const actions =
     link === null
       ? actionsHtml(i18n, order, isNew)
@@ -257,7 +293,7 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
       hx-swap="outerMorph"
     >
       <div>
-        ${staleNotice(i18n, found)} ${isDeclined && alert(i18n.t('pay.declined'))} ${doubt && notice(doubt)}
+        ${staleNotice(i18n, found)} ${notCancelledNotice(i18n, order, query)} ${doubt && notice(doubt)}
         ${head} ${notices}
       </div>
       <div class="order-contents">${orderContents(shop, order)}</div>
@@ -305,8 +341,12 @@ export const addressOfOrder = addressDefaults.fill({
 function statusRemark(shop: AppContext, order: OrderRecord): Html[] {
   const { i18n } = shop
   const deadline = shop.node.payments.listWays(order)[0]?.payBy
+  const due = getAmountToPay(order)
   const texts = [
     doubtText(i18n, order),
+    due > 0 &&
+      due !== getCurrent(order).total &&
+      i18n.labeled(i18n.t('pay.due'), i18n.money(due, order.currency)),
     hasHold(order, 'withdrawn') && isSale(order.status) && i18n.t('withdraw.receiptTitle'),
     hasFailedPayment(order) && getAmountToPay(order) > 0 && i18n.t('order.payment-failed'),
     deadline && i18n.t('order.payBy', { time: i18n.time(deadline) }),
@@ -362,7 +402,8 @@ function anonymousView({ shop, context }: Visit, message: string | null = null):
 async function showOrder(visit: Visit): Promise<View | Response> {
   const { shop, context, shopper } = visit
   const query = context.req.query()
-  const own = await openOwnOrder(visit, query['new'] === 'true' && !('paying' in query))
+  const isFromCheckout = query['new'] === 'true' && !('paying' in query || 'switched' in query)
+  const own = await openOwnOrder(visit, isFromCheckout)
   if (own !== null) return await orderPage(visit, own)
   const link = readLink(visit)
   const otherUrl = shop.node.payments.hasProvider

@@ -8,11 +8,11 @@ import type { AppContext } from '#http/core/context.ts'
 import { bestEffort } from '#http/core/routes/page.ts'
 import { buttonLink, paragraph, textLink } from '#http/core/ui/components.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { formatCurrentTotal } from '#http/shop/orders/actions.ts'
 import { listOtherMethods } from '#http/shop/orders/payment/choice.ts'
+import { describeCardReturn } from '#http/shop/orders/payment/gift-cards.ts'
 import type { CartView } from '#node/shop/carts/cart.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
-import { isResumable } from '#node/shop/orders/ledger/due.ts'
+import { getAmountToPay, isResumable } from '#node/shop/orders/ledger/due.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { isGuest, type OrderId, type VariantId } from '#util/ids.ts'
 
@@ -46,7 +46,7 @@ function noticeHtml(shop: AppContext, order: OrderRecord, { page }: Situation, i
   const path = `/orders/${order.id}`
   const values = {
     number: textLink(path, order.number ?? ''),
-    total: formatCurrentTotal(i18n, order),
+    total: i18n.money(getAmountToPay(order), order.currency),
   }
   const isOnline = node.payments.getMethod(order) === 'online'
   return html`<div class="notice unpaid-order">
@@ -55,7 +55,7 @@ function noticeHtml(shop: AppContext, order: OrderRecord, { page }: Situation, i
       ${buttonLink(`${path}${isOnline ? '/pay' : ''}`, i18n.t(isOnline ? 'pay.now' : 'checkout.orderedLink'))}
       <details class="confirm">
         <summary role="button" class="secondary outline">${i18n.t('order.cancel')}</summary>
-        <p>${i18n.t('order.cancelAsk')} ${i18n.t('order.cancelBack')}</p>
+        <p>${i18n.t('order.cancelAsk')} ${i18n.t('order.cancelBack')} ${describeCardReturn(i18n, order)}</p>
         <button class="secondary" formaction="${path}/cancel?from=${page}" formnovalidate>
           ${i18n.t('order.cancelDo')}
         </button>

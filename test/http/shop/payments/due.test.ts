@@ -98,7 +98,7 @@ describe('a withdrawal from an unpaid order', () => {
     const { shopper, path, withdraw } = await start('online')
     await withdraw()
     expect((await shopper.open(`${path}/pay`)).headers.get('refresh')).toBeNull()
-    expect((await shopper.open('/cart')).text).not.toContain('awaiting payment')
+    expect((await shopper.open('/cart')).text).not.toContain('is due for your order')
   })
 
   test('does not hide the cash that the carrier collects if staff ship the order anyway', async () => {
@@ -327,7 +327,6 @@ test('a waiting order says that a transfer comes first, and that it stands if it
   vi.spyOn(app.node.orders, 'cancel').mockRejectedValue(noPrimary('no primary is known'))
   expect((await shopper.open(`${path}?new=true`)).text).toContain('this page shows how to pay')
   expect(shopper.text).not.toContain('Save your order number')
-  const { status, text } = await shopper.send(`${path}/cancel`)
-  expect(status).toBe(503)
+  const { text } = await shopper.send(`${path}/cancel`)
   expect(text).toMatch(/your order still stands[^]*Yes, cancel order/)
 })

@@ -60,8 +60,10 @@ test('after a declined payment, the page stops waiting, says so, and offers each
   paypal.lose = () => null
   await expect
     .poll(async () => (await shopper.open(next.replaceAll('&amp;', '&'))).text, { timeout: 10_000 })
-    .toMatch(/role="alert">Your payment was declined[^]*Pay by card[^]*Pay with PayPal/)
-  expect(shopper.text).not.toMatch(/We’re waiting|hx-get="\/orders/)
+    .toMatch(
+      /<h1>Your payment didn’t go through[^]*role="alert">Your payment was declined[^]*Pay by card[^]*Pay with PayPal/,
+    )
+  expect(shopper.text).not.toMatch(/Thank you|We’re waiting|hx-get="\/orders/)
 })
 
 test('a provider’s webhook records the payment, and the admin and the API show it under that provider', async () => {

@@ -1,0 +1,47 @@
+/**
+ * Says how an order is paid. An order's `paymentMethod` is only what was chosen: its customer may pay online
+ * after all, and gift cards are no method that can be chosen.
+ */
+
+import type { OrderRecord } from '#node/shop/orders/order.ts'
+import type { PaymentMethod } from '#node/shop/orders/payment-methods.ts'
+import { listEventsOf, type EventOf } from './events.ts'
+import { isSale, isUnpaid, replay } from './ledger.ts'
+import { listTransfers } from './references.ts'
+
+/** A means by which an order was paid, or is to be paid. `provider` names the gateway that took the money. */
+export type Tender = { readonly method: PaymentMethod | 'gift-card'; readonly provider?: string | undefined }
+
+/** Returns the means of a payment, or null if its order does not tell. */
+function toTender(
+  order: OrderRecord,
+  chosen: PaymentMethod | undefined,
+  { giftCards, by, name, index }: EventOf<'paid'>,
+): Tender | null {
+  if (giftCards !== undefined) return { method: 'gift-card' }
+  if (by === 'system') return { method: 'online', provider: name }
+  // Staff record a payment by the method that the order has at the time. A change of the method stores only
+  // the new one, so the method before the first change is unknown.
+  const changes = listEventsOf(order, 'method-changed')
+  const method = changes.length === 0 ? chosen : changes.findLast((one) => one.index < index)?.paymentMethod
+  return method === undefined ? null : { method }
+}
+
+/**
+ * Returns the means by which an order was paid, each once, in the sequence of its payments. The `chosen` method
+ * follows while money is due, and if the order has ended while it waited for money by that method.
+ */
+export function listTenders(order: OrderRecord, chosen = order.paymentMethod): Tender[] {
+  const tenders = listTransfers(order).flatMap((event) =>
+    event.kind === 'paid' && event.amount > 0 ? (toTender(order, chosen, event) ?? []) : [],
+  )
+  if (order.pendingCards !== undefined) tenders.push({ method: 'gift-card' })
+  const hasMoney = tenders.some(({ method }) => method !== 'gift-card')
+  const wasCovered = replay(order).some(
+    ({ status, paid, balance }) => isSale(status) && paid > 0 && balance <= 0,
+  )
+  const isAwaited = isUnpaid(order) || !(hasMoney || wasCovered)
+  if (chosen !== undefined && isAwaited && !tenders.some(({ method }) => method === chosen))
+    tenders.push({ method: chosen })
+  return [...new Map(tenders.map((tender) => [`${tender.method} ${tender.provider}`, tender])).values()]
+}

@@ -8,7 +8,7 @@ import { appendTo, defineAsset } from '#http/core/ui/assets/sources.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { StorefrontParts, ViewParts } from '#http/core/ui/layouts/parts.ts'
 import { legalPageLink } from '#http/shop/content/storefront.ts'
-import { findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
+import { awaitsOnlinePayment } from '#http/shop/orders/payment/provider.ts'
 import type { Arrival } from '#http/shop/orders/slots.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { dayMs } from '#util/durations.ts'
@@ -141,15 +141,16 @@ export function withSnippets(shop: SharedContext, given: ViewParts): ViewParts {
  */
 export function withPurchase(shop: AppContext, view: View, order: OrderRecord, arrival: Arrival): View {
   if (!arrival.isNew || listRunning(shop, ['head', 'confirmation']).length === 0) return view
-  const isAbandoned = !arrival.isBackFromPaying && findPaymentUrl(shop, order) !== null
+  const isUnpaid = awaitsOnlinePayment(shop, order)
+  const isAbandoned = isUnpaid && !arrival.isBackFromPaying
   // Report no purchase if the payment was abandoned, or if the order is more than a day old. The browser
   // deduplicates purchases, but may have forgotten an old order that the shopper reopens from the browser
   // history.
   if (isAbandoned || Date.parse(order.createdAt) < shop.now() - dayMs) return view
   const frame = { src: framePath, title: shop.i18n.t('consent.frame') }
-  // Omit the purchase data while the order is pending and has no number. The page polls, and sends the data
-  // to the frame once the order is placed.
-  const purchase = order.number === null ? {} : describePurchase(shop, order)
+  // Omit the purchase data while the order is pending, or the provider may still refuse its payment. The
+  // page polls, and sends the data to the frame once the purchase is certain.
+  const purchase = order.number === null || isUnpaid ? {} : describePurchase(shop, order)
   return { ...view, ...withConsent(shop, view, { frame, ...purchase }) }
 }
 

@@ -7,6 +7,7 @@ import { remoteImageHeaders, securityHeaders } from '#http/core/routes/page.ts'
 import { OrderLinks } from '#http/shop/orders/order-links.ts'
 import { withGateway } from '#test/fixtures/paypal/connection.ts'
 import { asAdmin, fetchFrom, followLink, signer, stockedShop } from '#test/fixtures/shop.ts'
+import { ada, Shopper } from '#test/fixtures/shopper.ts'
 import { putSnippets } from '#test/fixtures/snippets.ts'
 import { AdminClient, placeGuestOrder, readFormFields } from '#test/http/admin-client.ts'
 import type { OrderId } from '#util/ids.ts'
@@ -55,6 +56,10 @@ test('the purchase event is sent only when the shopper who ordered returns from 
   const mailed = links.url({ id: id as OrderId })
   const readData = async (path: string, session = {}) =>
     /id="snippet-data">([^<]*)/.exec((await followLink(app, path, session)).text)?.[1]
+  // The provider may still refuse the payment, so the page only prepares the frame.
+  expect(JSON.parse((await readData(paidUrl, { token }))!)).not.toHaveProperty('order')
+  expect(await readData(unpaidUrl, { token })).toBeUndefined()
+  await app.node.orders.change(id as OrderId, { to: 'paid', reference: 'a' })
   const data = await readData(paidUrl, { token })
   expect(JSON.parse(data!)).toMatchObject({ order: { number: 'S-000001', total: 259.98 } })
   expect(data).not.toMatch(new RegExp(`${id}|token|Ada|Bazaar`))
@@ -62,6 +67,19 @@ test('the purchase event is sent only when the shopper who ordered returns from 
   expect(await Promise.all(others)).toEqual([undefined, undefined, undefined])
   const { headers } = await fetchFrom(app, '/snippets/confirmation')
   expect(headers.get('content-security-policy')).toMatch(/; sandbox (?!.*allow-(same-origin|top))/)
+})
+
+test('the purchase event is sent when the shopper switches from an online payment to a transfer', async () => {
+  const { app } = await stockedShop(withGateway())
+  await putSnippets(app, [tracker])
+  const json = { bankTransfer: { enabled: true, instructions: 'Loom Bank' } }
+  await fetchFrom(app, '/api/admin/payment-methods', { method: 'PUT', headers: asAdmin, json })
+  const shopper = new Shopper(app)
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1' })
+  await shopper.open('/checkout')
+  await shopper.send('/checkout', ada)
+  await shopper.post(shopper.path.replace(/pay\b.*/, 'payment-method'), { paymentMethod: 'bank-transfer' })
+  expect(shopper.text).toMatch(/Thank you, Ada[^]*Loom Bank[^]*"name":"purchase"/)
 })
 
 test('pages have no snippet code or consent banner if snippets are disabled', async () => {

@@ -1,6 +1,6 @@
 /** Property tests of convergence against the reference model (guarantees P4 and P6). */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'vitest'
 import { cases } from '#test/harness/settings.ts'
 import { CartSimulation } from './replicas.ts'
@@ -16,7 +16,7 @@ const step: fc.Arbitrary<Step> = fc.record({
 })
 
 /** Fails with the shortest run that fast-check finds in which a replica disagrees with the model. */
-function checkConvergence(replicasMin: number, replicasMax: number, stepsMax: number): void {
+async function checkConvergence(replicasMin: number, replicasMax: number, stepsMax: number): Promise<void> {
   const property = fc.property(
     fc.integer({ min: replicasMin, max: replicasMax }),
     fc.nat(0xffff_ffff),
@@ -27,13 +27,13 @@ function checkConvergence(replicasMin: number, replicasMax: number, stepsMax: nu
       simulation.settle()
     },
   )
-  fc.assert(property, { numRuns: cases(250) })
+  await fc.assert(property, { numRuns: cases(250) })
 }
 
-test('under random edits and merges, two or three replicas of an account’s cart and two of a guest’s match a reference model', () => {
-  checkConvergence(2, 3, 80)
+test('under random edits and merges, two or three replicas of an account’s cart and two of a guest’s match a reference model', async () => {
+  await checkConvergence(2, 3, 80)
 })
 
-test('under random edits and merges, four to seven replicas of an account’s cart and two of a guest’s match a reference model', () => {
-  checkConvergence(4, 7, 140)
+test('under random edits and merges, four to seven replicas of an account’s cart and two of a guest’s match a reference model', async () => {
+  await checkConvergence(4, 7, 140)
 })

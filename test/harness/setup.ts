@@ -1,6 +1,6 @@
 /** Runs before each test file, and gives property tests their seed and number of cases. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { cases, seed } from './settings.ts'
 
 fc.configureGlobal({ seed, numRuns: cases(100) })

@@ -1,7 +1,7 @@
 /** One record that fails stops no export, feed, print or index, and is named. */
 
 import { randomUUID } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { strFromU8, unzipSync } from 'fflate'
 import { expect, test } from 'vitest'
 import { I18n } from '#http/core/ui/i18n/messages.ts'
@@ -171,7 +171,7 @@ test(
     const { app } = await stockedShop()
     await configure(app)
     stubPdfs()
-    const texts = fc.sample(longText, cases(200, batchLengthMin))
+    const texts = await fc.sample(longText, { numRuns: cases(200, batchLengthMin) })
     const ids: OrderId[] = []
     for (const [index, text] of texts.entries()) {
       const sku = `SKU-${index}`

@@ -2,7 +2,7 @@
 
 /** Fuzzes every route with seeded input: no response is a 500, and the node keeps serving. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { adminToken, fetchFrom, guest, stockedShop, type TestNode } from '#test/fixtures/shop.ts'
 import { cases } from '#test/harness/settings.ts'
@@ -118,7 +118,7 @@ test('no input causes a 500', async () => {
   )
   const tokens = [adminToken, token, '']
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...methods),
       fc.constantFrom(...paths),
       segment,

@@ -1,11 +1,11 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LruMap } from '#util/lru.ts'
 
 const keys = fc.array(fc.nat(30), { maxLength: 200 })
 
-test('keeps the most recently used entries and never exceeds its size', () => {
-  fc.assert(
+test('keeps the most recently used entries and never exceeds its size', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 24 }), keys, (sizeMax, used) => {
       const map = new LruMap<number, string>(sizeMax)
       const order: number[] = []
@@ -33,8 +33,8 @@ test('a large map evicts in batches, and still keeps the most recently used seve
   }
 })
 
-test('never evicts pinned entries', () => {
-  fc.assert(
+test('never evicts pinned entries', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 24 }), keys, (sizeMax, used) => {
       const map = new LruMap<number, string>(sizeMax, (key) => key === 99)
       map.set(99, 'busy')
@@ -53,9 +53,9 @@ test('deletes an entry regardless of when it was used', () => {
   expect(map.size).toBe(0)
 })
 
-test('an entry with a weight counts as that many entries toward the size limit', () => {
+test('an entry with a weight counts as that many entries toward the size limit', async () => {
   const entries = fc.array(fc.tuple(fc.nat(30), fc.integer({ min: 1, max: 200 })), { maxLength: 200 })
-  fc.assert(
+  await fc.assert(
     fc.property(entries, (added) => {
       const map = new LruMap<number, number>(1_000)
       for (const [key, weight] of added) {

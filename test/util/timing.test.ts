@@ -1,5 +1,5 @@
 import { setImmediate as nextTick } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Clock } from '#util/clock.ts'
 import { TimeSlice, Watermark, alignedDelayMs } from '#util/timing.ts'
@@ -7,8 +7,8 @@ import { TimeSlice, Watermark, alignedDelayMs } from '#util/timing.ts'
 const wall = fc.integer({ min: 0, max: 10 ** 13 })
 const clockAt = (wallMs: number): Clock => ({ wallMs: () => wallMs }) as Clock
 
-test('periodic timers align with the shared 200 ms grid, close to their due time', () => {
-  fc.assert(
+test('periodic timers align with the shared 200 ms grid, close to their due time', async () => {
+  await fc.assert(
     fc.property(wall, fc.integer({ min: 200, max: 100_000 }), (wallMs, intervalMs) => {
       const waitMs = alignedDelayMs(clockAt(wallMs), intervalMs)
       expect((wallMs + waitMs) % 200).toBe(0)
@@ -17,8 +17,8 @@ test('periodic timers align with the shared 200 ms grid, close to their due time
   )
 })
 
-test('timer intervals shorter than 200 ms are not aligned to the shared grid', () => {
-  fc.assert(
+test('timer intervals shorter than 200 ms are not aligned to the shared grid', async () => {
+  await fc.assert(
     fc.property(wall, fc.integer({ min: 1, max: 199 }), (wallMs, intervalMs) => {
       expect(alignedDelayMs(clockAt(wallMs), intervalMs)).toBe(intervalMs)
     }),

@@ -1,4 +1,5 @@
 import type { Context } from 'hono'
+import { routePath } from 'hono/route'
 import { createThrottledLog } from '#http/core/limits.ts'
 import type { ClientIpResolver } from '#http/core/server/client-ip.ts'
 import { WindowCounter } from '#http/core/server/rate-limits/window-counter.ts'
@@ -86,7 +87,7 @@ export class AccessLog {
    * identify a customer.
    */
   refused(context: Context, staff: Known): void {
-    this.#record(context, 'request.refused', staff, `${context.req.method} ${context.req.routePath}`, {})
+    this.#record(context, 'request.refused', staff, `${context.req.method} ${routePath(context)}`, {})
   }
 
   #record(

@@ -29,6 +29,7 @@ import {
   type PageResult,
   asPage,
 } from './page.ts'
+import { getQueryValues } from './query.ts'
 import { forgetSecret } from './shown-once.ts'
 import { waitForVersion } from './versions.ts'
 
@@ -217,5 +218,5 @@ function redirectToLogin(shop: AppContext, context: Context, hadSession: boolean
 
 /** Returns the request's non-empty query parameters. */
 export function nonEmptyQuery(context: Context): { [name: string]: string } {
-  return Object.fromEntries(Object.entries(context.req.query()).filter(([, value]) => value !== ''))
+  return Object.fromEntries(Object.entries(getQueryValues(context)).filter(([, value]) => value !== ''))
 }

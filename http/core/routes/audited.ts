@@ -1,3 +1,4 @@
+import { routePath } from 'hono/route'
 import { actingAs } from '#http/core/auth/actor.ts'
 import type { Staff } from '#http/core/auth/roles.ts'
 import type { AppRequest } from '#http/core/context.ts'
@@ -15,7 +16,7 @@ const download = /\/admin\/(?:(?<name>.+)\/(?:export|documents)|.+\/(?<name>addr
  * because they may identify a customer.
  */
 async function recordDownload({ shop, context }: AppRequest, staff: Staff): Promise<void> {
-  const match = download.exec(context.req.routePath)
+  const match = download.exec(routePath(context))
   if (match === null) return
   const name = match.groups?.['name']
   try {
@@ -24,7 +25,7 @@ async function recordDownload({ shop, context }: AppRequest, staff: Staff): Prom
     rethrowUnexpected(error)
     // Log a warning and allow the download anyway. The audit log can't be written without a quorum, and that
     // is when operators need backups and exports most.
-    const fields = { by: staff.name, path: context.req.routePath, reason: error.message }
+    const fields = { by: staff.name, path: routePath(context), reason: error.message }
     shop.logger.warn(fields, 'a download is missing from the audit log')
   }
 }

@@ -20,6 +20,7 @@ import { hasErrorCode, assert, notFound } from '#util/errors.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
 import type { PublicRouteOptions } from './options.ts'
 import { getPageHref, remoteImageHeaders, withErrorPage, publicFile, type Page } from './page.ts'
+import { getQueryValues } from './query.ts'
 import type { HeaderList } from './responses.ts'
 
 type Parameters = Readonly<Record<string, string>>
@@ -33,8 +34,9 @@ export type SharedVisit<Query = Parameters> = {
   readonly queries?: Readonly<Record<string, readonly string[]>>
 }
 
-function toVisit(shop: AppContext, { req }: Context): SharedVisit {
-  return { shop, params: req.param(), query: req.query(), queries: req.queries() }
+function toVisit(shop: AppContext, context: Context): SharedVisit {
+  const queries = context.req.queries() as Record<string, string[]>
+  return { shop, params: context.req.param(), query: getQueryValues(context), queries }
 }
 
 /**

@@ -18,6 +18,7 @@ import {
   serveVisitor,
 } from '#http/core/routes/page.ts'
 import { internalMessage } from '#http/core/routes/problems.ts'
+import { getQueryValues } from '#http/core/routes/query.ts'
 import { sharedPage } from '#http/core/routes/shared.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { fullImageUrl } from '#http/core/ui/image.ts'
@@ -209,7 +210,7 @@ function findUser({ auth }: AppContext, context: Context) {
 function toRequest(shop: AppContext, context: Context, signal: AbortSignal): Parameters<Handler>[1] {
   return {
     params: context.req.param(),
-    query: context.req.query(),
+    query: getQueryValues(context),
     header: (name) => context.req.header(name),
     text: async () => decodeText(await readBody(context), 'the body'),
     form: () => readForm(context),

@@ -5,6 +5,7 @@ import { parseStaffName } from '#http/core/auth/roles.ts'
 import { onHoldMessage, requireCurrent, type StaffSession } from '#http/core/auth/staff-sessions.ts'
 import type { AppRequest } from '#http/core/context.ts'
 import { readForm, seeOther, movedPage } from '#http/core/routes/page.ts'
+import { getQueryValues } from '#http/core/routes/query.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { toSentence } from '#http/core/ui/admin-components.ts'
 import { alert, finePrint, hidden, narrowView, paragraph, textLink } from '#http/core/ui/components.ts'
@@ -180,7 +181,7 @@ export function loginView(request: AppRequest, typed: FormValues, message: Conte
 /** The login and logout routes of the admin UI. */
 export const loginPages = [
   entryPage.get(path, costs.system, (request) => {
-    const query = request.context.req.query()
+    const query = getQueryValues(request.context)
     const ended =
       query['over'] === 'form'
         ? t('Your session has ended. What you just sent was not saved. Log in, and enter it again.')

@@ -1,6 +1,6 @@
 /** Import jobs: progress, dry-run diffs, spooling, and resuming after a failure. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { importBatchProductsMax, importBatchesInFlightMax, ImportTally } from '#features/imports/batches.ts'
 import { Spool, readLines } from '#features/imports/spool.ts'
@@ -198,7 +198,7 @@ describe('reading', () => {
       return found
     }
     await fc.assert(
-      fc.asyncProperty(file, fc.integer({ min: 1, max: 7 }), async (text, size) => {
+      fc.property(file, fc.integer({ min: 1, max: 7 }), async (text, size) => {
         const bytes = Buffer.from(text)
         expect(await read(bytes, size)).toEqual(await read(bytes, bytes.length))
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, openShop, startShop, type TestNode, type Json } from '#test/fixtures/shop.ts'
 import { cases } from '#test/harness/settings.ts'
@@ -101,7 +101,7 @@ async function load(app: TestNode, body: string, format = 'csv'): Promise<Json> 
 
 test('importing an export reproduces the catalog in an empty shop, and changes nothing in the original shop', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(shape, { minLength: 1, maxLength: 16 }),
       fc.constantFrom(...currencies),
       async (shapes, currency) => {
@@ -162,7 +162,7 @@ test('no input crashes the import', async () => {
     .map((rows) => rows.join('\n'))
   const { app } = await startShop()
   await fc.assert(
-    fc.asyncProperty(fc.boolean(), file, async (headed, text) => {
+    fc.property(fc.boolean(), file, async (headed, text) => {
       const body = headed ? `Handle,Title,Variant Price,Option1 Name,Option1 Value\n${text}` : text
       const { status } = await fetchFrom(app, '/api/admin/import', {
         body,

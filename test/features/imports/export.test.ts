@@ -1,6 +1,6 @@
 /** What the product export does so that it comes back unchanged from a spreadsheet program. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { attributeColumnsMax } from '#features/imports/limits.ts'
 import { escapeText, excelCellLengthMax, unescapeText } from '#http/core/csv/cells.ts'
@@ -23,11 +23,11 @@ describe('the apostrophe', () => {
     for (const text of texts.split('|')) expect(escapeText(text)).toBe(text)
   })
 
-  test('is removed again, and no apostrophe of the text is', () => {
+  test('is removed again, and no apostrophe of the text is', async () => {
     const text = fc.string({
       unit: fc.constantFrom("'", "'", '=', '0', '1', '.', ' ', 'e', 'May', 'true', 's'),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(text, (one) => {
         expect(unescapeText(escapeText(one))).toBe(one)
       }),

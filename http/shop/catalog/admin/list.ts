@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import { type AppContext, hasRoute } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
+import { getQueryValues } from '#http/core/routes/query.ts'
 import { relativeTime } from '#http/core/ui/admin-components.ts'
 import {
   pageHead,
@@ -144,7 +145,7 @@ async function productTable(
 async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const { catalog, search } = shop.node
   const currency = catalog.currency()
-  const { params, isPriceInvalid } = parseTypedFilters(context.req.query(), currency)
+  const { params, isPriceInvalid } = parseTypedFilters(getQueryValues(context), currency)
   const query = checkQuery({ limit: String(pageLength), ...params }, adminProductsQuery)
   const wanted = toProductQuery(query, query.status)
   const found = search.products(wanted)

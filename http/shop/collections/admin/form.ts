@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { check, checkQuery, pathParameter } from '#http/core/routes/input.ts'
+import { getQueryValues } from '#http/core/routes/query.ts'
 import { introText } from '#http/core/ui/components.ts'
 import { slugify } from '#http/core/ui/format.ts'
 import { editPages } from '#http/core/ui/forms/editor.ts'
@@ -154,7 +155,7 @@ export const collectionFormPages = editPages({
     return found && { value: { ...found, type }, revision: getRevision(toDetails(found)) }
   },
   initial: ({ shop, context }) => {
-    const { category, tag, vendor, minPrice, maxPrice } = checkQuery(context.req.query(), productsQuery)
+    const { category, tag, vendor, minPrice, maxPrice } = checkQuery(getQueryValues(context), productsQuery)
     const conditions = { categories: [category ?? ''], tags: [tag ?? ''], vendors: [vendor ?? ''] }
     const type = (category ?? tag ?? vendor ?? minPrice ?? maxPrice) === undefined ? 'manual' : 'filter'
     const value = { type, filter: { ...conditions, minPrice, maxPrice }, published: true, inMenu: true }

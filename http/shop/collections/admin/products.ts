@@ -10,6 +10,7 @@ import { queryTextLengthMax, largeForm } from '#http/core/limits.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery, pathParameter } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { getQueryValues } from '#http/core/routes/query.ts'
 import {
   rowCheckbox,
   searchInput,
@@ -61,7 +62,7 @@ const foundPageLength = 20
 type Place = ReturnType<typeof readPlace>
 
 function readPlace({ context }: AdminVisit) {
-  const { q, cursor } = checkQuery(context.req.query(), productsQuery)
+  const { q, cursor } = checkQuery(getQueryValues(context), productsQuery)
   return { q, cursor, page: /^[1-9]\d{0,2}$/.exec(context.req.query('page') ?? '')?.[0] }
 }
 

@@ -6,6 +6,7 @@ import { type AppContext, hasRoute } from '#http/core/context.ts'
 import { nonEmptyQuery, adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { bestEffort, seeOther } from '#http/core/routes/page.ts'
+import { getQueryValues } from '#http/core/routes/query.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import { tabs } from '#http/core/ui/admin-components.ts'
 import {
@@ -382,8 +383,8 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
       : [],
   )
   const { shippingRates } = shop.node.quotes.checkoutSettings
-  const body = html`${pageHead(t('Orders'), headActions(visit, filter))} ${doneNotices(context.req.query())}
-  ${staleNotice(found)} ${indexingNotice(found)}
+  const body = html`${pageHead(t('Orders'), headActions(visit, filter))}
+  ${doneNotices(getQueryValues(context))} ${staleNotice(found)} ${indexingNotice(found)}
   ${tabsHtml(
     filter,
     counts,

@@ -10,6 +10,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { computeCommandId } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
+import { getQueryValues } from '#http/core/routes/query.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import {
   alert,
@@ -414,7 +415,7 @@ export const refundPages = [
     const order = await loadPathOrder(visit)
     if (!isCreditable(order)) return seeOther(shop, orderHref(order.id))
     return refundView(shop, order, {
-      ...createRefundValues(order, context.req.query()),
+      ...createRefundValues(order, getQueryValues(context)),
       ...(await prefills.list(shop)[0]?.read(visit, order, 'refund')),
     })
   }),

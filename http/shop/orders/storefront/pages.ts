@@ -4,6 +4,7 @@ import type { AppContext } from '#http/core/context.ts'
 import { readQuery } from '#http/core/routes/input.ts'
 import { readLink } from '#http/core/routes/link-tokens.ts'
 import { bestEffort, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
+import { getQueryValues } from '#http/core/routes/query.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import {
@@ -247,7 +248,7 @@ export async function orderView(visit: Visit, access: OrderAccess, message?: str
   const { number, status } = order
   const owner = link === null ? shopper : null
   const viewer = owner === null ? 'link' : isGuest(owner.claims.user) ? 'guest' : 'account'
-  const query = context.req.query()
+  const query = getQueryValues(context)
   const wantsConfirmation = query['new'] === 'true'
   const { paying, isDeclined } = await readReturn(shop, order, query)
   const shown = { ...access, wantsConfirmation }

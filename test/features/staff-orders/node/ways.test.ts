@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { sum } from 'es-toolkit/math'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { monthReport } from '#node/shop/invoices/month-report.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
@@ -148,7 +148,7 @@ const mixedRates = {
   rest: ['vase'],
 }
 
-test('the same final items cost the same whether they are reached by one edit, two edits or exchanges, and before or after packing', () => {
+test('the same final items cost the same whether they are reached by one edit, two edits or exchanges, and before or after packing', async () => {
   const check = fc.property(change, ({ isGross, hasGateway, discountCode, old, first, second, rest }) => {
     const shop = new Shop(isGross, hasGateway)
     const sell = (): OrderId => shop.sell(count(['S', old, ...rest]), discountCode)
@@ -186,10 +186,10 @@ test('the same final items cost the same whether they are reached by one edit, t
     }
     expect(shop.endMonth()).toBe(ways.length * billed)
   })
-  fc.assert(check, { numRuns: cases(150, 6), examples: [[mixedRates]] })
+  await fc.assert(check, { numRuns: cases(150, 6), examples: [[mixedRates]] })
 })
 
-test('undoing an edit, cancellation, credit or exchange restores the order’s items, balance, billed amount, stock and code uses', () => {
+test('undoing an edit, cancellation, credit or exchange restores the order’s items, balance, billed amount, stock and code uses', async () => {
   const other = fc.constantFrom(null, 'QUARTER', 'TEN', 'FREE')
   const check = fc.property(
     change,
@@ -233,7 +233,7 @@ test('undoing an edit, cancellation, credit or exchange restores the order’s i
       expect(shop.endMonth()).toBe(before.billed)
     },
   )
-  fc.assert(check, { numRuns: cases(100, 5), examples: [[mixedRates, null]] })
+  await fc.assert(check, { numRuns: cases(100, 5), examples: [[mixedRates, null]] })
 })
 
 describe('invoices', () => {

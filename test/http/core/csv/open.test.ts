@@ -6,7 +6,7 @@ import { DateReader, toInstant } from '#http/core/csv/dates.ts'
 import { NumberReader, toNumber } from '#http/core/csv/numbers.ts'
 import { listNotices, listOfferedSheets, openTable } from '#http/core/csv/open.ts'
 import { readAllRows } from '#http/core/csv/small-table.ts'
-import { Row } from '#http/core/csv/table.ts'
+import { missingResult, Row } from '#http/core/csv/table.ts'
 import { createWorkbook, dateCell } from '#test/fixtures/workbook.ts'
 import { formatMessage } from '#util/message.ts'
 
@@ -80,6 +80,19 @@ describe('a workbook', () => {
     const readSmall = async (file: Buffer) => await readAllRows(await openTable(file, {}), 10)
     expect(await readSmall(createWorkbook(sheets))).toMatchObject([{ cells: ['0'] }])
     await expect(readSmall(createWorkbook(sheets, [], [], true))).rejects.toThrow(/line 2.*no saved result/)
+  })
+
+  test('has no result in a cell that only shares the formula of another cell, unless one was saved', async () => {
+    const file = createWorkbook({
+      A: [
+        ['SKU', 'Price'],
+        ['boot', { formula: '1+1', shared: { ref: 'B2:B4' } }],
+        ['hat', { formula: '', shared: {} }],
+        ['cap', { formula: '', shared: {}, result: 2 }],
+      ],
+    })
+    const { rows } = await read(file)
+    expect(rows.map(({ cells }) => cells[1])).toEqual([missingResult, missingResult, '2'])
   })
 
   test('that is cut off, empty or too large is refused', async () => {

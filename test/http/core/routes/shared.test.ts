@@ -1,6 +1,6 @@
 /** Shared routes are rendered once for each change that affects them, and hold nothing about the visitor. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { RateLimiter } from '#http/core/server/rate-limits/rate-limiter.ts'
 import { cacheSizeBytesMax, ResponseCache } from '#http/core/server/response-cache.ts'
@@ -107,7 +107,7 @@ test('after any sequence of changes, each cached response equals a freshly rende
   const step = fc.tuple(fc.constantFrom(...changes), fc.nat(3))
   const eachTwice = changes.flatMap((change) => [[change, 1] as const, [change, 2] as const])
   await expectCurrent()
-  for (const [change, number] of [...eachTwice, ...fc.sample(step, cases(100))]) {
+  for (const [change, number] of [...eachTwice, ...(await fc.sample(step, { numRuns: cases(100) }))]) {
     await change(app, number)
     await expectCurrent()
   }

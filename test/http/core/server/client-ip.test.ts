@@ -1,7 +1,7 @@
 /** A node identifies a client by its connection, or by the header of a trusted proxy. */
 
 import { BlockList } from 'node:net'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ClientIpResolver } from '#http/core/server/client-ip.ts'
 import { computeIpLimits } from '#http/core/server/rate-limits/ip-limits.ts'
@@ -36,10 +36,10 @@ describe('the client IP address', () => {
     expect(clients().resolve(from(address))).toBe(expected)
   })
 
-  test('IPv6 addresses count as one client exactly when they share the first 56 bits', () => {
+  test('IPv6 addresses count as one client exactly when they share the first 56 bits', async () => {
     const group = fc.integer({ min: 0, max: 2 }).map((value) => (value === 2 ? 'ab12' : String(value)))
     const address = fc.array(group, { minLength: 8, maxLength: 8 }).map((groups) => groups.join(':'))
-    fc.assert(
+    await fc.assert(
       fc.property(address, address, (one, other) => {
         const network = new BlockList()
         network.addSubnet(one, 56, 'ipv6')

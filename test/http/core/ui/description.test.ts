@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Parser } from 'htmlparser2'
 import { describe, expect, test } from 'vitest'
 import { plainText } from '#http/core/ui/description/plain-text.ts'
@@ -88,7 +88,7 @@ describe('a description on a page', () => {
     expect(findUnsupportedMarkup('<b>'.repeat(600))).toEqual(['deeply nested markup'])
   })
 
-  test('a rendered description never contains a script, an event handler, a style or an id', () => {
+  test('a rendered description never contains a script, an event handler, a style or an id', async () => {
     const tags = 'a img p table svg math script style iframe video noscript textarea form'.split(' ')
     const attributes = [
       '',
@@ -104,7 +104,7 @@ describe('a description on a page', () => {
       opening.map(([tag, attribute]) => `<${tag} ${attribute}>`),
       fc.constantFrom(...tags.map((tag) => `</${tag}>`), '<!--', '"', '<', '&lt;script&gt;'),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 12 }), (pieces) => {
         const found: string[] = []
         const onopentag = (name: string, given: object): void => void found.push(name, ...Object.keys(given))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { markdownToHtml } from '#http/core/ui/markdown.ts'
 
@@ -50,9 +50,9 @@ test('a stored plain text is converted as Markdown only after it has been edited
   expect(markdownToHtml('*b*', '*a*')).toBe('<p><em>b</em></p>')
 })
 
-test('converting the HTML output of the Markdown converter again changes nothing', () => {
+test('converting the HTML output of the Markdown converter again changes nothing', async () => {
   const unit = fc.constantFrom(...'a 1 . - * _ # > < & | ` [ ] ( ) ~'.split(' '), ' ', '    ', '\t', '\n')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit, maxLength: 40, size: 'max' }), (typed) => {
       const once = markdownToHtml(typed)!
       expect(markdownToHtml(once)).toBe(once)

@@ -1,6 +1,6 @@
 /** Bulk product changes: selection, preview, rounding, and protection of concurrent edits. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { applyPriceChange } from '#features/bulk-edits/actions.ts'
 import { importBatchProductsMax } from '#features/imports/batches.ts'
@@ -36,8 +36,8 @@ describe('rounding', () => {
     expect(applyPriceChange(amount, percent(by))).toBe(wanted)
   })
 
-  test('a percentage change equals the exact result, rounded half up', () => {
-    fc.assert(
+  test('a percentage change equals the exact result, rounded half up', async () => {
+    await fc.assert(
       fc.property(fc.nat(1_000_000_000), fc.integer({ min: -10_000, max: 100_000 }), (amount, hundredths) => {
         const exact = (BigInt(amount) * BigInt(10_000 + hundredths) * 2n + 10_000n) / 20_000n
         const wanted = exact <= 1_000_000_000n ? Number(exact) : null

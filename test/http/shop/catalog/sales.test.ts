@@ -3,7 +3,7 @@
  * show.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { roundToEnding } from '#features/bulk-edits/actions.ts'
 import { addTax, removeTax } from '#http/shop/catalog/shown-prices.ts'
@@ -233,8 +233,8 @@ test('a German shop that enters prices without tax shows them to shoppers with t
   await vi.waitFor(async () => expect(await shown()).toEqual(['8.40', '10.00']), 20_000)
 })
 
-test('`removeTax` returns the highest net amount whose price with tax does not exceed the given amount', () => {
-  fc.assert(
+test('`removeTax` returns the highest net amount whose price with tax does not exceed the given amount', async () => {
+  await fc.assert(
     fc.property(fc.nat(1_000_000_000), fc.constantFrom('0', '7', '8.875', '19', '100'), (gross, rate) => {
       const net = removeTax(gross, rate)
       expect(addTax(net, rate)).toBeLessThanOrEqual(gross)

@@ -2,7 +2,7 @@
  * Documents for tests of their PDFs: random ones that the order code has issued, and the means to read a PDF.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { onTestFinished, vi } from 'vitest'
 import { I18n } from '#http/core/ui/i18n/messages.ts'
 import { toEInvoice } from '#http/shop/invoices/e-invoice.ts'
@@ -199,17 +199,19 @@ function issue({ pricesIncludeTax, tax: drawn, shipping, goods, ...choices }: Sa
  * Returns at least `count` documents of random orders. Countries, buyer, account and exemption are added
  * afterward.
  */
-export function issueRandomDocuments(count: number, seed: number): Invoice[] {
+export async function issueRandomDocuments(count: number, seed: number): Promise<Invoice[]> {
   const documents: Invoice[] = []
-  for (const one of fc.sample(sale, { seed, numRuns: count, unbiased: true }))
+  for (const one of await fc.sample<Sale>(sale, { seed, numRuns: count, plugins: [fc.unbiased()] }))
     if (documents.length < count) documents.push(...issue(one))
   return documents
 }
 
+const [randomInvoice] = await issueRandomDocuments(1, 1)
+
 /** Returns the invoice of a random order, from `seller` to `company` within Germany. */
 export function issueInvoice(): Invoice {
   return {
-    ...issueRandomDocuments(1, 1)[0]!,
+    ...randomInvoice!,
     sellerCountry: 'DE',
     destinationCountry: 'DE',
     seller,

@@ -91,8 +91,8 @@ test('only a document with `hasExactPrices` has a price for a base quantity, so 
   expect(formatXml({ ...screws, hasExactPrices: undefined })).toMatch(/>0\.0840<\/ram:ChargeAmount>\s*<\//)
 })
 
-test('an e-invoice’s lines add up to each tax rate’s net amount, and each line’s amount is its quantity times its price', () => {
-  for (const invoice of [reassignment, screws, ...issueRandomDocuments(60, 1)]) {
+test('an e-invoice’s lines add up to each tax rate’s net amount, and each line’s amount is its quantity times its price', async () => {
+  for (const invoice of [reassignment, screws, ...(await issueRandomDocuments(60, 1))]) {
     const lines = formatXml(invoice)
       .split('<ram:IncludedSupplyChainTradeLineItem>')
       .slice(1)
@@ -325,10 +325,13 @@ test(
       screws,
       detailed,
       ...euSales,
-      ...issueRandomDocuments(100, seed),
-      ...[reassignment, detailed, toEuSale('intra-community'), ...issueRandomDocuments(12, seed + 1)].flatMap(
-        (one) => [inCurrency(one, 'PLN', 2, '4.25'), inCurrency(one, 'HUF', 0, '390')],
-      ),
+      ...(await issueRandomDocuments(100, seed)),
+      ...[
+        reassignment,
+        detailed,
+        toEuSale('intra-community'),
+        ...(await issueRandomDocuments(12, seed + 1)),
+      ].flatMap((one) => [inCurrency(one, 'PLN', 2, '4.25'), inCurrency(one, 'HUF', 0, '390')]),
     ].entries()) {
       const pdf = await renderPdf(app, { ...invoice, locale: ['de-DE', 'en', 'fr'][index % 3]! })
       writeFileSync(join(directory, `${index}.pdf`), pdf)

@@ -1,6 +1,6 @@
 /** Any text renders in bounded time and memory, and a PDF that fails all the same stops nothing else. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import PDFDocument from 'pdfkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { fonts } from '#http/shop/invoices/pdf/fonts.ts'
@@ -71,7 +71,7 @@ test(
   async () => {
     const thread = new PdfThread()
     onTestFinished(() => thread.stop())
-    const property = fc.asyncProperty(longText, async (text) => {
+    const property = fc.property(longText, async (text) => {
       const bytes = await thread.render(fillFields(text), 'staff')
       // No PDF is made of a text with a letter that a font lacks.
       expect(Buffer.from(bytes).toString('latin1')).toMatch(lacksLetters(text(2_000)) ? /^$/ : /%%EOF\s*$/)

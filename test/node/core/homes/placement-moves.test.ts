@@ -1,6 +1,6 @@
 /** Joins and leaves move no more users than necessary. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { serverSet } from '#node/core/homes/placement.ts'
 import type { MemberId, UserId } from '#util/ids.ts'
@@ -21,8 +21,8 @@ function isSameOrder(one: readonly MemberId[], other: readonly MemberId[]): bool
   return common.join() === other.filter((id) => one.includes(id)).join()
 }
 
-test('when a member joins, a user’s replica set changes at most by replacing one member with the new one', () => {
-  fc.assert(
+test('when a member joins, a user’s replica set changes at most by replacing one member with the new one', async () => {
+  await fc.assert(
     fc.property(list, member, user, fc.integer({ min: 1, max: 5 }), (members, newcomer, who, size) => {
       fc.pre(members.every(({ id }) => id !== newcomer.id))
       const before = serverSet(who, members, size)
@@ -35,8 +35,8 @@ test('when a member joins, a user’s replica set changes at most by replacing o
   )
 })
 
-test('when a member leaves, a user’s replica set gains at most one member, and the others keep their order', () => {
-  fc.assert(
+test('when a member leaves, a user’s replica set gains at most one member, and the others keep their order', async () => {
+  await fc.assert(
     fc.property(list, fc.nat(), user, fc.integer({ min: 1, max: 5 }), (members, pick, who, size) => {
       fc.pre(members.length > 0)
       const leaving = members[pick % members.length]?.id
@@ -53,8 +53,8 @@ test('when a member leaves, a user’s replica set gains at most one member, and
   )
 })
 
-test('a replica set of two or more members spans two zones whenever the cluster has two', () => {
-  fc.assert(
+test('a replica set of two or more members spans two zones whenever the cluster has two', async () => {
+  await fc.assert(
     fc.property(list, user, fc.integer({ min: 2, max: 5 }), (members, who, size) => {
       const zones = (ids: readonly MemberId[]): number =>
         new Set(members.filter(({ id }) => ids.includes(id)).map(({ zone }) => zone)).size
@@ -64,8 +64,8 @@ test('a replica set of two or more members spans two zones whenever the cluster 
   )
 })
 
-test('a member with capacity 0 is in no user’s replica set, and every other member can be in one', () => {
-  fc.assert(
+test('a member with capacity 0 is in no user’s replica set, and every other member can be in one', async () => {
+  await fc.assert(
     fc.property(list, user, (members, who) => {
       const able = members.filter(({ capacity }) => capacity > 0)
       expect(new Set(serverSet(who, members, 100))).toEqual(new Set(able.map(({ id }) => id)))

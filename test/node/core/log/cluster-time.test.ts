@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   advanceClusterTimeMs,
@@ -19,8 +19,8 @@ const steps = fc.array(
   { minLength: 1, maxLength: 50 },
 )
 
-test('a day of cluster time lasts a day to within 10%, whatever the wall clock reads', () => {
-  fc.assert(
+test('a day of cluster time lasts a day to within 10%, whatever the wall clock reads', async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       let timeMs = startMs
       let passedMs = 0
@@ -34,8 +34,8 @@ test('a day of cluster time lasts a day to within 10%, whatever the wall clock r
   )
 })
 
-test('cluster time converges on a correct wall clock', () => {
-  fc.assert(
+test('cluster time converges on a correct wall clock', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: -600_000, max: 600_000 }),
       fc.integer({ min: 10_000, max: 60_000 }),

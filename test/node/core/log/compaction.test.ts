@@ -3,7 +3,7 @@
  * needs.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   retainedEntriesMax,
@@ -68,9 +68,9 @@ describe('log compaction', () => {
     expect(compactAll(extent({ erasedIndex: 60, snapshotIndex: 70 }))).toBe(70)
   })
 
-  test('works in small steps, and never removes unapplied or needed entries', () => {
+  test('works in small steps, and never removes unapplied or needed entries', async () => {
     const number = fc.integer({ min: 0, max: 500_000 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         number,
         number,

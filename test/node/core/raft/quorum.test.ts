@@ -3,7 +3,7 @@
  */
 
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'vitest'
 import {
   committedIndex,
@@ -36,8 +36,8 @@ function subsets(voters: readonly MemberId[]): MemberId[][] {
   )
 }
 
-test('any two quorums overlap, and the quorum size is minimal', () => {
-  fc.assert(
+test('any two quorums overlap, and the quorum size is minimal', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(member, { minLength: 1, maxLength: 5 }), (voters) => {
       const majorities = subsets(voters).filter((group) =>
         isMajority(voters, (voter) => group.includes(voter)),
@@ -52,8 +52,8 @@ test('any two quorums overlap, and the quorum size is minimal', () => {
   )
 })
 
-test('the index that a majority reached is the largest that more than half of the voters hold', () => {
-  fc.assert(
+test('the index that a majority reached is the largest that more than half of the voters hold', async () => {
+  await fc.assert(
     fc.property(voterList, reached, (voters, given) => {
       const of = (voter: MemberId): number => given[voter] ?? 0
       let expected = 0
@@ -66,8 +66,8 @@ test('the index that a majority reached is the largest that more than half of th
   )
 })
 
-test('a vote is decided exactly when no outstanding reply can change it', () => {
-  fc.assert(
+test('a vote is decided exactly when no outstanding reply can change it', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(member, { minLength: 1, maxLength: 7 }), votes, (voters, given) => {
       const votes = toVotes(given)
       const granted = (missing: boolean): number =>

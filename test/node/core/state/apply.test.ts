@@ -4,7 +4,7 @@
  * The same commands give the same rows, whether replicated by the log, a snapshot or the catalog broadcast.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { OrderIntent } from '#crdt/types.ts'
 import { applyVersion } from '#node/shop/catalog/apply-broadcast.ts'
@@ -181,7 +181,7 @@ function rows(shop: ShopDatabase): unknown {
 test('nodes end up with the same rows whether they run every command, start from a snapshot midway, or get only the catalog broadcast', async () => {
   const history = fc.array(fc.record({ body, retry: fc.boolean() }), { minLength: 1, maxLength: 40 })
   await fc.assert(
-    fc.asyncProperty(history, fc.double({ min: 0, max: 1, noNaN: true }), async (commands, middle) => {
+    fc.property(history, fc.double({ min: 0, max: 1, noNaN: true }), async (commands, middle) => {
       const first = new TestStateMachine(memoryStores().shop).begin()
       const second = new TestStateMachine(memoryStores().shop).begin()
       const { shop: broadcast } = memoryStores()

@@ -2,7 +2,7 @@
 
 /** A command runs once, and its rows reach every node and release. The commands here run any SQL. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { defineApplication } from '#node/core/application.ts'
@@ -89,7 +89,7 @@ function dump({ shop }: Node) {
 
 const add = 'INSERT INTO notes DEFAULT VALUES'
 
-test('a voter that stores the captured rows gets the same result as running the SQL statements, and each trigger fires only once', () => {
+test('a voter that stores the captured rows gets the same result as running the SQL statements, and each trigger fires only once', async () => {
   const id = fc.integer({ min: 1, max: 4 })
   const value = fc.constantFrom('NULL', '1', '-0.5', '9007199254740991', "''", "'007'", `'"ü\\'`)
   const statement = fc
@@ -114,7 +114,7 @@ test('a voter that stores the captured rows gets the same result as running the 
     replicate(primary, voter)
     expect(dump(voter)).toEqual(dump(model))
   })
-  fc.assert(property, { numRuns: cases(300) })
+  await fc.assert(property, { numRuns: cases(300) })
 })
 
 test('a command sees the writes of earlier uncommitted entries, but ordinary reads and caches don’t', () => {

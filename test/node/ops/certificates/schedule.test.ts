@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { getInfoDelayMs, getRenewalMs, getRetryDelayMs } from '#node/ops/certificates/schedule.ts'
 import type { Attempt } from '#node/ops/certificates/state.ts'
@@ -17,13 +17,13 @@ const failed: Attempt = {
 }
 const situation = { nowMs, reach, lifetimeMs: null, isRequested: false }
 
-test('failed certificate orders are retried at least once an hour, but never with more than five failed validations per hour', () => {
+test('failed certificate orders are retried at least once an hour, but never with more than five failed validations per hour', async () => {
   const step = fc.record({
     reach: fc.record({ count: fc.nat(5), isComplete: fc.boolean() }),
     isRequested: fc.boolean(),
     lifetimeMs: fc.constantFrom(null, 6 * dayMs, 90 * dayMs),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 10, maxLength: 50 }), (steps) => {
       let last = failed
       for (const next of steps) {

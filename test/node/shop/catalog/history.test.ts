@@ -1,6 +1,6 @@
 /** The catalog history: how it is written, trimmed and served. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { diffProducts } from '#node/shop/catalog/diff.ts'
 import { HistoryTable, historyEntriesMax } from '#node/shop/catalog/history-table.ts'
@@ -135,7 +135,7 @@ describe('product diff', () => {
     expect(found.at(-1)?.field).toBe('…')
   })
 
-  test('is never empty for different products', () => {
+  test('is never empty for different products', async () => {
     const text = fc.constantFrom('', 'a', 'b')
     const shape = fc.record({
       title: text,
@@ -146,7 +146,7 @@ describe('product diff', () => {
         maxLength: 3,
       }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(shape, shape, (a, b) => {
         const full = ({ variants, ...rest }: typeof a) => ({
           ...product('p', 1),

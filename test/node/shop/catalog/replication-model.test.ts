@@ -6,7 +6,7 @@
  * number.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   CatalogDivergenceError,
@@ -81,8 +81,8 @@ function tryApply(shop: ShopDatabase, record: CatalogVersionRecord): boolean {
 const step = fc.record({ name: fc.constantFrom('a', 'b', 'c'), title: fc.constantFrom('One', 'Two', '') })
 const delivery = fc.record({ place: fc.nat({ max: versionsMax - 1 }), isForged: fc.boolean() })
 
-test('whatever order catalog versions arrive in, a non-voter applies all of them up to the first missing one', () => {
-  fc.assert(
+test('whatever order catalog versions arrive in, a non-voter applies all of them up to the first missing one', async () => {
+  await fc.assert(
     fc.property(
       fc.array(step, { minLength: 1, maxLength: versionsMax }),
       fc.array(delivery, { maxLength: 40 }),

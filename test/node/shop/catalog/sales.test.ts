@@ -1,6 +1,6 @@
 /** The end of a sale, and the prior price. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { applyVersion } from '#node/shop/catalog/apply-broadcast.ts'
 import type { ProductChange, ProductStatus } from '#node/shop/catalog/product.ts'
@@ -79,12 +79,12 @@ describe('the prior price (the lowest price in the 30 days before a reduction)',
     expect(shop.products.text(handle('lamp'))).toBe(machine.shop.products.text(handle('lamp')))
   })
 
-  test('is never above the true lowest price of the last 30 days, and equals it unless the price history had to be shortened', () => {
+  test('is never above the true lowest price of the last 30 days, and equals it unless the price history had to be shortened', async () => {
     const periodSeconds = (30 * dayMs) / 1_000
     const steps = fc.array(fc.tuple(fc.integer({ min: -3, max: 20 }), fc.nat(periodSeconds / 4)), {
       size: 'large',
     })
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (changes) => {
         const all: PriceHistory = []
         let history: PriceHistory = []

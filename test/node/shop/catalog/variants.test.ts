@@ -1,6 +1,6 @@
 /** Variant ids: how a change finds its variants, and what is stored for them. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { applyVersion } from '#node/shop/catalog/apply-broadcast.ts'
 import { catalogVersionSizeBytesMax } from '#node/shop/catalog/apply.ts'
@@ -85,7 +85,7 @@ describe('matching the variants of a change to existing variants', () => {
   )
   const getSize = ({ options }: VariantPatch): string | undefined => options?.['Size']
 
-  test('for any two lists, no variant is matched twice, a unique size keeps its variant, and an unchanged list matches itself', () => {
+  test('for any two lists, no variant is matched twice, a unique size keeps its variant, and an unchanged list matches itself', async () => {
     const property = fc.property(patches, patches, (before, after) => {
       const variants = withIds(before)
       expect(matchVariants(before, variants)).toEqual(variants)
@@ -102,7 +102,7 @@ describe('matching the variants of a change to existing variants', () => {
         expect(size === undefined || !isUnique || match === same[0]).toBe(true)
       }
     })
-    fc.assert(property, { numRuns: cases(300) })
+    await fc.assert(property, { numRuns: cases(300) })
   })
 
   test('a variant id takes precedence over SKU and options, and an unknown id creates a new variant', () => {

@@ -1,7 +1,7 @@
 /** The arithmetic of conversions. */
 
 import { sum } from 'es-toolkit/math'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   convertPrice,
@@ -82,7 +82,7 @@ const currencies = fc
   })
 const prices = fc.integer({ min: 1, max: priceAmountMax })
 
-test('a price is the smallest amount with the ending that is at least the exact product', () => {
+test('a price is the smallest amount with the ending that is at least the exact product', async () => {
   const property = fc.property(currencies, prices, (currency, price) => {
     const converted = convertPrice(price, currency)
     const exact = BigInt(price) * BigInt(currency.thousandths) * 10n ** BigInt(currency.digits)
@@ -91,23 +91,23 @@ test('a price is the smallest amount with the ending that is at least the exact 
     expect(isEnough(converted)).toBe(true)
     expect(isEnough(converted - currency.step)).toBe(false)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
-test('items that reach a minimum in the shop’s currency reach it in every currency', () => {
+test('items that reach a minimum in the shop’s currency reach it in every currency', async () => {
   const property = fc.property(currencies, fc.array(prices, { maxLength: 5 }), (currency, items) => {
     const converted = sum(items.map((price) => convertPrice(price, currency)))
     expect(converted).toBeGreaterThanOrEqual(convertThreshold(sum(items), currency))
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
-test('a filter’s bounds are converted back to exactly the prices that are shown within them', () => {
+test('a filter’s bounds are converted back to exactly the prices that are shown within them', async () => {
   const property = fc.property(currencies, fc.nat(100_000), (currency, bound) => {
     const [lowest, highest] = [findLowestPrice(bound + 1, currency), findHighestPrice(bound, currency)]
     expect(convertPrice(highest, currency)).toBeLessThanOrEqual(bound)
     expect(convertPrice(lowest, currency)).toBeGreaterThan(bound)
     expect(lowest).toBe(highest + 1)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

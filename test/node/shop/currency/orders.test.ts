@@ -1,6 +1,6 @@
 /** An order lives in one currency. Amounts are in minor units of the order's currency. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { toBookAmount } from '#node/shop/currency/conversion.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
@@ -153,7 +153,7 @@ describe('later changes', () => {
     for (const code of ['PLN', 'SEK']) expect(() => create(code)).toThrow('takes no orders in this currency')
   })
 
-  test('the refunds of all items and of the shipping sum to the total, whatever the rates do', () => {
+  test('the refunds of all items and of the shipping sum to the total, whatever the rates do', async () => {
     const items = fc.dictionary(fc.constantFrom(...Object.keys(sockPrices)), fc.integer({ min: 1, max: 3 }), {
       minKeys: 1,
     })
@@ -175,6 +175,6 @@ describe('later changes', () => {
         expect(Object.values(shop.sumDocuments(id)).filter(Boolean)).toEqual([])
       },
     )
-    fc.assert(property, { numRuns: cases(200, 15) })
+    await fc.assert(property, { numRuns: cases(200, 15) })
   })
 })

@@ -1,7 +1,7 @@
 /** Properties of promotions that hold for generated carts. Amounts are in cents. */
 
 import { sum } from 'es-toolkit/math'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { sumValue } from '#node/shop/carts/pricing.ts'
 import type { AppliedDiscount, Discount } from '#node/shop/discounts/discount.ts'
@@ -76,7 +76,7 @@ const promotion: fc.Arbitrary<Terms> = fc.record(
 const campaign = fc.array(promotion, { maxLength: 4 })
 const options = { numRuns: cases(1_000, 100) }
 
-test('a multi-buy counts each unit as bought or as free, and repeats for each complete group', () => {
+test('a multi-buy counts each unit as bought or as free, and repeats for each complete group', async () => {
   const check = fc.property(cart, multiBuy, (lines, terms) => {
     const units = lines.flatMap(({ unitPrice, quantity }) => Array<number>(quantity).fill(unitPrice))
     units.sort((one, other) => other - one)
@@ -85,10 +85,10 @@ test('a multi-buy counts each unit as bought or as free, and repeats for each co
       saving += sum(units.slice(start + terms.pay, start + terms.buy))
     expect(price(lines, [{ value: terms }]).discount).toBe(saving)
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })
 
-test('a line gets one promotion or the code, and the promotions’ amounts sum to the lines’ reductions', () => {
+test('a line gets one promotion or the code, and the promotions’ amounts sum to the lines’ reductions', async () => {
   const check = fc.property(cart, campaign, fc.oneof(percent, amount), (lines, terms, code) => {
     const quote = price(lines, terms, code)
     for (const one of quote.lines) {
@@ -98,10 +98,10 @@ test('a line gets one promotion or the code, and the promotions’ amounts sum t
     const amounts = (quote.promotions ?? []).map((one) => one.amount)
     expect(sum(amounts)).toBe(sum(quote.lines.map(({ reduction = 0 }) => reduction)))
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })
 
-test('neither the sequence of the lines nor splitting them changes the total', () => {
+test('neither the sequence of the lines nor splitting them changes the total', async () => {
   const check = fc.property(cart, campaign, fc.option(percent, { nil: undefined }), (lines, terms, code) => {
     const single = lines.flatMap((one) =>
       Array.from({ length: one.quantity }, () => ({ ...one, quantity: 1 })),
@@ -109,46 +109,46 @@ test('neither the sequence of the lines nor splitting them changes the total', (
     const totals = [lines, lines.toReversed(), single].map((one) => price(one, terms, code).total)
     expect(new Set(totals).size).toBe(1)
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })
 
-test('a condition is tested on the cart before any discount', () => {
+test('a condition is tested on the cart before any discount', async () => {
   const check = fc.property(cart, campaign, fc.oneof(percent, amount), (lines, terms, code) => {
     const conditions = { subtotalMin: sumValue(lines), quantityMin: sum(lines.map((one) => one.quantity)) }
     const gift = { code: 'GIFT', value: { type: 'gift', variant: variantId('mug') }, ...conditions } as const
     expect(price(lines, [...terms, gift], code).promotions!.map((one) => one.code)).toContain('GIFT')
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })
 
-test('a larger code never saves less, unless it takes the order below the threshold for free shipping', () => {
+test('a larger code never saves less, unless it takes the order below the threshold for free shipping', async () => {
   const check = fc.property(cart, campaign, amount, fc.nat(5_000), (lines, terms, code, more) => {
     const larger = { ...code, amount: code.amount + more }
     fc.pre(sumValue(lines) < 10_000 || sumValue(lines) - larger.amount >= 10_000)
     expect(price(lines, terms, larger).total).toBeLessThanOrEqual(price(lines, terms, code).total)
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })
 
-test('adding an item raises the cost of the goods by at most its price', () => {
+test('adding an item raises the cost of the goods by at most its price', async () => {
   const check = fc.property(cart, campaign, line, (lines, terms, added) => {
     const rise = getGoods(price([...lines, { ...added, quantity: 1 }], terms)) - getGoods(price(lines, terms))
     expect(rise).toBeLessThanOrEqual(added.unitPrice)
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })
 
-test('a promotion of any kind ignores the items that it does not cover', () => {
+test('a promotion of any kind ignores the items that it does not cover', async () => {
   const check = fc.property(cart, value, (lines, terms) => {
     const quote = price(lines, [{ value: terms, collections: ['socks'] }])
     const others = lines.filter(({ variant }) => !socks.includes(variant))
     expect(others.map((one) => quote.lines[lines.indexOf(one)]!.discount)).toEqual(others.map(() => 0))
     expect(price(others, [{ value: terms, collections: ['socks'] }]).promotions).toBeUndefined()
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })
 
-test('100% off leaves nothing to pay for the goods, at any tax rates, and with net or gross prices', () => {
+test('100% off leaves nothing to pay for the goods, at any tax rates, and with net or gross prices', async () => {
   const check = fc.property(cart, fc.boolean(), (lines, isNet) => {
     const terms = [
       { value: { type: 'percent', percent: '100' } },
@@ -156,29 +156,29 @@ test('100% off leaves nothing to pay for the goods, at any tax rates, and with n
     ] as const
     expect(price(lines, terms, undefined, isNet).total).toBe(0)
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })
 
-test('promotions never raise a total', () => {
+test('promotions never raise a total', async () => {
   const check = fc.property(cart, campaign, fc.option(amount, { nil: undefined }), (lines, terms, code) => {
     expect(price(lines, terms, code).total).toBeLessThanOrEqual(price(lines, [], code).total)
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })
 
-test('a cart costs at most what it would with any one of its promotions alone, with or without a code', () => {
+test('a cart costs at most what it would with any one of its promotions alone, with or without a code', async () => {
   const many = fc.array(promotion, { minLength: 2, maxLength: 12, size: 'max' })
   const entered = fc.option(fc.oneof(percent, amount), { nil: undefined, freq: 2 })
   const check = fc.property(cart, many, entered, fc.boolean(), (lines, terms, code, isNet) => {
     const alone = terms.map((one) => price(lines, [one], code, isNet).total)
     expect(price(lines, terms, code, isNet).total).toBeLessThanOrEqual(Math.min(...alone))
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })
 
-test('among up to six promotions, one more never raises a total', () => {
+test('among up to six promotions, one more never raises a total', async () => {
   const check = fc.property(cart, fc.array(promotion, { maxLength: 5 }), promotion, (lines, terms, added) => {
     expect(price(lines, [...terms, added]).total).toBeLessThanOrEqual(price(lines, terms).total)
   })
-  fc.assert(check, options)
+  await fc.assert(check, options)
 })

@@ -1,7 +1,7 @@
 /** What a discount covers, in the state machine. */
 
 import { sum } from 'es-toolkit/math'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { discountsWithCollectionsMax, type DiscountFields } from '#node/shop/discounts/discount.ts'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
@@ -149,9 +149,9 @@ describe('a code that covers only some items', () => {
     expect(sum(getRemainder(shop.get(paid)).values)).toBe(6_000)
   })
 
-  test('after any edits, the code discounts only covered lines, and the invoices and credit notes sum to the order’s total', () => {
+  test('after any edits, the code discounts only covered lines, and the invoices and credit notes sum to the order’s total', async () => {
     const names = fc.constantFrom('vase', 'mug', 'book', 'S', 'M')
-    const items = fc.dictionary(names, fc.integer({ min: 1, max: 3 }), { minKeys: 1 })
+    const items = fc.dictionary<string, number>(names, fc.integer({ min: 1, max: 3 }), { minKeys: 1 })
     const value = fc.constantFrom<DiscountFields['value']>(
       { type: 'percent', percent: '25' },
       off(777),
@@ -184,7 +184,7 @@ describe('a code that covers only some items', () => {
       const documented = sum(Object.values(shop.sumDocuments(id)))
       expect(documented).toBe(sum(values) + 490)
     })
-    fc.assert(check, { numRuns: cases(150) })
+    await fc.assert(check, { numRuns: cases(150) })
   })
 })
 

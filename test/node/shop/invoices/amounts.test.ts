@@ -1,5 +1,5 @@
 import { sum } from 'es-toolkit/math'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { getRemainder } from '#node/shop/orders/ledger/credits.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
@@ -40,7 +40,7 @@ const step = fc.record(
 
 test.each([true, false])(
   'an invoice minus its credit notes equals what is owed at each tax rate (prices include tax: %s)',
-  (pricesIncludeTax) => {
+  async (pricesIncludeTax) => {
     const voter = createStateMachine()
     const [standard] = invoicingSettings.taxRates
     const taxRates = [standard!, { ...standard!, taxClass: 'reduced', rate: '7' }]
@@ -88,7 +88,7 @@ test.each([true, false])(
         )
       }
     })
-    fc.assert(check, { numRuns: cases(200, 40) })
+    await fc.assert(check, { numRuns: cases(200, 40) })
     expect(creditNotes).toBeGreaterThan(0)
   },
 )

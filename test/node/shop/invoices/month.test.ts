@@ -1,5 +1,5 @@
 import { sum } from 'es-toolkit/math'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Invoice } from '#node/shop/invoices/invoice.ts'
 import { monthReport } from '#node/shop/invoices/month-report.ts'
@@ -166,7 +166,7 @@ const sale = fc.record({
 
 test.each([true, false])(
   'a month’s sums match its invoices and credit notes, and the open balances match the orders (prices include tax: %s)',
-  (pricesIncludeTax) => {
+  async (pricesIncludeTax) => {
     const seen = new Set<string>()
     const check = fc.property(fc.array(sale, { minLength: 4, maxLength: 8 }), fc.nat(30), (sales, hours) => {
       const voter = createShop()
@@ -211,7 +211,7 @@ test.each([true, false])(
       for (const document of documents)
         seen.add(toMonth(document)).add(document.kind).add(document.destinationCountry!)
     })
-    fc.assert(check, { numRuns: cases(100, 15) })
+    await fc.assert(check, { numRuns: cases(100, 15) })
     expect([...seen].toSorted().join(' ')).toBe('2026-01 2026-02 AT CA CH DE FR credit-note invoice')
   },
 )
@@ -334,7 +334,7 @@ test('a free order without a parcel gets an invoice when it is repriced and is n
   expect(invoices).toMatchObject([{ kind: 'invoice', total: 30 }])
 })
 
-test('toPeriod maps an instant to a period in the same month, in every time zone', () => {
+test('toPeriod maps an instant to a period in the same month, in every time zone', async () => {
   const nearEnd = fc.tuple(fc.nat(47), fc.integer({ min: -1_000, max: 1_000 }), fc.constantFrom(-1, 0, 1))
   const check = fc.property(
     nearEnd,
@@ -348,5 +348,5 @@ test('toPeriod maps an instant to a period in the same month, in every time zone
       expect(from <= period && period < to).toBe(true)
     },
   )
-  fc.assert(check, { numRuns: cases(5_000, 300) })
+  await fc.assert(check, { numRuns: cases(5_000, 300) })
 })

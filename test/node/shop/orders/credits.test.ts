@@ -3,7 +3,7 @@
 /** Money that goes back belongs to a line, to the shipping, or to nothing. */
 
 import { sum } from 'es-toolkit/math'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
 import { getLedger } from '#node/shop/orders/ledger/ledger.ts'
@@ -106,7 +106,7 @@ test('a partial refund of the shipping uses the shipping’s tax rate, and the r
   expect(walk(input, late, { to: 'refunded', shipping: true }).amount).toBe(490)
 })
 
-test('random credits never exceed any tax of the order, give a returned item its full value, and finally sum to the order’s total', () => {
+test('random credits never exceed any tax of the order, give a returned item its full value, and finally sum to the order’s total', async () => {
   const names = new Map([
     ['7', [{ name: 'RST', rate: '7' }]],
     [
@@ -172,7 +172,7 @@ test('random credits never exceed any tax of the order, give a returned item its
     const end = computeRemainder(totals, [...credits, computeCredit(totals, left, requestAll(left))])
     expect([...flatten(end.taxes), ...end.values, ...end.shipping].filter((value) => value !== 0)).toEqual([])
   })
-  fc.assert(property, { numRuns: cases(2_000) })
+  await fc.assert(property, { numRuns: cases(2_000) })
 })
 
 test.for([

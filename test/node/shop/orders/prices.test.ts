@@ -1,6 +1,6 @@
 /** Checkout honors what the shopper agreed to: changed prices, exact amounts, and sold entries. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { shownCartLengthMax } from '#node/shop/carts/cart.ts'
 import {
@@ -29,8 +29,8 @@ const cart = fc.uniqueArray(
 )
 
 describe('the cart token', () => {
-  test('the cart token contains the prices, and does not depend on the order of the lines', () => {
-    fc.assert(
+  test('the cart token contains the prices, and does not depend on the order of the lines', async () => {
+    await fc.assert(
       fc.property(cart, fc.integer({ min: 0, max: 29 }), price, (lines, at, other) => {
         const shown = encodeCartToken(lines, 'USD')
         expect(encodeCartToken(lines.toReversed(), 'USD')).toBe(shown)
@@ -46,7 +46,7 @@ describe('the cart token', () => {
     )
   })
 
-  test('the cart token has a bounded size, and omits the prices of a cart that is too large to order', () => {
+  test('the cart token has a bounded size, and omits the prices of a cart that is too large to order', async () => {
     const lines = (count: number) =>
       Array.from({ length: count }, (_, index) => ({
         variant: `s${index}`,
@@ -60,7 +60,7 @@ describe('the cart token', () => {
     expect(decodeCartToken(`hash.${padded}`)).toEqual({ hash: 'hash', prices: null })
     // A random string rarely decodes to prices.
     const priced = fc.uint8Array().map((bytes) => `hash.${Buffer.from(bytes).toString('base64url')}`)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), priced), (text) => {
         for (const one of decodeCartToken(text).prices ?? [])
           expect(Number.isInteger(one) && one >= 0 && one <= priceAmountMax).toBe(true)

@@ -1,6 +1,6 @@
 /** In a currency such as KWD, every amount that the shop computes is one that a provider can move. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { SockShop } from '#test/fixtures/sock-shop.ts'
 import { variant } from '#test/fixtures/stores.ts'
@@ -48,7 +48,7 @@ test('a price that ends in 5 stays as it is, and 100% off makes it free', () => 
   ])
 })
 
-test('totals, edits, exchanges and credits end in 0 with any tax, code and promotion', () => {
+test('totals, edits, exchanges and credits end in 0 with any tax, code and promotion', async () => {
   const sale = fc.record({
     price: fc.integer({ min: 100, max: 999 }).map((tens) => tens * 10),
     pricesIncludeTax: fc.boolean(),
@@ -69,5 +69,5 @@ test('totals, edits, exchanges and credits end in 0 with any tax, code and promo
     const amounts = [total, edited, ...credits, withFee, shop.get(exchange).total, shop.get(id).total]
     expect(amounts.filter((amount) => amount <= 0 || amount % 10 !== 0)).toEqual([])
   })
-  fc.assert(property, { numRuns: cases(200, 10) })
+  await fc.assert(property, { numRuns: cases(200, 10) })
 })

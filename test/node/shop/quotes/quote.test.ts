@@ -1,7 +1,7 @@
 /** How `quote` chooses shipping and tax rates, and the properties of its totals. */
 
 import { sum } from 'es-toolkit/math'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { QuoteChoices, QuoteLine } from '#node/shop/quotes/quote.ts'
 import { shippingRate, taxRate } from '#test/fixtures/checkout.ts'
@@ -153,8 +153,8 @@ describe('for any cart', () => {
     amount.map((value) => code({ type: 'amount', amount: value })),
   )
 
-  test('the parts of a quote sum to its total, and each tax is within half a cent of its exact value', () => {
-    fc.assert(
+  test('the parts of a quote sum to its total, and each tax is within half a cent of its exact value', async () => {
+    await fc.assert(
       fc.property(settings, cart, discount, (shop, lines, applied) => {
         const result = price(shop, lines, { discount: applied }).quote
         const postage = result.shippingMethod?.price ?? 0
@@ -176,8 +176,8 @@ describe('for any cart', () => {
     )
   })
 
-  test('the order of the lines does not change the totals if they have one tax rate', () => {
-    fc.assert(
+  test('the order of the lines does not change the totals if they have one tax rate', async () => {
+    await fc.assert(
       fc.property(settings, cart, discount, (shop, mixed, applied) => {
         const lines = mixed.map((one) => ({ ...one, taxable: true, taxClass: null }))
         const total = (some: QuoteLine[]): number => price(shop, some, { discount: applied }).quote.total
@@ -186,8 +186,8 @@ describe('for any cart', () => {
     )
   })
 
-  test('adding the amount that the quote reports as missing makes shipping free', () => {
-    fc.assert(
+  test('adding the amount that the quote reports as missing makes shipping free', async () => {
+    await fc.assert(
       fc.property(settings, amount, discount, (shop, subtotal, applied) => {
         const missing = price(shop, [line(subtotal)], { discount: applied }).missingForFreeShipping
         if (missing === null) return
@@ -199,8 +199,8 @@ describe('for any cart', () => {
     )
   })
 
-  test('a shop without rates charges the sum of the lines', () => {
-    fc.assert(
+  test('a shop without rates charges the sum of the lines', async () => {
+    await fc.assert(
       fc.property(cart, (lines) => {
         const total = sum(lines.map(({ unitPrice, quantity }) => unitPrice * quantity))
         expect(price({}, lines)).toMatchObject({

@@ -1,6 +1,6 @@
 /** Which tax an order gets, and why it gets none. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { CheckoutSettings } from '#node/shop/quotes/checkout-settings.ts'
 import type { Destination } from '#node/shop/quotes/places.ts'
@@ -184,18 +184,18 @@ describe('imported rates', () => {
     },
   )
 
-  test('searching a malformed table of imported rates ends, and finds nothing', () => {
+  test('searching a malformed table of imported rates ends, and finds nothing', async () => {
     const text = fc.string({ unit: fc.constantFrom('\n', '\t', 'US1', 'ZA') })
-    fc.assert(
+    await fc.assert(
       fc.property(text, (table) => {
         expect(findPostalRates(table, 'US1')).toEqual([])
       }),
     )
   })
 
-  test('binary search finds the same imported rates as a full scan', () => {
+  test('binary search finds the same imported rates as a full scan', async () => {
     const postalCode = fc.stringMatching(/^[0-2]{1,4}$/)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(postalCode), postalCode, (codes, start) => {
         const table = codes.map((postalPrefix) => toPostalLine(taxRate('US', '1', { postalPrefix })))
         const found = findPostalRates(table.sort().join('\n'), `US${start}`).map((rate) => rate.postalPrefix)

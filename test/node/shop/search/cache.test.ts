@@ -1,6 +1,6 @@
 /** A start restores the columns and the text index from files, and catches up from whatever they hold. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import type { Product } from '#node/shop/catalog/product.ts'
 import {
@@ -113,38 +113,32 @@ test.for(['en', 'de'])(
     // The first row id decides whether the rows span two segments, and whether both databases use the same ids.
     const firstId = fc.constantFrom(1, 2, segmentRows - 2)
     await fc.assert(
-      fc.asyncProperty(
-        history,
-        firstId,
-        firstId,
-        fc.array(texts),
-        async (steps, cachedId, storedId, queries) => {
-          const all = [cachedId, storedId, storedId].map((id) => {
-            const stores = memoryStores()
-            put(stores.shop, product('first', 1))
-            stores.shop['connection'].run('UPDATE products SET id = ?', id)
-            stores.shop.textIndex.setLanguage(language)
-            apply(stores.shop, steps.shared)
-            return stores
-          })
-          const [writer, reader, fresh] = all.map(({ shop }) => shop) as [
-            ShopDatabase,
-            ShopDatabase,
-            ShopDatabase,
-          ]
-          readResults(writer, ['lamp'])
-          apply(writer, steps.cached)
-          readResults(writer, ['lamp'])
-          for (const shop of [reader, fresh]) apply(shop, steps.stored)
-          await copyStructures(writer, reader)
-          const expectFresh = () => expect(readResults(reader, words)).toEqual(readResults(fresh, words))
-          expectFresh()
-          for (const shop of [reader, fresh]) apply(shop, steps.later)
-          expect(readResults(reader, queries)).toEqual(readResults(fresh, queries))
-          expectFresh()
-          for (const stores of all) stores.close()
-        },
-      ),
+      fc.property(history, firstId, firstId, fc.array(texts), async (steps, cachedId, storedId, queries) => {
+        const all = [cachedId, storedId, storedId].map((id) => {
+          const stores = memoryStores()
+          put(stores.shop, product('first', 1))
+          stores.shop['connection'].run('UPDATE products SET id = ?', id)
+          stores.shop.textIndex.setLanguage(language)
+          apply(stores.shop, steps.shared)
+          return stores
+        })
+        const [writer, reader, fresh] = all.map(({ shop }) => shop) as [
+          ShopDatabase,
+          ShopDatabase,
+          ShopDatabase,
+        ]
+        readResults(writer, ['lamp'])
+        apply(writer, steps.cached)
+        readResults(writer, ['lamp'])
+        for (const shop of [reader, fresh]) apply(shop, steps.stored)
+        await copyStructures(writer, reader)
+        const expectFresh = () => expect(readResults(reader, words)).toEqual(readResults(fresh, words))
+        expectFresh()
+        for (const shop of [reader, fresh]) apply(shop, steps.later)
+        expect(readResults(reader, queries)).toEqual(readResults(fresh, queries))
+        expectFresh()
+        for (const stores of all) stores.close()
+      }),
       { numRuns: cases(30) },
     )
   },

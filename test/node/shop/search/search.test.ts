@@ -3,7 +3,7 @@
  * searches and facets equal the result of sorting and filtering the stored products.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openMemory } from '#node/core/sqlite/open.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
@@ -170,8 +170,8 @@ function applyStep(stores: OpenedStores, { kind, puts, deleted, looks, query }: 
   }
 }
 
-test('after any sequence of changes, every product list equals the stored products, filtered and sorted', () => {
-  fc.assert(
+test('after any sequence of changes, every product list equals the stored products, filtered and sorted', async () => {
+  await fc.assert(
     fc.property(steps, (taken) => {
       const stores = memoryStores()
       for (const step of taken) {

@@ -1,6 +1,6 @@
 /** The text index is a function of the stored products, and its work per step is bounded. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import type { Product } from '#node/shop/catalog/product.ts'
 import { descriptionLengthMax } from '#node/shop/search/index/fields.ts'
@@ -34,7 +34,7 @@ test.for(['en', 'de'])(
   'after any sequence of changes, a search index in the language %s gives the same results as a freshly built one',
   async (code) => {
     const language = await loadLanguage(code)
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(products, names), { maxLength: 20 }),
         fc.array(texts),
@@ -118,7 +118,7 @@ test('the search accepts any text in every language', async () => {
   for (const code of codes.split(' ')) {
     const stores = memoryStores()
     stores.shop.textIndex.setLanguage(await loadLanguage(code))
-    fc.assert(
+    await fc.assert(
       fc.property(any, (text) => {
         put(stores.shop, product('a', 1, { title: `Lamp ${text}`, description: text }))
         expect(search(stores.shop, `lamp ${text}`).total).toBe(1)

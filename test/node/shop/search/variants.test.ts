@@ -1,6 +1,6 @@
 /** Filters by option and availability, compared with a plain model, and the order of option values. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openMemory } from '#node/core/sqlite/open.ts'
 import { parseProduct } from '#node/shop/catalog/canonical.ts'
@@ -129,8 +129,8 @@ function expectMatchesModel(shop: ShopDatabase, query: ProductQuery): void {
   for (const { count, ...band } of price?.bands ?? []) expect(count).toBe(find(band).length)
 }
 
-test('after any changes to products and stock, a product matches only if a single variant passes all filters, and the facet counts agree with the results', () => {
-  fc.assert(
+test('after any changes to products and stock, a product matches only if a single variant passes all filters, and the facet counts agree with the results', async () => {
+  await fc.assert(
     fc.property(
       fc.array(steps, { minLength: 1, maxLength: 8 }),
       fc.array(queries, { minLength: 2, maxLength: 2 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { html } from 'hono/html'
 import { expect, expectTypeOf, test } from 'vitest'
 import {
@@ -20,7 +20,7 @@ const seller = input
 
 test.each(['en', 'de', 'de-CH', 'fr', 'en-IN', 'ar-EG'])(
   'submitting a form unchanged preserves its values in the locale %s',
-  (locale) => {
+  async (locale) => {
     const records = fc.record({
       price: fc.option(fc.oneof(fc.nat(999_999), fc.nat(priceAmountMax))),
       grams: fc.nat(1_000_000),
@@ -31,7 +31,7 @@ test.each(['en', 'de', 'de-CH', 'fr', 'en-IN', 'ar-EG'])(
       email: fc.constantFrom('ada@example.org', 'ada@xn--mller-kva.de'),
       seller: fc.constantFrom(null, { name: 'A & "B"', note: '' }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(records, fc.constantFrom(0, 2, 3), (values, digits) => {
         const types = new InputTypes({ locale, code: 'EUR', digits })
         const inputs = {

@@ -1,6 +1,6 @@
 /** Numbers in admin forms follow the shop's locale. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { formatAmount, readAmount, readDecimal, readPercent } from '#http/core/ui/forms/numbers.ts'
 import { formatPrice } from '#http/core/ui/i18n/price.ts'
@@ -44,7 +44,7 @@ test.each([
   },
 )
 
-test('an amount in the shop’s locale is parsed exactly, and one in another locale’s notation is parsed exactly or refused', () => {
+test('an amount in the shop’s locale is parsed exactly, and one in another locale’s notation is parsed exactly or refused', async () => {
   const locales = fc.constantFrom(
     'en',
     'en-IN',
@@ -63,7 +63,7 @@ test('an amount in the shop’s locale is parsed exactly, and one in another loc
     fc.nat(9_999_999_99),
     fc.nat(999).map((count) => count * 1_000),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(locales, locales, fc.constantFrom(0, 2, 3), amounts, (locale, other, digits, amount) => {
       const write = (writer: string): string =>
         new Intl.NumberFormat(writer, {

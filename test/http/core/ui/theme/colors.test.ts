@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { darkPaper, computePalette, listAdjustments } from '#http/core/ui/theme/colors.ts'
 import { presets } from '#node/shop/theme/schema/presets.ts'
@@ -20,8 +20,8 @@ function contrastRatio(one: string, other: string): number {
   return Math.max(ratio, 1 / ratio)
 }
 
-test('text has enough contrast on every background, for any colors, in light and dark mode', () => {
-  fc.assert(
+test('text has enough contrast on every background, for any colors, in light and dark mode', async () => {
+  await fc.assert(
     fc.property(color, fc.oneof(color, fc.constant(darkPaper)), fc.option(color), (accent, paper, ink) => {
       const of = computePalette({ accent, paper, ink }) as Record<string, string>
       const pairs = [

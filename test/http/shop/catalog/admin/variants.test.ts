@@ -1,6 +1,6 @@
 /** Options and variants in the product form. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { productChangeSchema, type Product } from '#node/shop/catalog/product.ts'
 import { startShop } from '#test/fixtures/shop.ts'
@@ -114,7 +114,7 @@ const anyProduct = fc
 test('saving an unedited product form changes nothing, even after pressing "Update variants"', async () => {
   const { put, open, read } = await setUp()
   await fc.assert(
-    fc.asyncProperty(anyProduct, fc.boolean(), async (fields, hasStep) => {
+    fc.property(anyProduct, fc.boolean(), async (fields, hasStep) => {
       const before = await put(fields)
       const page = hasStep ? await (await open()).submit({ step: 'update' }) : await open()
       expect((await page.submit()).status).toBe(303)

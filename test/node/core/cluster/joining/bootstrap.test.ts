@@ -1,6 +1,6 @@
 /** Empty nodes bootstrap exactly one cluster, despite crashes, partitions, wiped disks and delays. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Bootstrap, type DialResult } from '#node/core/cluster/joining/bootstrap.ts'
 import { cases } from '#test/harness/settings.ts'
@@ -22,6 +22,7 @@ function createBootstrap(
 const empty = (text: string): DialResult => ({ kind: 'empty', id: id(text) })
 const self: DialResult = { kind: 'self' }
 const silent: DialResult = { kind: 'silent' }
+const pending: DialResult = { kind: 'pending' }
 const all = { 'a:1': self, 'b:1': empty('b'), 'c:1': empty('c') }
 
 describe('a node without data', () => {
@@ -41,6 +42,7 @@ describe('a node without data', () => {
   test.each([
     ['one address that does not respond', { ...all, 'c:1': silent }, {}, 'no response from c:1'],
     ['the same with enough others', { ...all, 'd:1': silent }, {}, 'no response from d:1'],
+    ['an address that it is still dialing', { ...all, 'd:1': pending }, {}, '3 met; connecting to d:1'],
     ['fewer than it expects', all, { expect: 4 }, '4 nodes without data: 3 met'],
     [
       'two addresses of one node',
@@ -66,6 +68,7 @@ describe('a node without data', () => {
       createBootstrap('a', dialResults).refusal(id('b'), proposal)
     expect(findRefusal(all)).toBeNull()
     expect(findRefusal({ ...all, 'c:1': silent })).toContain('has not reached all nodes')
+    expect(findRefusal({ ...all, 'd:1': pending })).toContain('has not reached all nodes')
     expect(findRefusal({ ...all, 'd:1': empty('d') })).toContain('the same --join')
     expect(createBootstrap('a', all).refusal(id('b'), proposal, 'other flags')).toBe('other flags')
   })
@@ -216,11 +219,11 @@ class Simulation {
 }
 
 describe('several nodes without data', () => {
-  test('create exactly one cluster under any interleaving', () => {
+  test('create exactly one cluster under any interleaving', async () => {
     const runs = cases(2_000)
     let begun = 0
     const event = fc.tuple(fc.nat(99), fc.nat(2), fc.nat(8))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { minLength: 50, maxLength: 300, size: 'max' }), (events) => {
         const simulation = new Simulation()
         for (const [what, one, other] of events) {

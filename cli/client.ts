@@ -154,14 +154,17 @@ export class ClusterClient {
   /** The base URLs of the known nodes. Requests go to the first URL, and a failover moves it to the end. */
   #urls: readonly string[]
   readonly #tokenFile: string | null
+  readonly #readTimeoutMs: number
   /**
    * Whether reads need the token too. It becomes true when a read gets a 401 response, which happens if the
    * URL is the shop's public `--https` port.
    */
   #isRestricted = false
 
-  constructor(address: string, tokenFile: string | null = null) {
+  /** @param timeoutMs the timeout of each read that has none of its own */
+  constructor(address: string, tokenFile: string | null = null, timeoutMs = readTimeoutMs) {
     this.#urls = [address]
+    this.#readTimeoutMs = timeoutMs
     this.#tokenFile = tokenFile
   }
 
@@ -215,7 +218,11 @@ export class ClusterClient {
   /** Sends a read to the current node. It adds the token only after a Souk node has asked for one. */
   async #get(path: string, options: RequestOptions): Promise<Response | null> {
     const headers = { ...options.headers, ...(this.#isRestricted && this.adminHeaders()) }
-    const response = await tryFetch(`${this.url}${path}`, { ...options, headers })
+    const response = await tryFetch(`${this.url}${path}`, {
+      timeoutMs: this.#readTimeoutMs,
+      ...options,
+      headers,
+    })
     if ('authorization' in headers || response?.status !== 401 || !response.headers.has('souk-node'))
       return response
     await response.body?.cancel()

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Progress } from './terminal.ts'
 
 /** The default poll interval: short enough to feel instant, and cheap even when polling 25 nodes. */
-const pollIntervalMs = 50
+export const pollIntervalMs = 50
 /** The poll interval for operations that take minutes. */
 export const slowPollIntervalMs = 500
 /**

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import type { ClusterClient } from '#cli/client.ts'
 import { CliError, ConfirmationRequiredError } from '#cli/errors.ts'
 import { updateMember, waitForHandOff, isMember, removeMember, retryWhileReplicating } from '#cli/members.ts'
-import { poll } from '#cli/wait.ts'
+import { minuteMs } from '#util/durations.ts'
 import { progress } from './caller.ts'
 import {
   hasData,
@@ -24,8 +24,9 @@ import {
 import { createClient, isRemoved } from './http.ts'
 import { withLock } from './lock.ts'
 import { formatCommand, type NodeCommand, type Options } from './options.ts'
+import { waitForNodes, type Patience } from './patience.ts'
 import { checkPorts } from './ports.ts'
-import { killNode, livePid, pauseNode, processState, signalNode, waitForExit } from './process.ts'
+import { isRunning, killNode, livePid, pauseNode, signalNode } from './process.ts'
 import { launch, readyWaitMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
 
@@ -33,11 +34,11 @@ import { clusterStatus } from './status.ts'
  * How long a node may take to shut down gracefully, including handing over its roles, before it is killed as
  * hung.
  */
-const stopWaitMs = 30_000
+const stopPatience: Patience = { idleMs: 30_000, totalMs: 2 * minuteMs }
 /** Timeout for replicating a leaving node's images, and again for handing off its carts. */
 const handOffWaitMs = 10 * 60_000
 /** How long to wait for an election, which normally takes less than a second. */
-const electionWaitMs = 10_000
+const electionPatience: Patience = { idleMs: 10_000, totalMs: 2 * minuteMs }
 
 type Target = { readonly directory: string; readonly record: ClusterRecord; readonly local: LocalNode }
 
@@ -74,11 +75,14 @@ function openNode(options: Options, name: string): Target {
  */
 async function findPrimary(options: Options): Promise<string> {
   const { directory, record } = openCluster(options)
-  const { primary } = await poll(
-    () => clusterStatus(directory, record),
-    (status) => status.primary !== null || status.nodes.every(({ pid }) => pid === null),
-    electionWaitMs,
-  )
+  let primary = null as string | null
+  const isElected = async (): Promise<boolean> => {
+    const status = await clusterStatus(directory, record)
+    primary = status.primary
+    return primary !== null || status.nodes.every(({ pid }) => pid === null)
+  }
+  const running = listNodes(directory, record).filter(isRunning)
+  await waitForNodes(running, electionPatience, isElected, () => 'the election of a primary')
   if (primary === null)
     throw new CliError(`there is no primary; start the nodes with ${formatCommand(options, 'up')}`)
   return primary
@@ -154,9 +158,16 @@ async function kill(options: Options, local: LocalNode, description: string): Pr
 async function stop(local: LocalNode): Promise<void> {
   if (signalNode(local, 'SIGTERM')) {
     signalNode(local, 'SIGCONT')
-    if (!(await waitForExit(local, stopWaitMs))) {
+    const hasExited = (): boolean => livePid(local) === null
+    const { isDone, waitedSeconds } = await waitForNodes(
+      [local],
+      stopPatience,
+      hasExited,
+      () => `${local.name} to stop`,
+    )
+    if (!isDone) {
       await killNode(local)
-      throw new CliError(`${local.name} did not stop within ${stopWaitMs / 1000} s and was killed`)
+      throw new CliError(`${local.name} did not stop within ${waitedSeconds} s and was killed`)
     }
     progress(`${local.name} stopped`)
     // Delete the pid file, so that the node shows as stopped and not as crashed. Keep the file if another
@@ -254,7 +265,7 @@ async function remove(options: Options, { directory, record, local }: Target): P
 export async function retire(directory: string, local: LocalNode): Promise<void> {
   // Wait until the node has handed its carts to other members, because its directory may hold their only
   // copy.
-  if (processState(local).kind === 'running' && !(await waitForHandOff(local.url, handOffWaitMs)))
+  if (isRunning(local) && !(await waitForHandOff(local.url, handOffWaitMs)))
     throw new CliError(
       `${local.name} left the cluster, but still has carts to hand off; ` +
         'retry later, or kill it first to discard them',

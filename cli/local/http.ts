@@ -3,10 +3,10 @@ import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { tryParseJson } from '#util/json.ts'
 import { getClusterFiles, type LocalNode } from './directory.ts'
 
-/** The timeout of a request that is repeated until it succeeds. An idle node responds in milliseconds. */
-const requestTimeoutMs = 1_000
-/** The timeout of a request whose result is reported. A node on a busy machine can take seconds. */
+/** The timeout of a probe. An idle node responds in milliseconds, but one on a busy machine in seconds. */
 export const statusTimeoutMs = 3_000
+/** The timeout of a read that a command can't do without, and that it sends to a node that is ready. */
+const adminReadTimeoutMs = 60_000
 
 /**
  * What a running node's readiness probe shows. A `starting` node has not opened its port yet, a `busy` one
@@ -17,7 +17,7 @@ export type Readiness = 'ready' | 'starting' | 'busy' | 'unready' | 'removed'
 
 /** Creates an admin client that connects to the node. */
 export function createClient(directory: string, node: LocalNode): ClusterClient {
-  return new ClusterClient(node.url, getClusterFiles(directory).adminToken)
+  return new ClusterClient(node.url, getClusterFiles(directory).adminToken, adminReadTimeoutMs)
 }
 
 /** Sends one readiness probe to the node. */
@@ -41,7 +41,7 @@ export async function explainUnready({ url }: LocalNode): Promise<string | null>
 
 /** Returns true if the node is ready, or will never be ready because it was removed from the cluster. */
 export async function hasStarted(node: LocalNode): Promise<boolean> {
-  return ['ready', 'removed'].includes(await probeReadiness(node, requestTimeoutMs))
+  return ['ready', 'removed'].includes(await probeReadiness(node, statusTimeoutMs))
 }
 
 /** Returns true if the node is running, and knows that it was removed from the cluster. */
@@ -51,7 +51,7 @@ export async function isRemoved(node: LocalNode): Promise<boolean> {
 
 /** Returns the name of the node that responds at `url`, or null if no Souk node does. */
 export async function fetchNodeName(url: string): Promise<string | null> {
-  const response = await tryFetch(`${url}/healthz`, { timeoutMs: requestTimeoutMs })
+  const response = await tryFetch(`${url}/healthz`, { timeoutMs: statusTimeoutMs })
   return response?.headers.get('souk-node') ?? null
 }
 

@@ -3,17 +3,12 @@ import { getErrorCode, CliError } from '#cli/errors.ts'
 import { waitUntil } from '#cli/wait.ts'
 import { getCaller, progress } from './caller.ts'
 import { getClusterFiles } from './directory.ts'
-
-/**
- * How long to wait for another launcher to release the data directory. That launcher may need a minute to
- * start 25 nodes.
- */
-const lockWaitMs = 120_000
+import { waitMaxMs } from './patience.ts'
 
 /**
  * Runs `task` under an exclusive lock on the data directory. It uses SQLite's file lock, which the kernel
  * releases if the holder crashes.
- * @throws CliError on timeout.
+ * @throws CliError if another launcher holds the lock for as long as it may wait for its nodes.
  */
 export async function withLock<T>(directory: string, task: () => Promise<T>): Promise<T> {
   const database = new Database(getClusterFiles(directory).lock, { timeout: 0 })
@@ -24,7 +19,7 @@ export async function withLock<T>(directory: string, task: () => Promise<T>): Pr
       if (!isWaitReported) progress(`waiting for another ${getCaller().name} that is busy in ${directory}`)
       isWaitReported = true
       return false
-    }, lockWaitMs)
+    }, waitMaxMs)
     if (!locked) throw new CliError(`another ${getCaller().name} is still busy in ${directory}; try again`)
     return await task()
   } finally {

@@ -18,17 +18,39 @@ type ProcessState =
   | { readonly kind: 'stopped' }
 
 /**
- * How long to wait for SIGKILL or SIGSTOP to take effect. It is generous, in case the machine is swapping.
+ * How long to wait for SIGKILL or SIGSTOP to take effect. A process can't resist them, so the limit is
+ * generous, for a machine that is busy or swapping.
  */
-const signalWaitMs = 10_000
+const signalWaitMs = 60_000
 
 /** Returns the state of the node's process. A pid that now belongs to another program counts as dead. */
 export function processState(node: LocalNode): ProcessState {
   const pid = readPid(node)
   if (pid === null) return { kind: 'stopped' }
+  const states = readStates(pid, node)
+  if (states === null) return { kind: 'dead' }
+  return { kind: states.every((state) => state === 'T' || state === 't') ? 'paused' : 'running', pid }
+}
+
+/**
+ * Returns whether the node has nothing to do at this moment: all its threads sleep, or it has no process. A
+ * node that waits for a processor or for the disk is not idle, and neither is one that is kept from running
+ * by SIGSTOP, as `cpulimit` does it.
+ */
+export function isIdle(node: LocalNode): boolean {
+  const states = readStates(readPid(node) ?? 0, node) ?? []
+  return states.every((state) => state === 'S' || state === 'I')
+}
+
+/** Returns the state letters of the process's threads, or null if the process is gone or is not the node. */
+function readStates(pid: number, node: LocalNode): readonly string[] | null {
   const info = process.platform === 'linux' ? inspectWithProc(pid) : inspectWithPs(pid)
-  if (info === null || !isNode(info.commandLine, node)) return { kind: 'dead' }
-  return { kind: info.paused ? 'paused' : 'running', pid }
+  return info !== null && isNode(info.commandLine, node) ? info.states : null
+}
+
+/** Returns whether the node has a process that is not paused. */
+export function isRunning(node: LocalNode): boolean {
+  return processState(node).kind === 'running'
 }
 
 /** Returns the pid of the node's running or paused process, or null. */
@@ -37,7 +59,8 @@ export function livePid(node: LocalNode): number | null {
   return 'pid' in state ? state.pid : null
 }
 
-type ProcessInfo = { readonly commandLine: string; readonly paused: boolean }
+/** `states` has a letter for each thread, or one for the whole process if `ps` has reported it. */
+type ProcessInfo = { readonly commandLine: string; readonly states: readonly string[] }
 
 /**
  * Returns whether the command line is this node's. Linux's /proc separates arguments by NUL, and ps by
@@ -61,15 +84,11 @@ function readPid(node: LocalNode): number | null {
 function inspectWithProc(pid: number): ProcessInfo | null {
   const commandLine = readIfPresent(`/proc/${pid}/cmdline`, goneCodes)
   if (commandLine === null) return null
-  const threads = threadStates(pid)
-  if (threads.length === 0) return null
-  return { commandLine, paused: threads.every((state) => state === 'T' || state === 't') }
+  const states = threadStates(pid)
+  return states.length === 0 ? null : { commandLine, states }
 }
 
-/**
- * Returns each thread's state letter (see `stat` in proc(5)). A process is paused only when all its threads
- * are.
- */
+/** Returns each thread's state letter (see `stat` in proc(5)). */
 function threadStates(pid: number): string[] {
   let threads: string[]
   try {
@@ -90,7 +109,7 @@ function inspectWithPs(pid: number): ProcessInfo | null {
   try {
     const text = execFileSync('ps', ['-ww', '-o', 'state=,command=', '-p', String(pid)], { encoding: 'utf8' })
     const [, state = '', commandLine = ''] = /^(\S+)\s+(.*)/s.exec(text.trim()) ?? []
-    return state.startsWith('Z') ? null : { commandLine: commandLine.trim(), paused: state.startsWith('T') }
+    return state.startsWith('Z') ? null : { commandLine: commandLine.trim(), states: [state.charAt(0)] }
   } catch (error) {
     // ps exits with 1 if there is no such process.
     if (error instanceof Error && 'status' in error && error.status === 1) return null

@@ -18,6 +18,7 @@ import { environmentName } from '#server/flags/command-line.ts'
 import { nodeFlags } from '#server/flags/flags.ts'
 import { makeDirectory } from '#server/local.ts'
 import { mapConcurrently } from '#util/concurrency.ts'
+import { minuteMs } from '#util/durations.ts'
 import { getCaller, progress } from './caller.ts'
 import {
   getClusterFiles,
@@ -29,13 +30,14 @@ import {
   type LocalNode,
 } from './directory.ts'
 import { explainUnready, fetchNodeName, hasStarted } from './http.ts'
-import { livePid, processState, signalNode } from './process.ts'
+import { waitForNodes } from './patience.ts'
+import { isRunning, livePid, processState, signalNode } from './process.ts'
 
-/** The readiness timeout of `start`, `resume` and `add`. */
+/** For how long a node may be idle without being ready, in `start`, `resume` and `add`. */
 export const readyWaitMs = 30_000
-/** How long to wait for a node to bind the shop's port. Nodes retry that every 250 ms. */
+/** For how long the nodes may be idle without having bound the shop's port. They retry every 250 ms. */
 const shopWaitMs = 3_000
-/** The readiness timeout of `up`. It is longer, because up to 25 nodes compete for the CPU. */
+/** Like {@link readyWaitMs}, for `up`. It is longer, because up to 25 nodes wait for each other. */
 export const readyWaitUpMs = 90_000
 /** The most nodes that start at once. On a machine with 2 cores, more only slow each other down. */
 const concurrentStartsMax = 4
@@ -45,7 +47,7 @@ const concurrentStartsMax = 4
  */
 const startSlotMs = 8_000
 /** Timeout for a spawned process to get from fork to exec. */
-const execWaitMs = 10_000
+const execWaitMs = 60_000
 /**
  * A node's log file that exceeds this size is rotated when the node next starts. One old file is retained.
  */
@@ -188,39 +190,52 @@ export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 }
 
 /**
- * Waits until each node is ready or removed. On timeout, returns the first that is neither.
- * @throws CliError if a process exits.
+ * Returns whether the node is ready or removed.
+ * @throws CliError if its process has exited.
  */
-async function findLateNode(timeoutMs: number, nodes: readonly LocalNode[]): Promise<LocalNode | null> {
-  const waiting = [...nodes]
-  // Probes one node at a time, to leave the CPU to the starting nodes.
-  await waitUntil(async () => {
-    const ended = waiting.find((node) => livePid(node) === null)
-    if (ended !== undefined) throw new CliError(`${ended.name} exited while starting:\n${logTail(ended)}`)
-    while (waiting[0] !== undefined && (await hasStarted(waiting[0]))) waiting.shift()
-    return waiting.length === 0
-  }, timeoutMs)
-  return waiting[0] ?? null
+async function checkStarted(node: LocalNode): Promise<boolean> {
+  checkAlive(node)
+  return await hasStarted(node)
+}
+
+function checkAlive(node: LocalNode): void {
+  if (livePid(node) === null) throw new CliError(`${node.name} exited while starting:\n${logTail(node)}`)
 }
 
 /**
  * Waits until each node is ready, or knows that it was removed from the cluster.
- * @throws CliError on timeout, or if a process exits.
+ * @throws CliError if the nodes are idle for `idleMs` before that, or if a process exits.
  */
-export async function waitReady(timeoutMs: number, ...nodes: readonly LocalNode[]): Promise<void> {
-  const late = await findLateNode(timeoutMs, nodes)
-  if (late === null) return
+export async function waitReady(idleMs: number, ...nodes: readonly LocalNode[]): Promise<void> {
+  const waiting = [...nodes]
+  // Probes one node at a time, to leave the CPU to the starting nodes.
+  const areStarted = async (): Promise<boolean> => {
+    for (const node of waiting) checkAlive(node)
+    while (waiting[0] !== undefined && (await hasStarted(waiting[0]))) waiting.shift()
+    return waiting.length === 0
+  }
+  const describe = async (): Promise<string> =>
+    `${waiting[0]!.name}, which is ${(await explainUnready(waiting[0]!)) ?? 'still starting'}`
+  const { waitedSeconds } = await waitForNodes(nodes, { idleMs }, areStarted, describe)
+  const [late] = waiting
+  if (late === undefined) return
   const reason = await explainUnready(late)
   const ending = reason === null ? '' : `\n${late.name} is ${reason}`
-  throw new CliError(`${late.name} is not ready after ${timeoutMs / 1000} s:\n${logTail(late)}${ending}`)
+  throw new CliError(`${late.name} is not ready after ${waitedSeconds} s:\n${logTail(late)}${ending}`)
 }
 
 /** Waits until a node of this cluster serves the shop's shared port, and warns if none does. */
 export async function waitShop(directory: string, record: ClusterRecord): Promise<void> {
   const shop = `http://${shopAddress(record)}`
-  const names = listNodes(directory, record).map((node) => node.name)
+  const nodes = listNodes(directory, record)
+  const names = nodes.map((node) => node.name)
   const isServed = async (): Promise<boolean> => names.includes((await fetchNodeName(shop)) ?? '')
-  if (!(await waitUntil(isServed, shopWaitMs)))
+  const { isDone } = await waitForNodes(
+    nodes.filter(isRunning),
+    { idleMs: shopWaitMs, totalMs: minuteMs },
+    isServed,
+  )
+  if (!isDone)
     progress(
       `no node responds at ${shop}: another process uses this port; stop it, or use the nodes' own URLs`,
     )
@@ -242,7 +257,7 @@ export async function launchAll(
     const group = nodes.filter((node) => hasData(node) !== joins)
     await mapConcurrently(group, concurrentStartsMax, async (node) => {
       await launch(directory, record, node)
-      await findLateNode(startSlotMs, [node])
+      await waitUntil(() => checkStarted(node), startSlotMs)
     })
   }
 }

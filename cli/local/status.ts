@@ -2,6 +2,7 @@ import { formatTable } from '#cli/terminal.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type LocalNode } from './directory.ts'
 import { fetchClusterView, probeReadiness, statusTimeoutMs, type Readiness } from './http.ts'
+import { waitForNodes, type Patience } from './patience.ts'
 import { processState } from './process.ts'
 
 /**
@@ -26,7 +27,10 @@ type ClusterStatus = {
   readonly primary: string | null
 }
 
-/** Queries all nodes concurrently, so that hung nodes cost at most one request timeout. */
+/** A node that does not respond is asked again while it works, because its machine may be slow. */
+const responsePatience: Patience = { idleMs: statusTimeoutMs, totalMs: 20_000 }
+
+/** Queries all nodes concurrently, so that several hung nodes take no longer than one. */
 export async function clusterStatus(directory: string, record: ClusterRecord): Promise<ClusterStatus> {
   const nodes = await Promise.all(listNodes(directory, record).map(nodeStatus))
   return { nodes, ...pickLatestView(nodes) }
@@ -37,9 +41,13 @@ async function nodeStatus(node: LocalNode): Promise<NodeStatus> {
   if (process.kind !== 'running') {
     return { local: node, pid: 'pid' in process ? process.pid : null, state: process.kind, view: null }
   }
-  const [state, view] = await Promise.all([probeReadiness(node, statusTimeoutMs), fetchClusterView(node)])
-  const isCurrent = state === 'ready' || isClosed(view)
-  return { local: node, pid: process.pid, state, view: isCurrent ? view : null }
+  let status: NodeStatus = { local: node, pid: process.pid, state: 'busy', view: null }
+  await waitForNodes([node], responsePatience, async () => {
+    const [state, view] = await Promise.all([probeReadiness(node, statusTimeoutMs), fetchClusterView(node)])
+    status = { ...status, state, view: state === 'ready' || isClosed(view) ? view : null }
+    return state === 'ready' ? view !== null : state !== 'busy'
+  })
+  return status
 }
 
 /** Returns whether the shop stays closed until the operator acts, although its nodes are running. */

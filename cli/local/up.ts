@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import { CliError } from '#cli/errors.ts'
-import { waitUntil } from '#cli/wait.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
 import { targetVoterCount } from '#server/local.ts'
 import { seePage } from '#util/pages.ts'
@@ -26,6 +25,7 @@ import {
 import { createClient, fetchClusterView, isRemoved } from './http.ts'
 import { withLock } from './lock.ts'
 import { formatCommand, type Options } from './options.ts'
+import { waitForNodes } from './patience.ts'
 import { checkPorts } from './ports.ts'
 import { killNode, livePid } from './process.ts'
 import { addSampleCollections } from './sample/collections.ts'
@@ -35,7 +35,7 @@ import { addSampleCheckout, importSampleCatalog } from './sample/shop.ts'
 import { launch, launchAll, listIgnoredVariables, readyWaitUpMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
 
-/** How long `up` waits for all nodes to agree on the members, the voters and the primary. */
+/** For how long the nodes may be idle without agreeing on the members, the voters and the primary. */
 const votersWaitMs = 90_000
 /** Nodes that bootstrap the cluster together. The remaining nodes join afterwards. */
 const bootstrapNodesMax = 3
@@ -70,11 +70,12 @@ export async function up(options: Options, count: number | null): Promise<void> 
 
 /** Waits until all nodes have the imported catalog, so that the status table shows no node catching up. */
 async function waitSameCatalog(nodes: readonly LocalNode[]): Promise<void> {
-  await waitUntil(async () => {
+  const agree = async (): Promise<boolean> => {
     const views = await Promise.all(nodes.map(fetchClusterView))
     const versions = new Set(views.map((view) => view?.catalog.version ?? -1))
     return versions.size === 1 && !versions.has(-1)
-  }, readyWaitUpMs)
+  }
+  await waitForNodes(nodes, { idleMs: readyWaitUpMs }, agree, () => 'all nodes to get the sample catalog')
   await waitReady(readyWaitUpMs, ...nodes)
 }
 
@@ -153,7 +154,7 @@ function describeMissing({ members, primary }: ClusterView, nodes: readonly Loca
 /**
  * Waits until all members have the same complete view of the cluster, and returns them. These are the `nodes`
  * without those that were removed from the cluster.
- * @throws CliError after `votersWaitMs`, or at once if the shop is on hold
+ * @throws CliError on timeout, or at once if the shop is on hold
  */
 async function waitVoters(
   options: Options,
@@ -180,8 +181,9 @@ async function waitVoters(
     }
     return true
   }
-  if (!(await waitUntil(isComplete, votersWaitMs)))
-    throw new CliError(`the cluster is not complete after ${votersWaitMs / 1000} s: ${problem}`)
+  const describe = (): string => `the cluster to be complete: ${problem}`
+  const { isDone, waitedSeconds } = await waitForNodes(nodes, { idleMs: votersWaitMs }, isComplete, describe)
+  if (!isDone) throw new CliError(`the cluster is not complete after ${waitedSeconds} s: ${problem}`)
   return members
 }
 

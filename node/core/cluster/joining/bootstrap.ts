@@ -18,8 +18,9 @@
 
 import type { MemberId } from '#util/ids.ts'
 
-/** The result of dialing one `--join` address. */
+/** The result of dialing one `--join` address. It is `pending` until the first dial has ended. */
 export type DialResult =
+  | { readonly kind: 'pending' }
   | { readonly kind: 'silent' }
   | { readonly kind: 'self' }
   | { readonly kind: 'empty'; readonly id: MemberId }
@@ -81,15 +82,20 @@ export class Bootstrap {
   /** Returns why this node can't attempt a bootstrap yet, or null if it can. */
   #waitReason(): string | null {
     const { expect, eligible } = this.#options
-    const silent = [...this.#dialResults]
-      .filter(([, { kind }]) => kind === 'silent')
-      .map(([address]) => address)
-    const noResponse = silent.length === 0 ? '' : `; no response from ${silent.join(', ')}`
-    if (expect === null) return `waiting for a cluster member at a --join address${noResponse}`
+    const silent = this.#findAddresses('silent')
+    const pending = this.#findAddresses('pending')
+    const unreached =
+      (silent.length === 0 ? '' : `; no response from ${silent.join(', ')}`) +
+      (pending.length === 0 ? '' : `; connecting to ${pending.join(', ')}`)
+    if (expect === null) return `waiting for a cluster member at a --join address${unreached}`
     const count = this.#emptyNodes().length
-    if (silent.length > 0 || count < expect)
-      return `waiting for a cluster member, or for ${expect} nodes without data: ${count} met${noResponse}`
+    if (silent.length > 0 || pending.length > 0 || count < expect)
+      return `waiting for a cluster member, or for ${expect} nodes without data: ${count} met${unreached}`
     return eligible ? null : 'waiting for an eligible node to bootstrap the cluster'
+  }
+
+  #findAddresses(kind: 'silent' | 'pending'): string[] {
+    return [...this.#dialResults].flatMap(([address, result]) => (result.kind === kind ? [address] : []))
   }
 
   /** Returns the sorted ids of the known nodes that are in no cluster yet, including this node. */
@@ -133,7 +139,7 @@ export class Bootstrap {
     const { self } = this.#options
     if (this.#hasData) return 'a peer is already in a cluster'
     if (objection !== null) return objection
-    if ([...this.#dialResults.values()].some(({ kind }) => kind === 'silent' || kind === 'member'))
+    if ([...this.#dialResults.values()].some(({ kind }) => kind !== 'self' && kind !== 'empty'))
       return 'a peer has not reached all nodes yet'
     if (this.#emptyNodes().join() !== [...nodes].sort().join())
       return 'a peer has found a different set of nodes; give every node the same --join, with all addresses'

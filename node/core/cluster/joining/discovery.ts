@@ -14,7 +14,7 @@ import { Emitter } from '#util/emitter.ts'
 import type { Environment } from '#util/environment.ts'
 import { isSoukError } from '#util/errors.ts'
 import type { ClusterId, MemberId } from '#util/ids.ts'
-import { Bootstrap, type DialResult } from './bootstrap.ts'
+import { Bootstrap, type BootstrapStep, type DialResult } from './bootstrap.ts'
 import { prepareStores } from './crash-recovery.ts'
 
 /**
@@ -43,7 +43,7 @@ const diskFullRetryDelayMs = 500
  */
 const cutOffAfterMs = 3_000
 const clusterIdSizeBytes = 16
-const silent: DialResult = { kind: 'silent' }
+const pending: DialResult = { kind: 'pending' }
 
 type DiscoveryOptions = Environment & {
   announcer: Announcer
@@ -72,6 +72,7 @@ export class Discovery {
   #cancelRound: CancelTimer = () => undefined
   #joining = false
   #joinAttempts = 0
+  #stepKind: BootstrapStep['kind'] = 'wait'
   #reason = 'searching for other nodes'
   #warningDueMs = 0
 
@@ -81,7 +82,7 @@ export class Discovery {
     this.#bootstrap = new Bootstrap({ ...nodeConfig, self })
     this.#addresses = new Map(nodeConfig.join.map((entry) => [entry, [entry]]))
     for (const address of nodeConfig.join)
-      this.#dialResults.set(address, address === nodeConfig.p2p ? { kind: 'self' } : silent)
+      this.#dialResults.set(address, address === nodeConfig.p2p ? { kind: 'self' } : pending)
     options.rpc.handle(bootstrapRpc, async (from, proposal) => ({
       refusal: this.#bootstrap.refusal(from, proposal.nodes, options.fields.check(bootstrapSchema, proposal)),
     }))
@@ -152,7 +153,7 @@ export class Discovery {
       const addresses = found.length === 0 ? [entry] : found
       this.#addresses.set(entry, addresses)
       const all = [...this.#addresses.values()].flat()
-      this.#dialResults = new Map(all.map((address) => [address, this.#dialResults.get(address) ?? silent]))
+      this.#dialResults = new Map(all.map((address) => [address, this.#dialResults.get(address) ?? pending]))
       for (const address of addresses) this.#dial(address)
     })
   }
@@ -181,6 +182,11 @@ export class Discovery {
     if (this.#hasData) return
     this.#bootstrap.observe(this.#dialResults)
     const step = this.#bootstrap.next()
+    // Replace the reason of the previous step, which may name addresses that have responded since. Within a
+    // step, keep the reason, which says why its last attempt has failed.
+    if (step.kind !== this.#stepKind)
+      this.#reason = step.kind === 'join' ? 'joining the cluster' : 'waiting to bootstrap a cluster'
+    this.#stepKind = step.kind
     if (step.kind === 'join') this.#joinThrough(step.through)
     else if (step.kind === 'ask') this.#requestConsent(step.others, step.nodes)
     else this.#reportWaiting(step.reason)

@@ -108,3 +108,16 @@ test('a wiped node does not create a new cluster while the other nodes are down,
   await allowReplacement(cluster, lost)
   await cluster.waitFor('it joins the others', () => getClusterId(lost) === before[0])
 })
+
+test('a joining node never reports that members which are running do not respond', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  const newcomer = cluster.addHost()
+  newcomer.start()
+  const reasons = new Set<string | null>()
+  await cluster.waitFor('the node has joined', () => {
+    reasons.add(newcomer.api.cluster.ready().reason ?? null)
+    return getClusterId(newcomer) !== null
+  })
+  expect([...reasons].join('\n')).not.toContain('no response')
+  expect(reasons).toContain('joining the cluster')
+})

@@ -3,6 +3,7 @@
  * in `lifecycle/`.
  */
 
+import { flushCompileCache } from 'node:module'
 import type { SoukNode } from '#node/node.ts'
 import type { Variables } from './flags/command-line.ts'
 import type { NodeFlags } from './flags/flags.ts'
@@ -27,6 +28,11 @@ export async function runNode(flags: NodeFlags, variables: Variables): Promise<v
   // 1. Load what the flags name: extensions, payment gateways, secrets and the backup target.
   const code = await loadCode(flags, flags.extensionFiles)
   const context = createContext(flags, variables, code, () => node)
+
+  // Write Node.js's compile cache to disk, which also frees its buffers. By default that happens at exit,
+  // which a killed process never reaches. Writing blocks the event loop, for seconds on a busy machine. So it
+  // must be over before peers, shoppers and systemd's watchdog expect responses.
+  flushCompileCache()
 
   // 2. Open the databases.
   const storage = openStorage(context)

@@ -1,4 +1,3 @@
-import { flushCompileCache } from 'node:module'
 import { defineCommand } from '#cli/command.ts'
 import { checkFlags, nodeFlags } from '#server/flags/flags.ts'
 import { seePage } from '#util/pages.ts'
@@ -17,8 +16,5 @@ export const command = defineCommand({
     const checked = checkFlags(flags)
     const { runNode } = await import('#server/main.ts')
     await runNode(checked, variables)
-    // Write Node.js's compile cache to disk now, which also frees its buffers. By default that happens at
-    // exit, which a killed process never reaches.
-    flushCompileCache()
   },
 })

@@ -1,6 +1,6 @@
 /** Tests how a real node behaves after its start, while it waits for a member that does not respond. */
 
-import { rmSync } from 'node:fs'
+import { globSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { until, withCluster, type TestCluster } from '#test/fixtures/real-cluster.ts'
@@ -39,6 +39,16 @@ test('if a node’s database is deleted while it waits for the other members, it
     rmSync(join(cluster.directory, 'n3', 'local.db'))
     await until('n3 is fenced', () => cluster.log('n3').includes('it has stopped serving'))
     expect(await (await fetchOnceOpen(cluster, '/readyz')).text()).toContain('storage-failed')
+  })
+})
+
+test('a node writes the compile cache before it contacts other members, so that it does not stall once it serves', async () => {
+  await withCluster({ nodes: 3 }, async (cluster) => {
+    const cache = join(cluster.directory, 'compile-cache')
+    cluster.env['NODE_COMPILE_CACHE'] = cache
+    await startBesideHungMember(cluster)
+    await cluster.crash('n3')
+    expect(globSync('*/*', { cwd: cache })).not.toEqual([])
   })
 })
 

@@ -15,7 +15,9 @@ import { toSelection } from './test/harness/tiers.ts'
 const external = process.argv.includes('--coverage') ? [] : [/(?<!\.test|harness\/setup)\.ts$/]
 
 /** The timeout of each test and hook. It only ends a test that hangs, so it is far above what tests need. */
-const timeoutMs = 600_000
+const timeoutMs = 1_200_000
+/** The timeout of `expect.poll`. It must suffice for a process that gets a tenth of a core. */
+const pollTimeoutMs = 120_000
 
 const selection = toSelection(tier, shard)
 const filesByProject = Map.groupBy(selectFiles(selection), ({ project }) => project)
@@ -51,8 +53,7 @@ export default defineConfig({
           sequence: { groupOrder: group },
           testTimeout: timeoutMs,
           hookTimeout: timeoutMs,
-          // The default of one second is too short for a busy machine.
-          expect: { poll: { timeout: 20_000 } },
+          expect: { poll: { timeout: pollTimeoutMs } },
         },
       }),
     ),

@@ -188,7 +188,7 @@ describe('the cluster', () => {
     expect(json['node'] === before?.node).toBe(false)
     expect(json['term']).toEqual(term + 1)
     const toFirst = { json: { node: 'n1' }, ...admin }
-    await vi.waitFor(async () => expect((await fetchFrom(app, primary, toFirst)).status).toBe(200), 10_000)
+    await expect.poll(async () => (await fetchFrom(app, primary, toFirst)).status).toBe(200)
     expect((await fetchFrom(app, primary, { json: { node: 'n9' }, ...admin })).status).toBe(404)
     expect((await fetchFrom(app, primary, { json: { node: '../x' }, ...admin })).status).toBe(400)
     expect((await fetchFrom(app, primary, { method: 'POST' })).status).toBe(401)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# better-sqlite3 13.2.0: PRAGMA journal_mode = OFF is ignored without an error.
+# better-sqlite3 13.3.0: PRAGMA journal_mode = OFF is ignored without an error.
 #
 # Expected: The pragma turns the journal off, as it does in the sqlite3 library by default.
 # Observed: better-sqlite3 opens every database with SQLITE_DBCONFIG_DEFENSIVE, under which the pragma only
@@ -8,7 +8,7 @@
 set -euo pipefail
 
 packages=(
-  better-sqlite3@13.2.0
+  better-sqlite3@13.3.0
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# client-zip 2.5.1: an archive of more than 65,535 entries is not ZIP64, unless it also has 4 GB.
+# client-zip 2.6.0: an archive of more than 65,535 entries is not ZIP64, unless it also has 4 GB.
 #
 # Expected: "When necessary, client-zip version 2 will generate Zip64 archives", so a reader finds every
 #           entry.
@@ -9,7 +9,7 @@
 set -euo pipefail
 
 packages=(
-  client-zip@2.5.1
+  client-zip@2.6.0
   fflate@0.8.4
 )
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# gossipsub 17.2.2: a node with 14 peers on one IP address cannot publish, even on loopback.
+# gossipsub 17.2.9: a node with 14 peers on one IP address cannot publish, even on loopback.
 #
 # Expected: Peer scoring is opt-in, or it exempts loopback addresses.
 # Observed: With no options set, every peer on an address scores -5 * (peers - 10)^2. At 14 peers the score
@@ -9,8 +9,8 @@
 set -euo pipefail
 
 packages=(
-  libp2p@3.5.2 @libp2p/gossipsub@17.2.2 @libp2p/identify@4.1.19
-  @libp2p/tcp@11.0.30 @libp2p/noise@17.0.3 @libp2p/yamux@8.0.3
+  libp2p@3.6.2 @libp2p/gossipsub@17.2.9 @libp2p/identify@4.1.23
+  @libp2p/tcp@11.0.37 @libp2p/noise@17.0.17 @libp2p/yamux@8.0.16
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# gossipsub 17.2.2: publish() resolves for a message of 4 MiB but sends nothing, even with higher limits.
+# gossipsub 17.2.9: publish() resolves for a message of 4 MiB but sends nothing, even with higher limits.
 #
 # Expected: Raising maxInboundDataLength and maxOutboundBufferSize allows larger messages, or else publish()
 #           rejects, as it does when a topic has no subscribers.
@@ -9,8 +9,8 @@
 set -euo pipefail
 
 packages=(
-  libp2p@3.5.2 @libp2p/gossipsub@17.2.2 @libp2p/identify@4.1.19
-  @libp2p/tcp@11.0.30 @libp2p/noise@17.0.3 @libp2p/yamux@8.0.3 it-length-prefixed@11.0.1
+  libp2p@3.6.2 @libp2p/gossipsub@17.2.9 @libp2p/identify@4.1.23
+  @libp2p/tcp@11.0.37 @libp2p/noise@17.0.17 @libp2p/yamux@8.0.16 it-length-prefixed@11.0.1
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# htmx.org 4.0.1: a response that has only out-of-band content leaves the request's own target unchanged.
+# htmx.org 4.0.2: a response that has only out-of-band content leaves the request's own target unchanged.
 #
 # Expected: The target gets what is left of the response, which is nothing, as in htmx 2. An entirely empty
 #           response empties the target in both versions.
@@ -8,7 +8,7 @@
 set -euo pipefail
 
 packages=(
-  htmx4@npm:htmx.org@4.0.1 htmx2@npm:htmx.org@2.0.11 jsdom@31.3.0
+  htmx4@npm:htmx.org@4.0.2 htmx2@npm:htmx.org@2.0.11 jsdom@31.3.0
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# htmx.org 4.0.1: while an element has a request in flight, only the first further event is queued; later ones
+# htmx.org 4.0.2: while an element has a request in flight, only the first further event is queued; later ones
 # are dropped.
 #
 # Expected: Three quick changes end with the response to the last one, as in htmx 2, whose default is to queue
@@ -10,7 +10,7 @@
 set -euo pipefail
 
 packages=(
-  htmx4@npm:htmx.org@4.0.1 htmx2@npm:htmx.org@2.0.11 jsdom@31.3.0
+  htmx4@npm:htmx.org@4.0.2 htmx2@npm:htmx.org@2.0.11 jsdom@31.3.0
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# libp2p 3.5.2: one long outage deletes a peer's keep-alive tag, which turns off reconnection for good.
+# libp2p 3.6.2: one long outage deletes a peer's keep-alive tag, which turns off reconnection for good.
 #
 # Expected: libp2p keeps redialing a peer that is tagged KEEP_ALIVE, or at least does so after the next
 #           disconnect.
@@ -11,8 +11,8 @@
 set -euo pipefail
 
 packages=(
-  libp2p@3.5.2 @libp2p/interface@3.4.0
-  @libp2p/tcp@11.0.30 @libp2p/noise@17.0.3 @libp2p/yamux@8.0.3
+  libp2p@3.6.2 @libp2p/interface@3.5.0
+  @libp2p/tcp@11.0.37 @libp2p/noise@17.0.17 @libp2p/yamux@8.0.16
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# @libp2p/tcp 11.0.30: a listener ignores the address family of /dns4 and /dns6, and /ip6/:: refuses IPv4.
+# @libp2p/tcp 11.0.37: a listener ignores the address family of /dns4 and /dns6, and /ip6/:: refuses IPv4.
 #
 # Expected: /dns4/NAME binds an IPv4 address of the name, and /dns6/NAME an IPv6 address. /ip6/:: is
 #           dual-stack, as "::" is in node:net.
@@ -11,7 +11,7 @@
 # The script needs IPv6 on the loopback interface. It replaces dns.lookup to get a name with both families.
 set -euo pipefail
 
-packages=(libp2p@3.5.2 @libp2p/tcp@11.0.30)
+packages=(libp2p@3.6.2 @libp2p/tcp@11.0.37)
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then
   echo "This script needs Node.js 26 or newer on PATH. Run: scripts/with-node $0" >&2

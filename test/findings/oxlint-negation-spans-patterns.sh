@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# oxlint 1.99.0: in `no-restricted-imports`, a negated glob in one pattern also switches off the other patterns.
+# oxlint 1.101.0: in `no-restricted-imports`, a negated glob in one pattern also switches off the other patterns.
 #
 # Expected: As in ESLint, a glob with `!` makes an exception only within its own `group`.
 # Observed: An import that a negated glob of any group matches is never reported, although another group
@@ -8,7 +8,7 @@
 set -euo pipefail
 
 packages=(
-  oxlint@1.99.0 eslint@9.39.1
+  oxlint@1.101.0 eslint@9.39.1
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

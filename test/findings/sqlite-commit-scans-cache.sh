@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# SQLite in better-sqlite3 13.2.0: a commit that split a page takes longer the more pages are cached.
+# SQLite in better-sqlite3 13.3.0: a commit that split a page takes longer the more pages are cached.
 #
 # Expected: A larger cache_size never slows down a small write.
 # Observed: To reorder pages, balance_nonroot briefly gives one a page number far beyond the end of the file.
@@ -10,7 +10,7 @@
 set -euo pipefail
 
 packages=(
-  better-sqlite3@13.2.0
+  better-sqlite3@13.3.0
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

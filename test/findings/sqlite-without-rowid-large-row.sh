@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# SQLite in better-sqlite3 13.2.0: one large row in a WITHOUT ROWID table slows down the lookups of all other
+# SQLite in better-sqlite3 13.3.0: one large row in a WITHOUT ROWID table slows down the lookups of all other
 # keys.
 #
 # Expected: A lookup by primary key compares keys, and reads only the row that it finds.
@@ -9,7 +9,7 @@
 set -euo pipefail
 
 packages=(
-  better-sqlite3@13.2.0
+  better-sqlite3@13.3.0
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# @libp2p/yamux 8.0.3: the receiver answers every data frame with a window update, however small the frame.
+# @libp2p/yamux 8.0.16: the receiver answers every data frame with a window update, however small the frame.
 #
 # Expected: Like hashicorp/yamux, the receiver sends an update once half of the 256 KiB window is used.
 # Observed: 100 one-byte messages cause 100 window updates of one byte each, so a one-way stream of small
@@ -8,7 +8,7 @@
 set -euo pipefail
 
 packages=(
-  @libp2p/yamux@8.0.3 @libp2p/utils@7.4.6
+  @libp2p/yamux@8.0.16 @libp2p/utils@7.4.9
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# @asteasolutions/zod-to-openapi 9.1.0: the flags of a regular expression end up in the `pattern` of the
+# @asteasolutions/zod-to-openapi 9.3.0: the flags of a regular expression end up in the `pattern` of the
 # document.
 #
 # Expected: The pattern is the expression's source. JSON Schema has no flags, so they are dropped or refused.
@@ -8,8 +8,8 @@
 set -euo pipefail
 
 packages=(
-  @asteasolutions/zod-to-openapi@9.1.0
-  zod@4.6.7
+  @asteasolutions/zod-to-openapi@9.3.0
+  zod@4.7.4
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

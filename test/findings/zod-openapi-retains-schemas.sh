@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# @asteasolutions/zod-to-openapi 9.1.0: a schema that is derived from a schema with `.openapi()` metadata is
+# @asteasolutions/zod-to-openapi 9.3.0: a schema that is derived from a schema with `.openapi()` metadata is
 # never garbage collected.
 #
 # Expected: An unused schema is freed, as it is with Zod's own `.meta()`, whose registry is a WeakMap.
@@ -9,8 +9,8 @@
 set -euo pipefail
 
 packages=(
-  @asteasolutions/zod-to-openapi@9.1.0
-  zod@4.6.7
+  @asteasolutions/zod-to-openapi@9.3.0
+  zod@4.7.4
 )
 
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then

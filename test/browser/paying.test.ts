@@ -8,8 +8,10 @@ import { listenLocally } from '#test/fixtures/listen.ts'
 import { connectPayPal } from '#test/fixtures/paypal/connection.ts'
 import { asAdmin, fetchFrom, openShop, stock, type TestShop } from '#test/fixtures/shop.ts'
 import { ada } from '#test/fixtures/shopper.ts'
+import { putSnippets } from '#test/fixtures/snippets.ts'
 import { needs } from '#test/harness/requirements.ts'
 import { chromium, fillIn, launchBrowser, newPage } from './browser.ts'
+import { inspect } from './merchant.ts'
 
 /** The shop needs its own URL before it starts. */
 async function freePort(): Promise<number> {
@@ -118,5 +120,27 @@ describe('payment', needs(chromium), () => {
     await fetchFrom(shop.app, `/api/admin/orders/${idIn(page)}`, paid)
     await page.waitForSelector('text=received your payment')
     expect(await page.getAttribute('#order', 'hx-get')).toBeNull()
+  })
+
+  test('a refused payment is the headline, and only the accepted one counts as a purchase', async () => {
+    const html = `<script>document.addEventListener('souk:purchase', () => document.body.append('Counted'))</script>`
+    await putSnippets(shop.app, [{ placement: 'confirmation', purpose: 'necessary', html }])
+    const page = await order()
+    /** Returns to the shop before it can learn the payment's outcome. */
+    const comeBack = async (url: string): Promise<void> => {
+      paypal.lose = () => 'request'
+      await page.goto(url)
+      await page.waitForSelector('text=waiting for your payment')
+      expect(await page.textContent('#snippet-data')).not.toContain('purchase')
+      paypal.lose = () => null
+    }
+    await page.waitForSelector('#decline')
+    await comeBack(paypal.account.approve(page.url(), 'refused')!)
+    await page.waitForSelector('h1:text("Your payment didn’t go through")')
+    await inspect(page, 'payment-declined', 'Amount due')
+    await page.click('a.pay')
+    await page.waitForSelector('#decline')
+    await comeBack(paypal.account.approve(page.url())!)
+    await page.frameLocator('iframe').getByText('Counted').waitFor({ state: 'attached' })
   })
 })

@@ -134,6 +134,9 @@ describe('what is due', () => {
     expect(await read()).toContain(
       'Subtotal €120.00 Shipping, tax and discounts −€10.00 Total €110.00 Gift card −€20.00 Amount due €90.00',
     )
+    order.pendingCards = [{ amount: 11_000 }]
+    vi.spyOn(app.node.orders, 'getNew').mockResolvedValue({ order, stale: true })
+    expect(await read(`/orders/${id}?new=true`)).not.toContain('shows how to pay')
   })
 
   test('a cancellation that was not confirmed is named for as long as the order stands', async () => {

@@ -1,6 +1,5 @@
 /** Storefront components that display an order. */
 
-import { sumBy } from 'es-toolkit/math'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import type { Read } from '#http/core/routes/response-schemas.ts'
@@ -268,7 +267,7 @@ function listPendingBalance(i18n: I18n, { pendingCards = [], total, currency }: 
     label: last4 === undefined ? i18n.t('giftCard.title') : i18n.t('giftCard.named', { last4 }),
     value: `−${i18n.money(amount, currency)}`,
   }))
-  const rest = total - sumBy(pendingCards, ({ amount }) => amount)
+  const rest = total - sumCards({ giftCards: pendingCards })
   return {
     rows,
     due: rows.length === 0 ? [] : [{ label: i18n.t('pay.due'), value: i18n.money(rest, currency) }],

@@ -49,7 +49,7 @@ import { toFact } from '#http/shop/quotes/totals.ts'
 import { getCurrent } from '#node/shop/orders/ledger/current.ts'
 import { getAmountToPay, hasFailedPayment, isResumable } from '#node/shop/orders/ledger/due.ts'
 import { findLatest } from '#node/shop/orders/ledger/events.ts'
-import { sumCardPayments, isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
+import { sumCardPayments, sumCards, isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getLedger, isOpenStatus, isSale, isUnpaid } from '#node/shop/orders/ledger/ledger.ts'
 import { isByStaff } from '#node/shop/orders/ledger/lifecycle.ts'
@@ -85,7 +85,9 @@ const paymentPollsMax = 150
 function nameFirstStep({ node }: AppContext, order: OrderRecord) {
   if (isCardPurchase(order)) return 'giftCard.next'
   if (order.status !== 'pending') return node.payments.isAwaited(order) ? 'order.nextPay' : 'order.nextPack'
-  const isPrepaid = order.total > 0 && (node.payments.getMethod(order) ?? 'on-delivery') !== 'on-delivery'
+  const isPrepaid =
+    order.total > sumCards({ giftCards: order.pendingCards }) &&
+    (node.payments.getMethod(order) ?? 'on-delivery') !== 'on-delivery'
   return isPrepaid ? 'order.nextPayPending' : 'order.nextPack'
 }
 

@@ -16,7 +16,7 @@ export function isCardPurchase({ quote }: Pick<OrderRecord, 'quote'>): boolean {
 export function sumCards({
   giftCards = [],
 }: {
-  readonly giftCards?: readonly CardShare[] | undefined
+  readonly giftCards?: readonly Pick<CardShare, 'amount'>[] | undefined
 }): number {
   return sumBy(giftCards, (card) => card.amount)
 }

@@ -35,6 +35,8 @@ export type CliCommand<Flags extends FlagTable = FlagTable> = {
     readonly operands: readonly string[]
     /** The flags as unparsed `SOUK_*` variables, plus `NODE_EXTRA_CA_CERTS`. */
     readonly variables: Variables
+    /** The names of the environment's `SOUK_*` variables that no command reads. */
+    readonly unknownVariables?: readonly string[]
     /** Loads all commands, keyed by name. */
     readonly commands: () => Promise<ReadonlyMap<string, CliCommand>>
   }): Promise<CommandResult | void>

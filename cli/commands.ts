@@ -53,17 +53,22 @@ export async function loadCommands(): Promise<ReadonlyMap<string, CliCommand>> {
 }
 
 /**
- * Returns a warning for each `SOUK_*` variable that no command reads. It is not an error: a newer release may
- * know it.
+ * Returns the names of the `SOUK_*` variables that no command reads. Such a variable is not an error, because a
+ * newer release may know it.
  * @param own The running command's flags. Other commands are loaded only if a variable matches none of them.
  */
-export async function listVariableWarnings(
+export async function listUnknownVariables(
   environment: NodeJS.ProcessEnv,
   own: FlagTable,
 ): Promise<string[]> {
   if (findUnknownVariables(environment, [own]).length === 0) return []
   const tables = [...(await loadCommands()).values()].map((command) => command.flags)
-  return findUnknownVariables(environment, tables).map((name) => `${name} is ignored: it matches no flag`)
+  return findUnknownVariables(environment, tables)
+}
+
+/** Returns the warning about a variable that no command reads. */
+export function formatVariableWarning(name: string): string {
+  return `${name} is ignored: it matches no flag`
 }
 
 /** Loads a command by name. Returns null if there is no such command. */

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { parseCommandLine, toVariables, UsageError } from '#server/flags/command-line.ts'
 import { omitUndefined } from '#util/id-schemas.ts'
 import type { CliCommand } from './command.ts'
-import { listVariableWarnings, loadCommand, loadCommands } from './commands.ts'
+import { formatVariableWarning, listUnknownVariables, loadCommand, loadCommands } from './commands.ts'
 import { describeError, needsRoot } from './errors.ts'
 import { formatOverview, formatCommandHelp } from './help.ts'
 import { readCommandDefaults } from './host/settings-file.ts'
@@ -27,8 +27,8 @@ async function help(name: string | undefined): Promise<string> {
 
 async function runCommand(name: string, args: readonly string[]): Promise<void> {
   const command = await requireCommand(name)
-  for (const warning of await listVariableWarnings(process.env, command.flags))
-    process.stderr.write(`souk: ${warning}\n`)
+  const unknownVariables = await listUnknownVariables(process.env, command.flags)
+  for (const variable of unknownVariables) process.stderr.write(`souk: ${formatVariableWarning(variable)}\n`)
   if (command.usage !== undefined) {
     await command.run({ flags: {}, operands: args, variables: {}, commands: loadCommands })
     return
@@ -42,7 +42,7 @@ async function runCommand(name: string, args: readonly string[]): Promise<void> 
     ...toVariables(command.flags, args, environment),
     ...omitUndefined({ NODE_EXTRA_CA_CERTS }),
   }
-  const result = await command.run({ ...call, variables, commands: loadCommands })
+  const result = await command.run({ ...call, variables, unknownVariables, commands: loadCommands })
   if (result === undefined) return
   const isJson = 'json' in call.flags && call.flags.json === true
   process.exitCode = result.exitCode ?? 0

@@ -7,6 +7,7 @@ import { flushCompileCache } from 'node:module'
 import type { SoukNode } from '#node/node.ts'
 import type { Variables } from './flags/command-line.ts'
 import type { NodeFlags } from './flags/flags.ts'
+import { describeUnknownVariables } from './flags/unknown-variables.ts'
 import { loadCode } from './lifecycle/code.ts'
 import { createContext } from './lifecycle/context.ts'
 import { createHttpApp } from './lifecycle/create-http.ts'
@@ -18,9 +19,14 @@ import { openStorage } from './lifecycle/storage.ts'
 
 /**
  * Starts a node and resolves once it listens. It runs until a signal stops the process.
+ * @param unknownVariables The names of the `SOUK_*` variables that match no flag. The status reports them.
  * @throws UsageError
  */
-export async function runNode(flags: NodeFlags, variables: Variables): Promise<void> {
+export async function runNode(
+  flags: NodeFlags,
+  variables: Variables,
+  unknownVariables: readonly string[],
+): Promise<void> {
   // Shrink Node's buffer pool from its default of 64 KiB, because a single small buffer that stays alive
   // keeps its whole pool in memory.
   Buffer.poolSize = 8 * 1024
@@ -44,6 +50,8 @@ export async function runNode(flags: NodeFlags, variables: Variables): Promise<v
   const httpApp = createHttpApp(context, node)
   const parts = { ...context, ...storage, node, httpApp }
   logStart(parts)
+  const ignored = describeUnknownVariables(node.api.self.node, unknownVariables)
+  node.api.troubles.addLocal(() => ignored)
 
   // 5. Stop on SIGTERM and SIGINT, and reload on SIGHUP.
   const shutdown = new Shutdown(parts)

@@ -79,6 +79,7 @@ const kinds = {
   'heartbeat-failing': allowingRestart(warning('alerts-failing')),
   'reload-failed': warning('does-not-start'),
   'settings-differ': allowingRestart(warning('settings-differ')),
+  'unknown-variable': allowingRestart(warning('unknown-variable')),
   'extension-failing': allowingRestart(warning('extension-failing')),
   'extension-records': allowingRestart(warning('extension-failing')),
   'failed-command': allowingRestart(critical('failed-command')),

@@ -12,9 +12,9 @@ export const command = defineCommand({
   ],
   operands: [],
   flags: nodeFlags,
-  async run({ flags, variables }) {
+  async run({ flags, variables, unknownVariables = [] }) {
     const checked = checkFlags(flags)
     const { runNode } = await import('#server/main.ts')
-    await runNode(checked, variables)
+    await runNode(checked, variables, unknownVariables)
   },
 })

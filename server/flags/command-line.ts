@@ -69,7 +69,8 @@ export function toCamelCase(flag: string): string {
  * `SOUK_*` variables that are not flags: used by tests, or set by Kubernetes for a `souk…`
  * service.
  */
-const foreignVariable = /^SOUK_(TEST_\w+|ENTRY|KILLS|CHROMIUM|(\w+_)?(SERVICE_(HOST|PORT)|PORT_\d+_)\w*)$/
+const foreignVariable =
+  /^SOUK_(TEST_\w+|ENTRY|KILLS|CHROMIUM|SHOTS|LATENCY_MS|(\w+_)?(SERVICE_(HOST|PORT)|PORT_\d+_)\w*)$/
 
 /** Returns the `SOUK_*` variables that set none of the flags in `tables`, and so have no effect. */
 export function findUnknownVariables(environment: NodeJS.ProcessEnv, tables: readonly FlagTable[]): string[] {

@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
-import { listVariableWarnings, loadCommand, loadCommands } from '#cli/commands.ts'
+import { listUnknownVariables, loadCommand, loadCommands } from '#cli/commands.ts'
 import { bashScript, zshScript } from '#cli/completion.ts'
 import { formatOverview, formatCommandHelp } from '#cli/help.ts'
 import { parseCommandLine, UsageError } from '#server/flags/command-line.ts'
@@ -50,8 +50,8 @@ describe('a command line', () => {
       SOUK_PEERS_PORT_80_TCP_ADDR: '10.0.0.1',
     }
     const ignored = { SOUK_CURENCY: 'EUR', SOUK_YES: '1', SOUK_HTTP_PORT: '80' }
-    const warnings = await listVariableWarnings({ ...known, ...kubernetes, ...ignored }, drain.flags)
-    expect(warnings.map((warning) => warning.split(' ')[0])).toEqual(Object.keys(ignored))
+    const names = await listUnknownVariables({ ...known, ...kubernetes, ...ignored }, drain.flags)
+    expect(names).toEqual(Object.keys(ignored))
   })
 
   test('environment variables can set flags, except confirmation flags such as --yes', async () => {

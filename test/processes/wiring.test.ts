@@ -56,3 +56,23 @@ test('by default, rate limits apply, the launcher wipes the only node only with 
     await until('n1 reports the loss', async () => (await probe()) === '503 storage-failed')
   })
 })
+
+test('the console of every node names a variable that one node ignores, until that node restarts without it', async () => {
+  await withCluster({ nodes: 3 }, async (cluster) => {
+    const read = async (node: string, path: string) => (await fetch(cluster.url(node, path))).text()
+    const sentence = 'n2 ignores settings that this release does not know: SOUK_PAYMENT_URL.'
+    await cluster.stop('n2')
+    cluster.env['SOUK_PAYMENT_URL'] = 'https://pay.example/the-secret'
+    await cluster.restart('n2')
+    for (const node of ['n1', 'n2', 'n3']) {
+      await until(`${node} shows the variable`, async () => (await read(node, '/cluster')).includes(sentence))
+      for (const path of ['/cluster', '/api/cluster'])
+        expect(await read(node, path)).not.toContain('the-secret')
+    }
+
+    await cluster.stop('n2')
+    delete cluster.env['SOUK_PAYMENT_URL']
+    await cluster.restart('n2')
+    await until('the trouble has ended', async () => (await read('n1', '/cluster')).includes('is healthy'))
+  })
+})

@@ -1,16 +1,18 @@
 /** What staff do with cards, on pages and through the API alike. */
 
+import { randomUUID } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { AppContext } from '#http/core/context.ts'
-import { pathId } from '#http/core/routes/input.ts'
+import type { AdminVisit } from '#http/core/routes/admin-page.ts'
+import { computeCommandId, pathId } from '#http/core/routes/input.ts'
 import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { SoukError, conflict, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { parseOrderId } from '#util/ids.ts'
-import { digestCode } from './codes.ts'
+import { digestCode, revealCode } from './codes.ts'
 import { batchMax, cardQuerySchema, type GiftCard } from './node/gift-card.ts'
 import { giftCardsOf } from './service.ts'
 
@@ -59,18 +61,57 @@ export async function requireCard(shop: AppContext, code: string): Promise<{ car
   return { card, hash: digest!.hash }
 }
 
+/** A card, and the code that a request has made for it. `code` is null if it can't be shown to that request. */
+export type CardWithCode = { readonly card: GiftCard; readonly code: string | null }
+
+type Sender = Pick<AdminVisit, 'shop' | 'staff'>
+
+/** Returns the `codeRequest` of a card, or undefined until the upgrade is finalized. */
+function toCodeRequest({ shop, staff }: Sender, request: string): string | undefined {
+  return shop.node.supports({ level: 5 }) ? computeCommandId('code', [staff.id, request]) : undefined
+}
+
 /**
  * Issues a card that was paid for outside the storefront, once per reference. `code` is that of a printed
  * card. Without it, the card gets a new code, which is sent to `email`.
  * @throws `invalid-request`, `key-reused`, `conflict`, `no-primary`, `outcome-unknown`
  */
-export async function issueCard(shop: AppContext, by: string, { email, code, ...fields }: SoldCard) {
+export async function issueCard(sender: Sender, { email, code, ...fields }: SoldCard): Promise<CardWithCode> {
+  const { shop, staff } = sender
   if (!shop.node.settings.read(giftCardSetting).value.isMultiPurpose)
     throw conflict('to sell gift cards, first confirm in their settings how they are taxed')
   const digest = code === undefined ? undefined : await digestCode(code)
   if (digest === null) throw invalidField('code', 'a code has 8 to 64 letters and digits')
-  const card = { ...fields, code: digest, recipient: email === undefined ? undefined : { email } }
-  const [issued] = await giftCardsOf(shop).issue({ origin: 'sold', by, cards: [card] })
-  if (issued!.outcome !== 'conflict') return issued!.id
-  throw new SoukError('key-reused', 'another gift card has this reference or this code')
+  const codeRequest = toCodeRequest(sender, fields.reference)
+  const sale = {
+    ...fields,
+    code: digest,
+    codeRequest,
+    recipient: email === undefined ? undefined : { email },
+  }
+  const [issued] = await giftCardsOf(shop).issue({ origin: 'sold', by: staff.name, cards: [sale] })
+  const { id, outcome } = issued!
+  if (outcome === 'conflict')
+    throw new SoukError('key-reused', 'another gift card has this reference or this code')
+  const shown = await revealCode(shop, id, codeRequest)
+  const card = await giftCardsOf(shop).get(id)
+  return { card, code: card.isReplaced ? null : shown }
+}
+
+/**
+ * Gives a card a new code, once per `key`, and sends it to `email`.
+ * @throws `not-found`, `conflict`, `no-primary`, `outcome-unknown`
+ */
+export async function replaceCardCode(
+  sender: Sender,
+  id: GiftCard['id'],
+  fields: { readonly email?: string | undefined },
+  key: string = randomUUID(),
+): Promise<CardWithCode> {
+  const { shop, staff } = sender
+  const command = computeCommandId('card', [key, id, fields])
+  const codeRequest = toCodeRequest(sender, command)
+  await giftCardsOf(shop).replace({ ...fields, id, codeRequest, by: staff.name }, command)
+  const code = await revealCode(shop, id, codeRequest)
+  return { card: await giftCardsOf(shop).get(id), code }
 }

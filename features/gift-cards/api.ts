@@ -3,7 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { administrator, anybody, type AdminRequest } from '#http/core/routes/endpoint.ts'
-import { computeCommandId, idempotencyKey, check } from '#http/core/routes/input.ts'
+import { idempotencyKey, check } from '#http/core/routes/input.ts'
 import { createMoneyCodec, encode, moneyResponse, priceBody, inCurrency } from '#http/core/routes/money.ts'
 import { lookupProblems } from '#http/core/routes/problems.ts'
 import { emailField, keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
@@ -19,8 +19,14 @@ import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { requireFound } from '#util/errors.ts'
 import { orderIdSchema } from '#util/id-schemas.ts'
 import { priceAmountMax } from '#util/money.ts'
-import { issueCard, pathCard, requireCard, cardsQuery } from './actions.ts'
-import { revealCode } from './codes.ts'
+import {
+  issueCard,
+  pathCard,
+  replaceCardCode,
+  requireCard,
+  cardsQuery,
+  type CardWithCode,
+} from './actions.ts'
 import { findByCode } from './guesses.ts'
 import { giftCardSchema, movementSchema, type GiftCard } from './node/gift-card.ts'
 import { giftCardsOf } from './service.ts'
@@ -45,7 +51,9 @@ const cardResponse = responseObject('GiftCard', {
   id: z.string(),
 })
 const cardWithCodeResponse = cardResponse.extend({
-  code: z.string().optional().describe('Absent once the card was used, and if you have chosen the code'),
+  code: z.string().optional().describe(
+    'Absent if you have chosen the code, and for a retry once it was used or replaced',
+  ),
 })
 const movementResponse = responseObject('GiftCardMovement', {
   ...movementSchema.shape,
@@ -72,9 +80,8 @@ function toJson<Schema extends z.ZodType<{ readonly currency: string }>>(
 }
 const serializeCard = (shop: AppContext, card: GiftCard) => toJson(shop, cardResponse, card)
 
-async function serializeWithCode(shop: AppContext, id: GiftCard['id']) {
-  const code = (await revealCode(shop, id)) ?? undefined
-  return { ...serializeCard(shop, await giftCardsOf(shop).get(id)), code }
+function serializeWithCode(shop: AppContext, { card, code }: CardWithCode) {
+  return { ...serializeCard(shop, card), code: code ?? undefined }
 }
 
 /** Returns the handler that adds the body's amount to a card, or takes it off if `sign` is -1. */
@@ -131,13 +138,14 @@ export const adminGiftCardRoutes = [
       code: cardCodeField.optional().describe('The code of a printed card. By default Souk makes one'),
     }),
     response: cardWithCodeResponse,
+    problems: ['key-reused', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, staff, body: { amount: money, ...rest } }) => {
       const currency = shop.node.currency.findOffered(money.currency) ?? shop.node.currency.own()
       const { amount } = inCurrency(currency, () =>
         check(z.object({ amount: positiveMoney }), { amount: money }, 'body'),
       )
       const card = { ...rest, amount, currency: currency.code }
-      return await serializeWithCode(shop, await issueCard(shop, staff.name, card))
+      return serializeWithCode(shop, await issueCard({ shop, staff }, card))
     },
   }),
   administrator('finances:read').post(`${path}/lookup`, {
@@ -195,11 +203,13 @@ export const adminGiftCardRoutes = [
     isBodyOptional: true,
     response: cardWithCodeResponse,
     handler: async ({ shop, context, staff, body }) => {
-      const id = pathCard(context)
-      const key = idempotencyKey(context)
-      const command = key === undefined ? undefined : computeCommandId('card', [key, id, body])
-      await giftCardsOf(shop).replace({ ...body, id, by: staff.name }, command)
-      return await serializeWithCode(shop, id)
+      const replaced = await replaceCardCode(
+        { shop, staff },
+        pathCard(context),
+        body,
+        idempotencyKey(context),
+      )
+      return serializeWithCode(shop, replaced)
     },
   }),
   administrator('gift-cards:write').post(`${path}/{id}/close`, {

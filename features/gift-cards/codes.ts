@@ -66,18 +66,20 @@ function deriveCodes({ signer }: Pick<AppContext, 'signer'>, seed: string): stri
  * returns the same code. If the cluster secret has changed since, the card gets a further code.
  *
  * Returns null if the code can't be shown: the card is closed, was used, has an imported code, or was
- * delivered over 30 days ago.
+ * delivered over 30 days ago. With a `request`, it also returns null if another request has asked for the code.
  * @throws `no-primary`, `outcome-unknown`, `overloaded`
  */
 export async function revealCode(
   shop: Pick<AppContext, 'node' | 'signer'>,
   id: OrderId,
+  request?: string,
 ): Promise<string | null> {
   const { giftCards } = shop.node.servicesOf(giftCardsModule)
   for (let attempt = 0; attempt < revealAttemptsMax; attempt += 1) {
     const known = await giftCards.getSeed(id)
     if (known === null) return null
-    const { seed: previous, hash: wanted } = known
+    const { seed: previous, hash: wanted, codeRequest = request } = known
+    if (request !== undefined && request !== codeRequest) return null
     for (const code of previous === undefined ? [] : deriveCodes(shop, previous))
       if ((await digestCode(code))!.hash === wanted) return code
     const seed = giftCards.createSeed()

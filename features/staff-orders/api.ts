@@ -209,7 +209,7 @@ async function create(
   if (key === undefined) throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
   const personalKeys = listDeclaredKeys(shop, draft.metadata)
   const complete = { ...(await withPaymentMethod(shop, draft)), ...omitUndefined({ personalKeys }) }
-  const { id } = await staffOrdersOf(shop).create(complete, key, staff.name)
+  const { id } = await staffOrdersOf(shop).create(complete, key, staff.name, draft)
   return await respond(shop, id, 201)
 }
 

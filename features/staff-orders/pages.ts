@@ -146,7 +146,7 @@ async function save({ shop, staff }: AdminVisit, given: Draft, typed: FormValues
   const draft = await withPaymentMethod(shop, { ...given, total })
   requireDraftFields(shop, draft)
   if (draft.edit === undefined)
-    return (await staffOrders.create(draft, check(keyField, typed['key'], 'form'), staff.name)).id
+    return (await staffOrders.create(draft, check(keyField, typed['key'], 'form'), staff.name, given)).id
   return (
     await staffOrders.edit({ ...draft, edit: { ...draft.edit, revision: draft.edit.revision! } }, staff.name)
   ).id

@@ -2,7 +2,13 @@
 
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { reasonLabels, pathCard, cardsQuery } from '#features/gift-cards/actions.ts'
+import {
+  reasonLabels,
+  pathCard,
+  replaceCardCode,
+  type CardWithCode,
+  cardsQuery,
+} from '#features/gift-cards/actions.ts'
 import { revealCode } from '#features/gift-cards/codes.ts'
 import { type GiftCard, type Movement } from '#features/gift-cards/node/gift-card.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
@@ -61,8 +67,7 @@ export const noteInput = (input: InputTypes) => input.text(t('Note'), { lengthMa
 export const toReference = (key: string): string => `admin-${computeCommandId('card', [key]).slice(-16)}`
 
 /** Redirects to a card's page, which shows its new code once. */
-export async function seeCode(visit: AdminVisit, id: GiftCard['id']): Promise<Response> {
-  const secret = await revealCode(visit.shop, id)
+export function seeCode(visit: AdminVisit, { card: { id }, code: secret }: CardWithCode) {
   if (secret === null) return seeOther(visit.shop, cardHref(id))
   const text = t('This is the card’s code. Copy it now, because it is shown only once.')
   return seeSecret(visit, { path: cardHref(id), text, label: t('Code'), secret })
@@ -174,11 +179,7 @@ export const cardPages = [
       const id = pathCard(visit.context)
       const typed = await readForm(visit.context)
       const { key, email } = checkForm(replaceForm, { ...typed, email: typed['email'] || undefined })
-      await giftCardsOf(visit.shop).replace(
-        { id, email, by: visit.staff.name },
-        computeCommandId('card', [key, id, email]),
-      )
-      return await seeCode(visit, id)
+      return seeCode(visit, await replaceCardCode(visit, id, { email }, key))
     }),
   ),
   adminPage('gift-cards:write').post(`${path}/close`, (visit) =>

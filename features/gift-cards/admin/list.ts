@@ -99,9 +99,9 @@ const issuePages = editPages({
   },
   save: ({ key, amount: typed, ...rest }, { shop, staff }) => {
     const amount = parseAmount(shop, typed, rest.currency)
-    return issueCard(shop, staff.name, { ...rest, amount, reference: toReference(key) })
+    return issueCard({ shop, staff }, { ...rest, amount, reference: toReference(key) })
   },
-  next: (id, visit) => seeCode(visit, id),
+  next: (issued, visit) => seeCode(visit, issued),
   layout: (fields, { staff }) => ({
     title: t('Issue gift card'),
     intro: paragraph(

@@ -26,7 +26,7 @@ function getStatus(
 
 /** Returns a card without its secret, as queries and events have it. */
 export function toGiftCard(rows: Pick<GiftCardRows, 'orders'>, card: StoredCard): GiftCard {
-  const { secret: _secret, ...rest } = card
+  const { secret: _secret, codeRequest: _codeRequest, ...rest } = card
   return { ...rest, status: getStatus(rows, card) }
 }
 

@@ -20,6 +20,7 @@ import {
 import type { GiftCardRows } from './gift-cards-table.ts'
 
 const { by, note, reference } = movementSchema.shape
+const codeRequest = text().max(100).optional()
 const byStaff = z.object({ id: orderIdSchema, by })
 const closedProblem = 'the gift card is closed'
 
@@ -61,7 +62,7 @@ export const issueBody = z.object({
     .array(
       giftCardSchema
         .pick({ currency: true, amount: true, recipient: true, locale: true })
-        .extend({ reference: reference.unwrap(), note, code: codeDigestSchema.optional() }),
+        .extend({ reference: reference.unwrap(), note, code: codeDigestSchema.optional(), codeRequest }),
     )
     .max(batchMax),
 })
@@ -69,23 +70,44 @@ export const issueBody = z.object({
 export type IssueBody = z.infer<typeof issueBody>
 
 /**
- * What has become of a card that was to be issued. It is `repeated` if its reference or its code already has
- * a card of that amount, and a `conflict` if that card has another amount.
+ * What has become of a card that was to be issued. If its reference or its code already has a card, it is either
+ * `repeated` or a `conflict`.
  */
 export const issuedSchema = z.object({
   id: orderIdSchema,
   outcome: z.enum(['created', 'repeated', 'conflict']),
 })
 
-/** Returns what issuing a card would lead to. */
+type NewCard = IssueBody['cards'][number]
+
+/**
+ * Returns whether `sale` is the request that has sold the card `known`, from the same sender. It may add the
+ * card's own code, as tills do after a restore.
+ */
+function isSameSale({ giftCards }: GiftCardRows, known: StoredCard, sale: NewCard, seller?: string): boolean {
+  const first = giftCards.findMovement(known.id, sale.reference)
+  if (first?.reason !== 'sold' || first.by !== seller || first.note !== sale.note) return false
+  // Replacing the code may have changed the recipient.
+  if (!known.isReplaced && known.recipient?.email !== sale.recipient?.email) return false
+  return sale.code === undefined ? !known.isPrinted : giftCards.find(sale.code.hash, true)?.id === known.id
+}
+
+/**
+ * Returns what issuing a card would lead to. An import describes a card, so any file may repeat it. A sale has
+ * taken money, so only the same sale is a repeat.
+ */
 export function checkNew(
-  { giftCards }: GiftCardRows,
-  card: IssueBody['cards'][number],
+  rows: GiftCardRows,
+  card: NewCard,
+  { origin, by: seller }: Pick<IssueBody, 'origin' | 'by'>,
 ): z.infer<typeof issuedSchema> {
   const id = toCardId(card.reference)
-  const known = giftCards.get(id) ?? (card.code && giftCards.find(card.code.hash, true))
+  const known = rows.giftCards.get(id) ?? (card.code && rows.giftCards.find(card.code.hash, true))
   if (!known) return { id, outcome: 'created' }
-  const isSame = known.amount === card.amount && known.currency === card.currency
+  const isSame =
+    known.amount === card.amount &&
+    known.currency === card.currency &&
+    (origin === 'imported' || isSameSale(rows, known, card, seller))
   return { id: known.id, outcome: isSame ? 'repeated' : 'conflict' }
 }
 
@@ -98,20 +120,23 @@ export const issueCards = command('gift-card.issue', {
     if (body.cards.some(({ currency }) => rows.currency.findOffered(currency) === null))
       return failed('conflict', 'the shop does not sell in this currency')
     const outcomes = body.cards.map((card) => {
-      const checked = checkNew(rows, card)
+      const checked = checkNew(rows, card, body)
       if (checked.outcome !== 'created') return checked
       const { code, reference: cause, note: why, ...fields } = card
       const movement = { at: formatInstant(atMs), by: body.by, reference: cause, note: why }
-      issue(rows, { ...fields, id: checked.id, origin: body.origin, last4: code?.last4 }, movement, index)
+      const isPrinted = body.origin === 'sold' && code !== undefined && rows.supports({ level: 5 })
+      const printed = { last4: code?.last4, ...(isPrinted && { isPrinted }) }
+      issue(rows, { ...fields, ...printed, id: checked.id, origin: body.origin }, movement, index)
       if (code !== undefined) rows.giftCards.addCode(checked.id, code.hash)
       return checked
     })
     return succeeded(outcomes)
   },
-  audit(rows, { origin, cards }) {
+  audit(rows, body) {
+    const { origin, cards } = body
     if (origin === 'sold' && cards.length === 1)
       return watchCard(rows, toCardId(cards[0]!.reference), 'issued')
-    const count = cards.filter((card) => checkNew(rows, card).outcome === 'created').length
+    const count = cards.filter((card) => checkNew(rows, card, body).outcome === 'created').length
     return () => describeBatch(origin === 'sold' ? 'gift-card.issued' : 'gift-card.imported', 'cards', count)
   },
 })
@@ -129,7 +154,7 @@ const moveBody = byStaff
 export type MoveBody = z.infer<typeof moveBody>
 
 /**
- * Books what a till has taken or given back, or a correction by staff. Idempotent per card and reference. A
+ * Books what a till has taken or given back, or a correction by staff. A reference counts once per card. A
  * correction also applies to a frozen card, and opens a closed card again.
  */
 export const moveBalance = command('gift-card.move', {
@@ -141,9 +166,9 @@ export const moveBalance = command('gift-card.move', {
     const { reason, amount } = fields
     const known = giftCards.findMovement(id, fields.reference)
     if (known !== null)
-      return known.amount === amount && known.reason === reason
+      return (['amount', 'reason', 'by', 'note'] as const).every((name) => known[name] === fields[name])
         ? succeeded(known)
-        : failed('key-reused', 'this reference is already recorded with another amount')
+        : failed('key-reused', 'this reference is already recorded for another request or sender')
     const balance = reason === 'spent' ? getSpendable(rows, card, currency) : card.balance
     if (card.isClosed && reason !== 'corrected')
       return failed('gift-card-changed', closedProblem, { balance })
@@ -173,7 +198,7 @@ export const closeCard = command('gift-card.close', {
   audit: (rows: GiftCardRows, { id }) => watchCard(rows, id, 'closed'),
 })
 
-const replaceBody = byStaff.extend({ email: text().max(254).optional() })
+const replaceBody = byStaff.extend({ email: text().max(254).optional(), codeRequest })
 /** The body of `gift-card.replace`. */
 export type ReplaceBody = z.infer<typeof replaceBody>
 
@@ -182,10 +207,16 @@ export const replaceCode = command('gift-card.replace', {
   level: 4,
   body: replaceBody,
   isRepeatableForDay: true,
-  apply: withCard((rows, card, { id, email }: ReplaceBody, at) => {
+  apply: withCard((rows, card, { id, email, codeRequest }: ReplaceBody, at) => {
     if (card.isClosed) return failed('conflict', closedProblem)
     rows.giftCards.replaceCodes(id)
-    const replaced = rows.giftCards.put({ ...card, isReplaced: true, last4: undefined, secret: undefined })
+    const replaced = rows.giftCards.put({
+      ...card,
+      isReplaced: true,
+      last4: undefined,
+      secret: undefined,
+      codeRequest,
+    })
     if (email !== undefined) deliver(rows, { ...replaced, recipient: { ...card.recipient, email } }, at)
     return succeeded(null)
   }),

@@ -64,6 +64,10 @@ export const storedCardSchema = giftCardSchema.omit({ status: true }).extend({
   restores: z.int(),
   /** With the cluster secret, the `seed` gives the code that has the `hash`. */
   secret: z.object({ seed: text(), hash: text() }).optional(),
+  /** Set if the card was sold with a printed code. */
+  isPrinted: z.literal(true).optional(),
+  /** Identifies the request that has asked for the current code, with its sender. No other one is shown it. */
+  codeRequest: text().optional(),
   /** When `secret` is deleted. */
   forgetAt: text().optional(),
 })

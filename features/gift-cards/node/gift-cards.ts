@@ -53,7 +53,9 @@ const cardQuery = query('gift-card', {
 const seedQuery = query('gift-card-seed', {
   level: 4,
   request: z.object({ id: orderIdSchema }),
-  response: z.object({ seed: text().optional(), hash: text().optional() }).nullable(),
+  response: z
+    .object({ seed: text().optional(), hash: text().optional(), codeRequest: text().optional() })
+    .nullable(),
 })
 const pageQuery = query('gift-cards', {
   level: 4,
@@ -94,7 +96,7 @@ export function createGiftCardService(context: Core<GiftCardRows>) {
   })
   log.handleQuery(seedQuery, ({ id }) => {
     const card = giftCards.get(id)
-    return card && isRevealable(card) ? { ...card.secret } : null
+    return card && isRevealable(card) ? { ...card.secret, codeRequest: card.codeRequest } : null
   })
   log.handleQuery(pageQuery, (request) => {
     const { items, next } = giftCards.page(request)
@@ -102,7 +104,7 @@ export function createGiftCardService(context: Core<GiftCardRows>) {
   })
   log.handleQuery(movementsQuery, (request) => giftCards.pageMovements(request))
   log.handleQuery(sumsQuery, (period) => reports.run(monthReport, period))
-  log.handleQuery(previewQuery, ({ cards }) => cards.map((card) => checkNew(shop, card)))
+  log.handleQuery(previewQuery, (body) => body.cards.map((card) => checkNew(shop, card, body)))
   log.handleQuery(refundQuery, ({ order, amount }) => planRefund(shop, shop.orders.read(order), amount))
   log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) => findHolders(giftCards, clock, emailKey, afterId))
   return {

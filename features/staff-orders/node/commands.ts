@@ -211,7 +211,8 @@ export const createOrder = command('order.create', {
   prepare: (rows, { draft }, clock) => rows.products.preloadInSlices(draft.lines, clock),
   apply(tables: OrderRows, body, position): Changed {
     const known = tables.orders.get(body.id)
-    if (known?.bodyHash === body.hash) return succeeded(omitPersonalData(known))
+    // An order from before feature level 5 has only the first part of the hash.
+    if (known?.bodyHash && body.hash.startsWith(known.bodyHash)) return succeeded(omitPersonalData(known))
     if (known !== null)
       return failed('key-reused', 'this Idempotency-Key was used for another order', { order: known.id })
     const draft = { ...body.draft, edit: undefined }
@@ -331,6 +332,7 @@ export const editOrder = command('order.edit', {
 /** Publishes the event `order.payment-requested`, which e-mails the customer how to pay. */
 export const requestPayment = command('order.request-payment', {
   level: 1,
+  isRepeatableForDay: true,
   body: z.object({ order: orderIdSchema }),
   apply({ orders }: OrderRows, body): ApplyOutcome<null> {
     const order = orders.get(body.order)

@@ -21,7 +21,7 @@ const previewQuery = query('order-preview', {
 
 /**
  * Hashes a draft, to recognize a retry of the same request. Parsing it first puts the keys in a fixed order.
- * `paymentMethod`, `locale` and `ignorePacking` are left out, because they may differ between retries.
+ * `paymentMethod`, `locale` and `ignorePacking` are left out, because their defaults may change between retries.
  */
 function hashDraft({
   paymentMethod: _paymentMethod,
@@ -30,6 +30,13 @@ function hashDraft({
   ...draft
 }: Draft): string {
   return hash('sha256', JSON.stringify(draftSchema.parse(draft))).slice(0, 32)
+}
+
+type Choices = { readonly paymentMethod?: string | undefined; readonly locale?: string | undefined }
+
+/** Hashes the fields that `hashDraft` leaves out, as a request has named them. */
+function hashChoices({ paymentMethod, locale }: Choices): string {
+  return hash('sha256', JSON.stringify([paymentMethod, locale])).slice(0, 16)
 }
 
 /** Creates, edits and exchanges orders for staff. The returned orders have no personal data. */
@@ -69,15 +76,16 @@ export function createStaffOrderService(context: Core<OrderRows>) {
 
     /**
      * Creates an order or an exchange, once per idempotency `key` of the staff member `by`.
+     * @param chosen What the request itself has named, where the draft has the shop's defaults.
      * @throws `conflict` with `errors` by field, `total-changed`, `key-reused` with the `order` of that key,
      * `not-found`, `precondition-failed`, `no-primary`, `outcome-unknown`
      */
-    async create(draft: Draft, key: string, by: string): Promise<OrderRecord> {
+    async create(draft: Draft, key: string, by: string, chosen: Choices = draft): Promise<OrderRecord> {
       const id = computeOrderId(`staff ${by}` as UserId, key)
       return await log.submit(createOrder, {
         id,
         draft: withDay(draft),
-        hash: hashDraft(draft),
+        hash: hashDraft(draft) + (log.supports({ level: 5 }) ? hashChoices(chosen) : ''),
         by,
       })
     },

@@ -401,6 +401,11 @@ export function computeCommandId(kind: string, content: readonly unknown[]): Com
   return parseCommandId(`${kind}:${hash('sha256', JSON.stringify(content))}`)
 }
 
+/** Binds the key of a request that returns a secret to its sender, so that nobody else can repeat it. */
+export function toSenderKey(sender: { readonly id: string }, key: string | undefined): string | undefined {
+  return key === undefined ? undefined : computeCommandId('sender', [sender.id, key])
+}
+
 /**
  * Returns the Idempotency-Key header, or undefined without one.
  * @throws `invalid-request` if it is malformed.

@@ -52,11 +52,11 @@ export async function register(request: AppRequest, account: z.output<typeof acc
   const { shop, context } = request
   await requireUncommon(account.password, [shop.branding.brand.name, account.email])
   shop.attempts.count('registrationsPerHour', shop.clientIps.of(context))
-  // Derive the deduplication id from the idempotency key, the email and the password. Without the password,
+  // Derive the deduplication id from the idempotency key and the whole account. Without the password,
   // someone who guessed the key could replay the registration and get a session. These values are signed
   // instead of only hashed: the id is stored, and an attacker could quickly test password guesses against a
   // plain hash.
-  const typed = JSON.stringify([key, account.email.toLowerCase(), account.password])
+  const typed = JSON.stringify([key, account.email.toLowerCase(), account.password, account.name])
   const content = shop.signer.sign('registration', typed).toSorted().slice(0, 1)
   const id = key === undefined ? undefined : computeCommandId('account', content)
   const created = await replacingGuest(request, (guest) =>

@@ -37,8 +37,8 @@ export function isOrphaned({ people, apiKeys }: AppContext, key: ApiKey): boolea
 }
 
 /**
- * Creates or updates an API key. A new key's secret is derived from the idempotency key `requestKey`, so a
- * retry returns the same secret.
+ * Creates or updates an API key. A new key's secret is derived from the idempotency key `requestKey` and the
+ * sender, so only that sender's retry returns the same secret.
  * @throws the errors of `ApiKeys.put`
  */
 export async function putKey(
@@ -47,7 +47,9 @@ export async function putKey(
   { requestKey = randomUUID(), isNew = false }: { requestKey?: string | undefined; isNew?: boolean } = {},
 ): Promise<PutKeyResult> {
   const deriveSecrets = (id: string): string[] =>
-    shop.signer.sign('key', JSON.stringify([id, requestKey])).map((signature) => apiKeyPrefix + signature)
+    shop.signer
+      .sign('key', JSON.stringify([id, requestKey, staff.id]))
+      .map((signature) => apiKeyPrefix + signature)
   return await shop.apiKeys.put(fields, staff, { deriveSecrets, isNew })
 }
 

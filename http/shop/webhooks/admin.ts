@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { check } from '#http/core/routes/input.ts'
+import { check, toSenderKey } from '#http/core/routes/input.ts'
 import { readForm } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { seeSecret } from '#http/core/routes/shown-once.ts'
@@ -225,10 +225,10 @@ const editor = new Editor({
       render: (form, name) => eventsHtml(shop, form, name),
     }),
   }),
-  save: async ({ key, name, ...fields }, { shop, stored }) => {
+  save: async ({ key, name, ...fields }, { shop, staff, stored }) => {
     const { url, events } = check(webhookBody, fields, 'webhook')
     checkEventFilters(shop, { events }, 'webhook')
-    const requestKey = stored ? undefined : check(keyField, key, 'key')
+    const requestKey = stored ? undefined : toSenderKey(staff, check(keyField, key, 'key'))
     const secret = await shop.node.webhooks
       .save(name, { url, events, isOn: !stored?.value.disabled }, requestKey)
       .catch(explainRefusal)
@@ -266,7 +266,10 @@ async function runAction(visit: AdminVisit): Promise<Outcome> {
       await webhooks.save(name, { url, events, isOn: action === 'on' })
       return done('saved')
     case 'secret': {
-      const secret = await webhooks.rotateSecret(name, check(keyField.optional(), key, 'key'))
+      const secret = await webhooks.rotateSecret(
+        name,
+        toSenderKey(visit.staff, check(keyField.optional(), key, 'key')),
+      )
       return seeSigningSecret(visit, name, secret)
     }
     case 'replay':

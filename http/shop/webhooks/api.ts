@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '#http/core/routes/endpoint.ts'
-import { requireSameAsPath } from '#http/core/routes/input.ts'
+import { idempotencyKey, requireSameAsPath, toSenderKey } from '#http/core/routes/input.ts'
 import { writeProblems } from '#http/core/routes/problems.ts'
-import { requestObject } from '#http/core/routes/request-schemas.ts'
+import { keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createItemsSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import {
   checkEventFilters,
@@ -106,9 +106,13 @@ export const webhookRoutes = [
   administrator('system').post('/api/admin/webhooks/{name}/secret', {
     isSensitive: true,
     summary: 'Rotate the signing secret. The old secret also signs for 24 hours',
+    headers: keyHeader,
     response: secretResponseSchema,
-    handler: async ({ shop, context }) => ({
-      secret: await shop.node.webhooks.rotateSecret(webhookName(context)),
+    handler: async ({ shop, context, staff }) => ({
+      secret: await shop.node.webhooks.rotateSecret(
+        webhookName(context),
+        toSenderKey(staff, idempotencyKey(context)),
+      ),
     }),
   }),
   administrator('system').post('/api/admin/webhooks/{name}/replay', {

@@ -14,6 +14,7 @@ import {
   type CommandDefinition,
   type AppliedEntry,
 } from './commands.ts'
+import { toSenderCommandId } from './deduplication.ts'
 import { isInEffect, type Feature } from './feature-level.ts'
 import { LostAttempts, restartWaitMs } from './lost-attempts.ts'
 import { proposeRpc } from './messages.ts'
@@ -334,7 +335,7 @@ export class LogClient {
     if (stored !== null) return Promise.resolve({ result: stored, index: raftDriver.appliedIndex })
     return withTimeout(
       clock,
-      this.#inFlight.get(proposal.id) ?? this.#append(proposal),
+      this.#inFlight.get(toSenderCommandId(proposal)) ?? this.#append(proposal),
       timeoutMs,
       outcomeUnknown,
     )
@@ -369,8 +370,9 @@ export class LogClient {
         .then((entry) => this.#waitForCommit(entry))
     }
     const appended = checks.prepare(body, clock)?.then(propose, propose) ?? propose()
-    this.#inFlight.set(id, appended)
-    const forget = () => this.#inFlight.delete(id)
+    const flightId = toSenderCommandId({ id, actor })
+    this.#inFlight.set(flightId, appended)
+    const forget = () => this.#inFlight.delete(flightId)
     appended.then(() => {
       metrics.observe('log_commit_duration_seconds', clock.monotonicMs() - startMs)
       forget()

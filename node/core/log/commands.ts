@@ -76,8 +76,8 @@ type Definition<Rows, Body, Value, Stored> = {
    */
   prepare?(rows: NoInfer<Rows>, body: NoInfer<Body>, clock: Clock): Promise<void>
   /**
-   * Set this to store the result for 24 hours, for clients that retry with an Idempotency-Key. Other commands
-   * are retried only by nodes, for at most a minute.
+   * Set this to store the result for 24 hours, for clients that retry with an Idempotency-Key. Only the same
+   * `actor` gets that result. Other commands are retried only by nodes, for at most a minute.
    */
   readonly isRepeatableForDay?: true
   /**
@@ -152,7 +152,7 @@ export type CommandChecks = {
    * Returns the stored result of a duplicate command, or null if the command is new or its result has
    * expired.
    */
-  storedResult(command: Pick<Command, 'id' | 'body'>): CommandResult | null
+  storedResult(command: Proposal): CommandResult | null
   /** Calls the command's `prepare`, if it has one. */
   prepare(body: CommandBody, clock: Clock): Promise<void> | undefined
 }

@@ -1,4 +1,5 @@
 import type { Connection } from '#node/core/sqlite/connection.ts'
+import type { Actor } from '#util/actor.ts'
 import { dayMs } from '#util/durations.ts'
 import type { CommandId, LogIndex } from '#util/ids.ts'
 
@@ -14,6 +15,14 @@ const dayRowsMax = 10_000_000
  * commands fast.
  */
 const pruneRowsMax = 8
+
+/**
+ * Returns the id of a command together with its sender. Clients choose their idempotency keys, so two of them
+ * may choose the same one. The sender's name counts, and not its id, so that a retry outlasts a rotated key.
+ */
+export function toSenderCommandId({ id, actor }: { id: CommandId; actor?: Actor | undefined }): CommandId {
+  return actor === undefined ? id : (`${id} ${actor.kind} ${actor.name}` as CommandId)
+}
 
 /**
  * Stores command results for deduplication (Raft dissertation, 6.3). Rows expire by log index

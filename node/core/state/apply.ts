@@ -4,6 +4,7 @@
 
 import { applyClusterTimeMs } from '#node/core/log/cluster-time.ts'
 import type { Command } from '#node/core/log/commands.ts'
+import { toSenderCommandId } from '#node/core/log/deduplication.ts'
 import { failed, type ApplyOutcome } from '#node/core/log/outcome.ts'
 import type { LogRows } from '#node/core/log/rows.ts'
 import { isRandomCommandId, type LogIndex } from '#util/ids.ts'
@@ -46,7 +47,8 @@ export function runCommand(
   if (result.ok) for (const complete of observations) complete?.(result.value, index)
   if (result.ok && definition.derive !== undefined) return outcome
   const stored = result.ok ? (definition.shrink?.(result.value) ?? result) : result
-  if (isForDay) tables.results.putForDay(id, tables.clusterTimeMs(), stored)
+  const dayId = isForDay && tables.supports({ level: 5 }) ? toSenderCommandId(command) : id
+  if (isForDay) tables.results.putForDay(dayId, tables.clusterTimeMs(), stored)
   else tables.results.put(id, index, stored)
   return outcome
 }

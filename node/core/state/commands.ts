@@ -2,11 +2,12 @@ import { clusterCommands } from '#node/core/cluster/commands.ts'
 import {
   unsupported,
   type AnyCommand,
-  type Command,
   type CommandBody,
   type CommandChecks,
   type Observer,
+  type Proposal,
 } from '#node/core/log/commands.ts'
+import { toSenderCommandId } from '#node/core/log/deduplication.ts'
 import { isTooOld, type ReleaseLevels } from '#node/core/log/feature-level.ts'
 import type { CommandResult } from '#node/core/log/outcome.ts'
 import type { LogRows } from '#node/core/log/rows.ts'
@@ -70,11 +71,13 @@ export class CommandTable {
   }
 
   /** Returns the result of the command's first execution, or null if it is new or its result has expired. */
-  findStoredResult(rows: LogRows, { id, body }: Pick<Command, 'id' | 'body'>): CommandResult | null {
+  findStoredResult(rows: LogRows, command: Proposal): CommandResult | null {
+    const { id, body } = command
     const definition = this.byKind.get(body.kind)
     const derived = definition?.derive?.(rows, body as never) ?? null
     if (derived !== null) return { ok: true, value: derived }
-    const stored = rows.results.get(id) as CommandResult | null
+    const own = definition?.isRepeatableForDay ? rows.results.get(toSenderCommandId(command)) : null
+    const stored = (own ?? rows.results.get(id)) as CommandResult | null
     if (stored === null || 'ok' in stored) return stored
     const value = definition?.restore?.(rows, stored, body as never) ?? null
     return value === null ? null : { ok: true, value }

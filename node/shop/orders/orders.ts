@@ -45,7 +45,14 @@ import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
 import { orderEvent, type OrderRecord } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 import { pickPersonalData } from './personal-data.ts'
-import { validateIntent, isSameRequest, keyReused, computeOrderId, withContact } from './placing/checkout.ts'
+import {
+  validateIntent,
+  hasOtherCardAmounts,
+  isSameRequest,
+  keyReused,
+  computeOrderId,
+  withContact,
+} from './placing/checkout.ts'
 import { HomeCheckout } from './placing/home-checkout.ts'
 import { orderChanged } from './placing/insert.ts'
 import { Outbox } from './placing/outbox.ts'
@@ -232,7 +239,7 @@ export class OrderService {
 
   async #placeAtHome(user: UserId, request: RoutedOrderRequest): Promise<PlaceOrderResult> {
     const found = await this.#checkout.checkOut(user, request)
-    if (!isSameRequest(found.bodyHash, request)) throw keyReused()
+    if (!isSameRequest(found.bodyHash, request) || hasOtherCardAmounts(found, request)) throw keyReused()
     // Flush the list of sold cart entries to disk. Otherwise the purchased items could reappear in the cart
     // after a crash. A full disk does not fail the order.
     await this.#carts.sold.flush().catch((error: unknown) => {

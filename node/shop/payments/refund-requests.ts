@@ -17,6 +17,7 @@ import {
   type Changed,
 } from '#node/shop/orders/changes/outcome.ts'
 import { appendEntry, returnToCards } from '#node/shop/orders/changes/related-orders.ts'
+import { isRetryOfRequest } from '#node/shop/orders/ledger/retries.ts'
 import { listEventsOf, type EventOf } from '#node/shop/orders/ledger/events.ts'
 import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
@@ -155,13 +156,12 @@ function repeatRequest(
   { refunds }: PaymentRecord,
   order: OrderRecord,
   body: RefundRequest,
-  { index, credit }: EventOf<'refund-requested'>,
+  { index }: EventOf<'refund-requested'>,
   currency: Currency,
 ): Changed {
   const plan = planGatewayRefund({ ...body, to: 'refunded' }, getOrderAtRevision(order, index), currency)
   const total = refunds.find(({ request }) => request?.entry === index)?.request?.total
-  const isSame =
-    !('problem' in plan) && JSON.stringify([plan.amount, plan.credit]) === JSON.stringify([total, credit])
+  const isSame = !('problem' in plan) && isRetryOfRequest({ ...plan, restock: body.restock }, order, index, total)
   if (isSame) return succeeded(omitPersonalData(order))
   const problem = 'this reference is already used for another amount or other items'
   return reject({ problem, path: 'reference' }, order)

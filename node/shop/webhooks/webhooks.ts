@@ -162,10 +162,11 @@ function createEditor(context: WebhookContext) {
       const nowMs = clusterTime.calendarMs()
       let shown = fresh.secret
       await updateExisting(name, (webhook) => {
-        const newest = webhook.secrets[0]!
-        const isRetry = idempotencyKey !== undefined && newest.idempotencyKey === idempotencyKey
-        shown = isRetry ? newest.secret : fresh.secret
-        if (isRetry) return webhook
+        const first = webhook.secrets.find(
+          (one) => idempotencyKey !== undefined && one.idempotencyKey === idempotencyKey,
+        )
+        shown = (first ?? fresh).secret
+        if (first !== undefined) return webhook
         const old = webhook.secrets
           .map((previous) => ({ ...previous, endsAtMs: previous.endsAtMs ?? nowMs + secretGracePeriodMs }))
           .filter(({ endsAtMs }) => endsAtMs > nowMs)

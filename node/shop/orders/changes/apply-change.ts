@@ -11,9 +11,9 @@ import { isSale } from '#node/shop/orders/ledger/ledger.ts'
 import { canReopen } from '#node/shop/orders/ledger/lifecycle.ts'
 import { findByReference } from '#node/shop/orders/ledger/references.ts'
 import { repriceRestored } from '#node/shop/orders/ledger/repricing.ts'
+import { isRetryOf } from '#node/shop/orders/ledger/retries.ts'
 import {
   getOrderAtRevision,
-  isRetryOf,
   planTransition,
   rejectRefund,
   withEntry,
@@ -76,7 +76,7 @@ function cancelBeforePlacement(
  * Detects a repeated request. Returns the original result for a retry, a rejection if the reference was used
  * for something else, or null if the change is new.
  */
-function findRepeat(change: TransitionBody, order: OrderRecord): Changed | null {
+function findRepeat(tables: OrderRows, change: TransitionBody, order: OrderRecord): Changed | null {
   const { to, user, revision } = change
   const { status } = order
   const { index, isUndone } = findByReference(order, change)
@@ -92,8 +92,8 @@ function findRepeat(change: TransitionBody, order: OrderRecord): Changed | null 
       order,
     )
   if (index >= 0 && !isUndone) {
-    const problem = 'this reference is already recorded with another amount or other items'
-    return isRetryOf(change, order, index)
+    const problem = 'this reference is already recorded with another amount, other items or other details'
+    return isRetryOf(change, order, index, hasLostContact(tables, order))
       ? toOutcome(getOrderAtRevision(order, index + 1), null)
       : reject({ problem, path: 'reference' }, order)
   }
@@ -242,7 +242,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   if (user !== undefined && to !== 'cancelled') return failed('forbidden', 'a shopper may only cancel')
   if (before === null && user !== undefined) return cancelBeforePlacement(tables, id, user, position)
   if (before === null || (user !== undefined && findAccess(tables, before, user) === null)) return noSuchOrder
-  const repeat = findRepeat(change, before)
+  const repeat = findRepeat(tables, change, before)
   if (repeat !== null) return repeat
   if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)
   const outdated = checkRevision(before, revision)

@@ -466,17 +466,3 @@ export function toErrorData({ problem, path, max }: Rejection, status: OrderStat
   const errors = path === undefined ? undefined : [{ path, message: problem }]
   return { status, ...omitUndefined({ errors, max }) }
 }
-
-/**
- * Returns whether a change is a retry of the history entry at `index`: it asks for the same amounts and
- * units.
- */
-export function isRetryOf(change: OrderChange, order: OrderRecord, index: number): boolean {
-  const entry = order.history[index]!
-  if (change.to !== 'credited' && !namesGoods(change))
-    return change.amount === undefined || change.amount === entry.amount
-  const plan = planTransition({ ...change, ignoreHolds: true }, getOrderAtRevision(order, index))
-  const describe = (one: Plan): string =>
-    JSON.stringify([one.amount, one.credit, one.lines, one.overshipped, one.isReturn, one.returned])
-  return !('problem' in plan) && describe(plan) === describe(entry)
-}

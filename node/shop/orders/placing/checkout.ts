@@ -20,6 +20,7 @@ import {
   hashContents,
 } from '#node/shop/carts/pricing.ts'
 import { giftsSchema } from '#node/shop/discounts/discount.ts'
+import { listEventsOf } from '#node/shop/orders/ledger/events.ts'
 import type { RoutedOrderRequest } from '#node/shop/orders/messages.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -71,6 +72,14 @@ function requestHash(request: OrderRequest): string {
  */
 export function isSameRequest(bodyHash: string, request: OrderRequest): boolean {
   return bodyHash === '' || bodyHash === requestHash(request)
+}
+
+/** Returns whether gift cards have paid other amounts for an order than a request names. Its hash lacks them. */
+export function hasOtherCardAmounts(order: OrderRecord, { giftCards = [] }: OrderRequest): boolean {
+  if (giftCards.length === 0) return false
+  const shares = listEventsOf(order, 'paid')[0]?.giftCards ?? []
+  const amounts = giftCards.map(({ amount }) => amount).filter((amount) => amount > 0)
+  return shares.some(({ amount }, at) => amount !== amounts[at])
 }
 
 /** Creates the error for an Idempotency-Key that was used with a different request. */

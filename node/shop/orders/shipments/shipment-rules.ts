@@ -137,7 +137,8 @@ export function planShipment(change: OrderChange, order: OrderRecord): Plan | Re
   return 'problem' in shipment ? shipment : { status: 'changed', shipment: number }
 }
 
-function describeTracking(tracking: Tracking): string {
+/** Returns a text that is equal for equal tracking. */
+export function describeTracking(tracking: Tracking): string {
   return JSON.stringify([tracking.carrier, tracking.url, listTrackingNumbers(tracking)])
 }
 

@@ -1,0 +1,82 @@
+/** Tells a retry from another change with the same reference, by what the recorded history entry has done. */
+
+import { listEvents } from './events.ts'
+import { sumCards } from './gift-cards.ts'
+import { getOrderAtRevision, namesGoods, planTransition } from './state-machine.ts'
+import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
+import { describeTracking } from '#node/shop/orders/shipments/shipment-rules.ts'
+import type { OrderChange, Plan } from '#node/shop/orders/changes/order-change.ts'
+
+/** The changes whose amount or units have a default, which only planning them reveals. */
+const plannedChanges = new Set<OrderChange['to']>([
+  'paid',
+  'refunded',
+  'charged-back',
+  'credited',
+  'shipped',
+  'return-received',
+  'return-waived',
+])
+
+/** Returns whether a plan moves the same money and units as a recorded one. */
+function isSamePlan(plan: Plan, recorded: Plan): boolean {
+  const fields = [
+    'amount',
+    'credit',
+    'lines',
+    'overshipped',
+    'isReturn',
+    'awaited',
+    'returned',
+    'returnOf',
+  ] as const
+  return fields.every((field) => JSON.stringify(plan[field]) === JSON.stringify(recorded[field]))
+}
+
+/** Returns whether a refund sends its money the same way as an entry: back, or to a new card. */
+function hasSameRoute({ isStoreCredit }: OrderChange, entry: HistoryEntry): boolean {
+  const wasCredit = entry.giftCards?.some((share) => share.isStoreCredit && share.replaces === undefined)
+  return wasCredit ? isStoreCredit === true : !isStoreCredit || sumCards(entry) === entry.amount
+}
+
+/** Returns whether a shipment has the tracking of an entry, unless that was corrected or erased since. */
+function hasSameTracking(change: OrderChange, order: OrderRecord, index: number, isErased: boolean): boolean {
+  const [event, ...later] = listEvents(order).slice(index)
+  if (!event || !('shipment' in event)) return true
+  if (event.shipment !== (change.shipmentNumber ?? event.shipment)) return false
+  if (change.to !== 'shipped' || isErased) return true
+  if (later.some((one) => one.kind === 'tracking-changed' && one.shipment === event.shipment)) return true
+  return describeTracking(order.tracking?.[event.shipment] ?? {}) === describeTracking(change.shipment ?? {})
+}
+
+/** Returns whether a change asks for just what the history entry at `index` has done. */
+export function isRetryOf(
+  change: OrderChange,
+  order: OrderRecord,
+  index: number, isErased: boolean
+): boolean {
+  const entry = order.history[index]!
+  if (change.restock !== entry.restock || !hasSameRoute(change, entry)) return false
+  if (!hasSameTracking(change, order, index, isErased)) return false
+  if (change.to === 'voided') return change.entry === entry.voids
+  // A provider's payment or refund follows other rules, so only its amount can be compared.
+  const isAtProvider = entry.by === 'system' || entry.status === 'refund-requested'
+  if (!namesGoods(change) && (isAtProvider || !plannedChanges.has(change.to)))
+    return change.amount === undefined || change.amount === entry.amount
+  const plan = planTransition({ ...change, ignoreHolds: true }, getOrderAtRevision(order, index))
+  return !('problem' in plan) && isSamePlan(plan, entry)
+}
+
+/**
+ * Returns whether a refund through a gateway asks for just what the request at `index` has done.
+ * @param total The amount of that request. Its entry has only the part that the gateway sends.
+ */
+export function isRetryOfRequest(
+  plan: Plan & Pick<OrderChange, 'restock'>,
+  order: OrderRecord,
+  index: number,
+  total = 0,
+): boolean {
+  const entry = order.history[index]!
+  return plan.restock === entry.restock && isSamePlan(plan, { ...entry, amount: total })
+}

@@ -153,6 +153,28 @@ describe('a purchase', needs(chromium), () => {
     expect(await typed()).toBe(false)
   })
 
+  test('the checkout draft follows a guest’s login, but does not pass to the next account', async () => {
+    const { page } = await shop.visit()
+    const register = async (email: string): Promise<void> => {
+      await page.request.post('/register', { form: { email, password: 'correct horse' } })
+    }
+    const checkOut = async (): Promise<string> => {
+      await page.goto('/?q=lamp')
+      await page.click('.product-card')
+      await page.click('#add')
+      await page.waitForSelector('#added .added')
+      await page.goto('/checkout')
+      return await page.inputValue('[name=note]')
+    }
+    await checkOut()
+    await page.click('#note-panel summary')
+    await page.fill('[name=note]', 'Ring twice')
+    await register('first@example.org')
+    expect(await checkOut()).toBe('Ring twice')
+    await register('next@example.org')
+    expect(await checkOut()).toBe('')
+  })
+
   test("works without JavaScript, except for the cart's item count", async () => {
     const { page } = await shop.visit({ javaScriptEnabled: false })
     await page.goto('/?q=lamp')

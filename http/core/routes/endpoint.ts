@@ -2,6 +2,7 @@
 
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
+import { withCookies } from '#http/core/auth/cookies.ts'
 import { rolesByPermission, type Permission, type Staff } from '#http/core/auth/roles.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import type { Currency } from '#util/currencies.ts'
@@ -36,11 +37,13 @@ export class JsonResult {
   readonly value: unknown
   readonly headers: HeaderList
   readonly status: number | undefined
+  readonly cookies: readonly string[]
 
-  constructor(value: unknown, headers: HeaderList, status?: number) {
+  constructor(value: unknown, headers: HeaderList, status?: number, cookies: readonly string[] = []) {
     this.value = value
     this.headers = headers
     this.status = status
+    this.cookies = cookies
   }
 }
 
@@ -177,7 +180,10 @@ function toResponse(
   headers: HeaderList,
 ): Response {
   if (result instanceof JsonResult)
-    return responses.json(result.value, result.status ?? status, Object.assign(headers, result.headers))
+    return withCookies(
+      responses.json(result.value, result.status ?? status, Object.assign(headers, result.headers)),
+      result.cookies,
+    )
   if (result instanceof Response) return result
   return status === 204 ? responses.empty(status, headers) : responses.json(result, status, headers)
 }

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Shopper } from '#http/core/auth/auth.ts'
+import { withCookies } from '#http/core/auth/cookies.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { toVisibleAddress } from '#http/core/routes/audience.ts'
 import { anybody, shopper, JsonResult, type ShopperRequest } from '#http/core/routes/endpoint.ts'
@@ -10,6 +11,7 @@ import { keyHeader, flagSchema } from '#http/core/routes/request-schemas.ts'
 import { nodeResponse, responseObject } from '#http/core/routes/response-schemas.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { createGuest } from '#http/shop/carts/actions.ts'
+import { forgetEntries, forgetOthersEntries } from '#http/shop/carts/entries.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
 import { rethrowAfterSideEffect } from '#util/errors.ts'
 import {
@@ -70,13 +72,22 @@ const logoutQuery = z.strictObject({
   everywhere: flagSchema.optional().describe('Revoke all sessions of the user'),
 })
 
-/** Issues a session token and returns it both in the body and as a cookie. */
-function startSession({ shop, context }: AppRequest, authenticated: AuthenticatedUser): JsonResult {
+/** Runs `authenticate`, issues a session token, and returns it both in the body and as a cookie. */
+async function startSession(
+  request: AppRequest,
+  authenticate: () => Promise<AuthenticatedUser>,
+): Promise<JsonResult> {
+  const { shop, context } = request
+  const previous = shop.auth.findUser(context)
+  const authenticated = await authenticate()
   const { user, sessionsSince } = authenticated
   const issued = shop.tokens.issue(user.id, sessionsSince)
-  const cookie = shop.auth.createSessionCookie(context, issued)
-  const headers = { 'Set-Cookie': cookie, ...homeHeader(shop, user.id) }
-  return new JsonResult(serializeSession(shop, issued.token, authenticated), headers)
+  const cookies = [
+    shop.auth.createSessionCookie(context, issued),
+    ...forgetOthersEntries(request, previous, user.id),
+  ]
+  const session = serializeSession(shop, issued.token, authenticated)
+  return new JsonResult(session, homeHeader(shop, user.id), undefined, cookies)
 }
 
 /**
@@ -97,7 +108,8 @@ async function renewSession(
 }
 
 function loggedOutResponse({ shop, context }: AppRequest): Response {
-  return shop.responses.empty(204, { 'Set-Cookie': shop.auth.createSessionCookie(context, null) })
+  const cookies = [shop.auth.createSessionCookie(context, null), ...forgetEntries({ shop, context })]
+  return withCookies(shop.responses.empty(204), cookies)
 }
 
 const accountProblems = ['conflict', 'too-many-requests', 'no-primary', 'outcome-unknown'] as const
@@ -110,7 +122,7 @@ export const accountRoutes = [
     status: 201,
     response: sessionResponse,
     problems: ['no-home', 'overloaded', 'too-many-requests'],
-    handler: async (request) => startSession(request, await createGuest(request)),
+    handler: (request) => startSession(request, () => createGuest(request)),
   }),
   anybody.post('/api/accounts', {
     summary: 'Register. Merges the guest’s cart and revokes the guest’s token',
@@ -119,8 +131,8 @@ export const accountRoutes = [
     status: 201,
     response: sessionResponse,
     problems: ['email-taken', 'too-many-requests', 'no-primary', 'outcome-unknown'],
-    handler: async (request) =>
-      startSession(request, await register(request, request.body, idempotencyKey(request.context))),
+    handler: (request) =>
+      startSession(request, () => register(request, request.body, idempotencyKey(request.context))),
   }),
   anybody.post('/api/session', {
     summary: 'Log in. Merges the guest’s cart and revokes the guest’s token',
@@ -128,7 +140,7 @@ export const accountRoutes = [
     body: loginBody,
     response: sessionResponse,
     problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home', 'outcome-unknown'],
-    handler: async (request) => startSession(request, await logIn(request, request.body)),
+    handler: (request) => startSession(request, () => logIn(request, request.body)),
   }),
   anybody.post('/api/password-resets', {
     summary: 'Request a password reset. The event `account.password-forgotten` has the link to email',
@@ -148,7 +160,7 @@ export const accountRoutes = [
     body: resetBody,
     response: sessionResponse,
     problems: ['forbidden', 'unauthorized', ...accountProblems],
-    handler: async (request) => startSession(request, await resetPassword(request, request.body)),
+    handler: (request) => startSession(request, () => resetPassword(request, request.body)),
   }),
   shopper.get('/api/session', {
     summary: 'Get the session: user, home server and server set',

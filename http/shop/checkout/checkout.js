@@ -12,7 +12,9 @@
  * The checkout form, or null if the page has none. In that case, the `if` at the end of this file starts
  * nothing.
  */
-const form = /** @type {FormWith<never> & WithData<'live'>} */ (document.querySelector('form.checkout'))
+const form = /** @type {FormWith<never> & WithData<'live' | 'user' | 'guest'>} */ (
+  document.querySelector('form.checkout')
+)
 /**
  * The names of the "live" controls, such as the country. A change to one of them makes the script ask the
  * server to render the form again.
@@ -33,10 +35,15 @@ const describeLive = (values) => JSON.stringify(liveNames.map((name) => values[n
 /** @param {string} selector */
 const openPanel = (selector) => form.querySelector(selector)?.setAttribute('open', '')
 
-/** @returns {Draft} */
+/**
+ * Returns the draft, unless another shopper has typed it. A guest who logs in keeps it, like the cart.
+ * @returns {Draft}
+ */
 function readDraft() {
   try {
-    return JSON.parse(sessionStorage.getItem(draftKey) ?? '{}') ?? {}
+    const { user, guest, values } = JSON.parse(sessionStorage.getItem(draftKey) ?? '{}')
+    const isOwn = user === form.dataset.user || (guest === 'true' && form.dataset.guest === 'false')
+    return (isOwn && values) || {}
   } catch {
     return {}
   }
@@ -44,7 +51,8 @@ function readDraft() {
 
 /** @param {Draft} values */
 function saveDraft(values) {
-  sessionStorage.setItem(draftKey, JSON.stringify({ ...readDraft(), ...values }))
+  const { user, guest } = form.dataset
+  sessionStorage.setItem(draftKey, JSON.stringify({ user, guest, values: { ...readDraft(), ...values } }))
 }
 
 /**
@@ -281,6 +289,8 @@ function restoreDraft() {
   const rendered = readRendered()
   const typed = readValues()
   const draft = readDraft()
+  // Make the draft this shopper's, or empty it, so that nobody after them gets it.
+  if (draftKey in sessionStorage) saveDraft({})
   // Keep an address that the shopper has typed before logging in, instead of selecting a saved address.
   if (draft.address) draft.to ??= '+'
   for (const [name, value] of Object.entries(draft))

@@ -4,8 +4,10 @@
  */
 
 import { html } from 'hono/html'
+import { sessionCookie } from '#http/core/auth/auth.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { getCurrency } from '#http/core/currencies.ts'
+import { forgetLinks } from '#http/core/routes/link-tokens.ts'
 import { bestEffort, seeOther, visitors, type Visit } from '#http/core/routes/page.ts'
 import { costs } from '#http/core/server/rate-limits/costs.ts'
 import { buttonLink, narrowView, paragraph } from '#http/core/ui/components.ts'
@@ -84,6 +86,16 @@ function codeView(shop: AppContext, code: string, refusal: DiscountRefusal | nul
 }
 
 /**
+ * Returns the Set-Cookie values that delete the cookie of a session that has ended, and its links. Otherwise the
+ * next session would take a new code for that of the ended one, and forget it.
+ */
+function forgetEndedSession(visit: Visit): string[] {
+  const { shop, context, shopper } = visit
+  if (shopper !== null || !shop.cookies.read(context, sessionCookie)) return []
+  return [shop.auth.createSessionCookie(context, null), ...forgetLinks(visit)]
+}
+
+/**
  * The route `/discount/CODE`, which saves the code in a cookie. If the link has a `redirect` parameter and
  * the code is usable, it redirects at once. Otherwise it shows a separate page that says whether the code is
  * valid. Catalog pages can't show that message, because they are identical for all shoppers.
@@ -98,7 +110,7 @@ export const discountLink = visitors.get('/discount/:code', costs.remote, async 
   // Save the code in the cookie, unless the code can never apply, such as an expired code. A code that isn't
   // saved leaves the cookie unchanged, so a code from an earlier link stays in effect.
   const isSaved = !isFinalRefusal(refusal) && discountCodeSchema.safeParse(code).success
-  const cookies = isSaved ? [createCookie(visit, code)] : []
+  const cookies = isSaved ? [createCookie(visit, code), ...forgetEndedSession(visit)] : []
   const isUsable = refusal === null || refusal.reason === 'below-minimum'
   // Redirect at once if the code is usable and the link names a target, or if the check failed. The cart
   // checks the code again, so a failed check only means that the shopper sees no confirmation page.

@@ -18,6 +18,7 @@ import type { I18n, MessageKey } from '#http/core/ui/i18n/messages.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { rememberBrowser } from '#http/shop/accounts/known-browser.ts'
 import { accountBody } from '#http/shop/accounts/schemas.ts'
+import { forgetOthersEntries } from '#http/shop/carts/entries.ts'
 import { itemCountCookie } from '#http/shop/carts/storefront/components.ts'
 import type { AuthenticatedUser } from '#node/shop/accounts/account.ts'
 import type { UserId } from '#util/ids.ts'
@@ -75,7 +76,7 @@ export function usernameField(email: string): Html {
  * cookie with the cart's item count if the cart loads in time.
  */
 export async function loggedInResponse(
-  { shop, context }: Visit,
+  { shop, context, shopper: previous }: Visit,
   { user, sessionsSince }: AuthenticatedUser,
   path: string,
 ) {
@@ -84,5 +85,14 @@ export async function loggedInResponse(
   const session = shop.auth.createSessionCookie(context, shopper)
   const name = shop.auth.createNameCookie(context, shopper, nameAccount(shop, toProfile(user)))
   const count = cart ? [itemCountCookie(shop, context, cart)] : []
-  return seeOther(shop, path, session, name, ...count, ...rememberBrowser({ shop, context }, user))
+  const forgotten = forgetOthersEntries({ shop, context }, previous?.claims.user, user.id)
+  return seeOther(
+    shop,
+    path,
+    session,
+    name,
+    ...count,
+    ...forgotten,
+    ...rememberBrowser({ shop, context }, user),
+  )
 }

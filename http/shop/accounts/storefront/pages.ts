@@ -4,7 +4,6 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { checkForm } from '#http/core/routes/input.ts'
-import { forgetLinks } from '#http/core/routes/link-tokens.ts'
 import { loadProfile, seeOther, visitors, movedPage, type Page, type Visit } from '#http/core/routes/page.ts'
 import { costs, type Cost } from '#http/core/server/rate-limits/costs.ts'
 import {
@@ -33,7 +32,7 @@ import {
   register,
 } from '#http/shop/accounts/actions.ts'
 import { accountBody, deleteAccountBody, loginBody, passwordBody } from '#http/shop/accounts/schemas.ts'
-import { saveDelivery } from '#http/shop/carts/saved-delivery.ts'
+import { forgetEntries } from '#http/shop/carts/entries.ts'
 import { itemCountCookie } from '#http/shop/carts/storefront/components.ts'
 import { addressList } from './address-book.ts'
 import {
@@ -178,8 +177,7 @@ function loggedOutResponse({ shop, context }: Visit): Response {
   const session = shop.auth.createSessionCookie(context, null)
   const name = shop.auth.createNameCookie(context, null, null)
   const itemCount = itemCountCookie(shop, context, { items: [] })
-  const forgotten = [...forgetLinks({ shop, context }), ...saveDelivery({ shop, context }, {})]
-  return seeOther(shop, '/', session, name, itemCount, ...forgotten)
+  return seeOther(shop, '/', session, name, itemCount, ...forgetEntries({ shop, context }))
 }
 
 /** All storefront pages for accounts, including password reset. */

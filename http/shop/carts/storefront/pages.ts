@@ -6,6 +6,7 @@ import { html } from 'hono/html'
 import { z } from 'zod'
 import { withMetadata } from '#crdt/lines.ts'
 import type { Shopper } from '#http/core/auth/auth.ts'
+import { withCookies } from '#http/core/auth/cookies.ts'
 import type { AppContext, AppRequest } from '#http/core/context.ts'
 import { check } from '#http/core/routes/input.ts'
 import {
@@ -30,6 +31,7 @@ import {
   quantityChange,
   toSelector,
 } from '#http/shop/carts/actions.ts'
+import { forgetOthersEntries } from '#http/shop/carts/entries.ts'
 import { checkChange } from '#http/shop/carts/fields.ts'
 import { planEnteredCards } from '#http/shop/carts/gift-cards.ts'
 import { chargeMetadata, newMetadataField, readMetadataFields } from '#http/shop/carts/metadata.ts'
@@ -113,8 +115,9 @@ function cartForm<Form extends z.ZodType>(
     const { cart, response: result } = await run(request).catch(showError)
     const response = await renderStorefront(request, result)
     response.headers.append('Set-Cookie', itemCountCookie(shop, context, cart))
-    if (known === null) response.headers.append('Set-Cookie', shop.auth.createSessionCookie(context, shopper))
-    return response
+    if (known !== null) return response
+    const forgotten = forgetOthersEntries(request, undefined, shopper.claims.user)
+    return withCookies(response, [shop.auth.createSessionCookie(context, shopper), ...forgotten])
   })
 }
 

@@ -22,7 +22,7 @@ import { changesMax, tooManyChanges, withEntry } from '#node/shop/orders/ledger/
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import { getSpendable, issue, spend } from './cards.ts'
 import { codeDigestSchema, toCardId, type StoredCard } from './gift-card.ts'
-import type { GiftCardRows } from './gift-cards-table.ts'
+import type { GiftCardRows, NewMovement } from './gift-cards-table.ts'
 import { checkPurchase, followPurchase, sumDebt } from './purchases.ts'
 
 function checkPayment(rows: GiftCardRows, payments: readonly CardPayment[], currency: string) {
@@ -41,6 +41,18 @@ function isInReview({ giftCards, orders, timelines }: GiftCardRows, shares: read
   return shares.some(({ id }) => giftCards.get(id)!.restores < timelines.all().length)
 }
 
+/** Returns what the buyer of a card owes for it, because its purchase was charged back or refunded. */
+function sumBuyersDebt(rows: GiftCardRows, { origin, order }: StoredCard): number {
+  return origin === 'sold' && order ? Math.max(0, sumDebt(rows, rows.orders.read(order))) : 0
+}
+
+/** Puts a refund on a card. A closed card loses it again, except for what settles its buyer's debt. */
+function giveBack(rows: GiftCardRows, card: StoredCard, movement: Omit<NewMovement, 'reason'>): void {
+  const lost = card.isClosed ? movement.amount - sumBuyersDebt(rows, card) : 0
+  const refunded = rows.giftCards.move(card, { ...movement, reason: 'returned' })
+  if (lost > 0) rows.giftCards.move(refunded, { ...movement, amount: -lost, reason: 'closed' })
+}
+
 /**
  * Returns what cards get of a refund, under their current codes. A closed card takes only what its buyer owes,
  * and the rest of its share becomes store credit. `gift-card.attend` then settles that debt, because one command
@@ -50,9 +62,10 @@ export function planRefund(rows: GiftCardRows, order: OrderRecord, total: number
   const { read } = rows.orders
   const debts = new Map<StoredCard['order'], number>()
   return splitRefund(listRelated(read, order), total).flatMap(({ id, amount }) => {
-    const { isClosed, origin, order: purchase, last4 } = rows.giftCards.get(id)!
+    const card = rows.giftCards.get(id)!
+    const { isClosed, order: purchase, last4 } = card
     if (!isClosed) return { id, last4, amount }
-    const debt = debts.get(purchase) ?? (origin === 'sold' && purchase ? sumDebt(rows, read(purchase)) : 0)
+    const debt = debts.get(purchase) ?? sumBuyersDebt(rows, card)
     debts.set(purchase, debt - amount)
     const settled = Math.max(0, Math.min(amount, debt))
     const newId = toCardId(order.id, getRevision(order), id)
@@ -76,7 +89,7 @@ function book(rows: GiftCardRows, order: OrderRecord, { atMs, index }: EntryPosi
         index,
       )
     else if (kind === 'paid') spend(rows, card, { ...movement, amount: -amount })
-    else rows.giftCards.move(card, { ...movement, amount, reason: 'returned' })
+    else giveBack(rows, card, { ...movement, amount })
   }
   if (kind === 'refunded') rows.currency.markOwed(currency, index)
 }

@@ -17,11 +17,11 @@ import {
   type Changed,
 } from '#node/shop/orders/changes/outcome.ts'
 import { appendEntry, returnToCards } from '#node/shop/orders/changes/related-orders.ts'
-import { isRetryOfRequest } from '#node/shop/orders/ledger/retries.ts'
 import { listEventsOf, type EventOf } from '#node/shop/orders/ledger/events.ts'
-import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import { keepClosedShares, replacesClosedCard, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
 import { isInReview } from '#node/shop/orders/ledger/holds.ts'
+import { isRetryOfRequest } from '#node/shop/orders/ledger/retries.ts'
 import { getOrderAtRevision } from '#node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { omitPersonalData } from '#node/shop/orders/personal-data.ts'
@@ -161,7 +161,8 @@ function repeatRequest(
 ): Changed {
   const plan = planGatewayRefund({ ...body, to: 'refunded' }, getOrderAtRevision(order, index), currency)
   const total = refunds.find(({ request }) => request?.entry === index)?.request?.total
-  const isSame = !('problem' in plan) && isRetryOfRequest({ ...plan, restock: body.restock }, order, index, total)
+  const isSame =
+    !('problem' in plan) && isRetryOfRequest({ ...plan, restock: body.restock }, order, index, total)
   if (isSame) return succeeded(omitPersonalData(order))
   const problem = 'this reference is already used for another amount or other items'
   return reject({ problem, path: 'reference' }, order)
@@ -195,7 +196,12 @@ export function applyRefundRequest(
   const outdated = checkRevision(order, revision)
   if (outdated !== null) return outdated
   const change = { ...body, to: 'refunded' } as const
-  const planned = withCards(tables, order, change, planGatewayRefund(change, order, currency))
+  const planned = withCards(
+    tables,
+    order,
+    { ...change, keepsClosedShares: undefined },
+    planGatewayRefund(change, order, currency),
+  )
   if ('problem' in planned) return reject(planned, order)
   const { giftCards = [], ...plan } = planned
   const amount = plan.amount! - sumCards(planned)
@@ -221,8 +227,10 @@ export function applyRefundRequest(
     changedMs: tables.clusterTimeMs(),
   })
   const outcome = appendEntry(tables, order, { ...entry, ...money }, position)
-  // If the credit has canceled the order, the cards already have their share.
-  if (giftCards.length === 0 || tables.orders.getHead(id)!.status === 'cancelled') return outcome
-  returnToCards(tables, id, giftCards, position)
+  // If the credit has canceled the order, the open cards already have their share.
+  const isCancelled = tables.orders.getHead(id)!.status === 'cancelled'
+  const shares = isCancelled ? giftCards.filter(replacesClosedCard) : giftCards
+  if (shares.length === 0) return outcome
+  returnToCards(tables, id, body.keepsClosedShares ? keepClosedShares(order, shares) : shares, position)
   return toOutcome(tables.orders.read(id), tables.orders.read(id))
 }

@@ -396,3 +396,23 @@ test('the product form marks a gift card', async () => {
   await clerk.post('/admin/products/mug', { ...form, isGiftCard: 'true' })
   expect((await callAdmin(app, 'products/mug')).json['isGiftCard']).toBe(true)
 })
+
+test('the holder of a closed card gets no new one by canceling, and staff can keep its share', async () => {
+  const { app } = await startCardShop()
+  const card = await issue(app, 20_000)
+  const { id, token } = await order(app, { BOOK: 1 }, [card.code])
+  await callAdmin(app, `gift-cards/${card.id}/close`, undefined, 'POST')
+  await fetchFrom(app, `/api/orders/${id}/cancel`, { token, method: 'POST' })
+  const clerk = await AdminClient.at(app)
+  const { text } = await clerk.get(`/admin/orders/${id}`)
+  expect(toWords({ text })).toMatch(/needs a refund.*is closed.*Keep the share/)
+  const form = text.split('<form').find((part) => part.includes('keepsClosedShares'))!
+  await clerk.post(/action="([^"]+)"/.exec(form)![1]!, readFormFields(`<form class="keep"${form}`, 'keep'))
+  expect((await callAdmin(app, `orders/${id}`)).json).toMatchObject({
+    payment: 'refunded',
+    balance: euros(0),
+  })
+  expect((await callAdmin(app, 'gift-cards')).json['items']).toMatchObject([
+    { status: 'closed', balance: euros(0) },
+  ])
+})

@@ -7,7 +7,7 @@ import { disclosure } from '#http/core/ui/forms/fields.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { listCardRows, offersStoreCredit, previewCardRefund } from '#http/shop/orders/payment/gift-cards.ts'
-import { sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import { replacesClosedCard, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import { isPaidAtGateway } from '#node/shop/payments/payment.ts'
 import { getAdminFormats, stepForm, toTypedMoney } from './components.ts'
@@ -31,6 +31,12 @@ export function cardSharesHtml(
   const texts = listCardRows(getAdminFormats(shop), order, shares).map((row) =>
     t('{label} gets {value}.', row),
   )
+  if (shares.some(replacesClosedCard))
+    texts.unshift(
+      t(
+        'A gift card that has paid for this order is closed. A refund turns its share into a new card for the customer.',
+      ),
+    )
   if (texts.length > 0 && manual > 0)
     texts.push(
       t('Send only the other {amount} yourself.', { amount: shop.i18n.money(manual, order.currency) }),
@@ -50,10 +56,28 @@ export async function withCardRefunds(shop: AppContext, order: OrderRecord, due:
     stepForm(shop, order, 'refunded', hidden({ amount, toCards: 'true', isStoreCredit }), ...content)
   const label = t('Refund {amount}', { amount: shop.i18n.money(due, order.currency) })
   const shares = cardSharesHtml(shop, order, giftCards)
-  if (money === 0 && due > 0) return await html`${shares} ${form('', submitButton(label))}`
+  const keeping = disclosure(
+    t('Keep the closed card’s share'),
+    money > 0
+      ? paragraph(
+          t('First refund only the other {amount}.', { amount: shop.i18n.money(money, order.currency) }),
+        )
+      : form(
+          '',
+          ...hidden({ keepsClosedShares: 'true' }),
+          paragraph(
+            t(
+              'The share is taken off like the card’s balance, and nobody gets it. Choose this for a stolen card.',
+            ),
+          ),
+          secondaryButton(t('Keep the share')),
+        ),
+  )
+  const choice = giftCards.some(replacesClosedCard) ? keeping : ''
+  if (money === 0 && due > 0) return await html`${shares} ${form('', submitButton(label))} ${choice}`
   const credit = form('true', paragraph(describeStoreCredit(shop)), secondaryButton(label))
   const offer =
     due > 0 && offersStoreCredit(shop, order) ? disclosure(t('Refund as store credit'), credit) : ''
   return await html`${cardSharesHtml(shop, order, giftCards, isPaidAtGateway(order) ? 0 : money)}
-  ${moneyForms} ${offer}`
+  ${moneyForms} ${offer} ${choice}`
 }

@@ -81,7 +81,10 @@ const refundForm: OrderForm = {
     const { order, typed } = submission
     const isAutomatic = isGatewayRefund(order, typed) || typed['toCards'] === 'true'
     const reading = readTransfer(submission, isAutomatic ? toRefundReference(typed) : undefined)
-    if (typed['isStoreCredit'] !== 'true' || 'errors' in reading) return reading
+    if ('errors' in reading) return reading
+    if (typed['keepsClosedShares'] === 'true')
+      return { fields: { ...reading.fields, keepsClosedShares: true } }
+    if (typed['isStoreCredit'] !== 'true') return reading
     return { fields: { ...reading.fields, isStoreCredit: true } }
   },
   async send({ shop, order, typed }, change, id) {

@@ -28,6 +28,7 @@ import {
 } from '#http/shop/orders/serializers.ts'
 import { orderLinesMax } from '#node/shop/carts/cart.ts'
 import type { OrderChange } from '#node/shop/orders/changes/order-change.ts'
+import { keepClosedShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getExpectedLedger, getLedger } from '#node/shop/orders/ledger/ledger.ts'
 import { namesGoods, planTransition, toErrorData } from '#node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema } from '#node/shop/orders/order.ts'
@@ -114,6 +115,12 @@ const refundFields = {
     .boolean()
     .optional()
     .describe('With the customer’s consent: e-mail a new gift card, instead of paying money back'),
+  keepsClosedShares: z
+    .boolean()
+    .optional()
+    .describe(
+      'Keep what closed gift cards have paid, as for a stolen card. By default, it becomes store credit',
+    ),
   ...goodsFields,
   amount: amountField
     .optional()
@@ -175,11 +182,12 @@ const previewResponse = responseObject('RefundPreview', {
  */
 function toChange(
   to: OrderChange['to'],
-  { manual: _manual, isStoreCredit, lines, ...body }: z.output<typeof previewBody>,
+  { manual: _manual, isStoreCredit, keepsClosedShares, lines, ...body }: z.output<typeof previewBody>,
 ): OrderChange {
   const change = {
     to,
     ...(isStoreCredit && { isStoreCredit }),
+    ...(keepsClosedShares && { keepsClosedShares }),
     ...omitUndefined({ ...body, lines: lines?.map((line) => ({ ...line, quantity: line.quantity ?? 0 })) }),
   }
   if (body.amount === undefined && !namesGoods(change))
@@ -296,7 +304,8 @@ export const orderChangeRoutes = [
       if ('problem' in plan) throw conflict(plan.problem, toErrorData(plan, order.status))
       const { paid, refunded } = getExpectedLedger(order)
       const amounts = { amount: plan.amount ?? 0, credit: plan.credit ?? null, refundable: paid - refunded }
-      const shares = await previewCardRefund(shop, order, amounts.amount)
+      const planned = await previewCardRefund(shop, order, amounts.amount)
+      const shares = body.keepsClosedShares ? keepClosedShares(order, planned) : planned
       const preview = encode(
         previewResponse,
         { ...amounts, ...(shares.length > 0 && { giftCards: shares }) },

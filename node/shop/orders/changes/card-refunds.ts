@@ -1,4 +1,4 @@
-import { isCardPurchase, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import { isCardPurchase, keepClosedShares, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
@@ -11,7 +11,7 @@ import type { OrderChange, Plan, Rejection } from './order-change.ts'
 export function withCards(
   tables: OrderRows,
   order: OrderRecord,
-  { to, isStoreCredit }: OrderChange,
+  { to, isStoreCredit, keepsClosedShares }: OrderChange,
   plan: Plan | Rejection,
 ): Plan | Rejection {
   if ('problem' in plan) return plan
@@ -24,7 +24,8 @@ export function withCards(
     return { problem: 'this order can’t be refunded as store credit', path: 'isStoreCredit' }
   if (isCardPurchase(order)) return hooks?.checkPurchase(order, plan) ?? plan
   if (to !== 'refunded') return plan
-  const giftCards = hooks?.planRefund(order, plan.amount!) ?? []
+  const planned = hooks?.planRefund(order, plan.amount!) ?? []
+  const giftCards = keepsClosedShares ? keepClosedShares(order, planned) : planned
   const amount = plan.amount! - sumCards({ giftCards })
   if (isStoreCredit && amount > 0)
     giftCards.push({ id: hooks!.nameStoreCredit(order), amount, isStoreCredit })

@@ -139,6 +139,11 @@ export const transitionBody = z.object({
    */
   isStoreCredit: z.literal(true).optional(),
   /**
+   * For `refunded`: what closed gift cards have paid is taken off like their balance, instead of becoming store
+   * credit.
+   */
+  keepsClosedShares: z.literal(true).optional(),
+  /**
    * The index of a history entry. For `voided`, it is the entry to void. For `return-received` and
    * `return-waived`, it is the entry that has credited the awaited units.
    */

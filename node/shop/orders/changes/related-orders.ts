@@ -2,7 +2,12 @@
 
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { listExchanges, planOffsets, withVersions } from '#node/shop/orders/ledger/exchanges.ts'
-import { isCardPurchase, sumCardPayments, sumCards } from '#node/shop/orders/ledger/gift-cards.ts'
+import {
+  isCardPurchase,
+  replacesClosedCard,
+  sumCardPayments,
+  sumCards,
+} from '#node/shop/orders/ledger/gift-cards.ts'
 import { getExpectedLedger, isAborted } from '#node/shop/orders/ledger/ledger.ts'
 import { pickItems, withItems, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { CardShare, HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
@@ -121,7 +126,9 @@ export function settle(tables: OrderRows, stored: OrderRecord, position: EntryPo
   if (stored.status !== 'cancelled' || sumCardPayments(stored) === 0) return
   const order = read(stored.id)
   const shares = giftCards!.planRefund(order, -getExpectedLedger(order).balance)
-  returnToCards(tables, order.id, shares, position)
+  // A closed card may be stolen, so its share stays due until staff decide.
+  const open = shares.filter((share) => !replacesClosedCard(share))
+  returnToCards(tables, order.id, open, position)
 }
 
 /**

@@ -35,3 +35,17 @@ export function listCardShares(orders: readonly HasHistory[]): CardShare[] {
       if (payer) amounts.set(payer, (amounts.get(payer) ?? 0) + (kind === 'paid' ? amount : -amount))
   return Array.from(amounts, ([id, amount]) => ({ id, amount })).reverse()
 }
+
+/** Returns whether a planned share is new store credit for what a closed card has paid. Only staff grant that. */
+export function replacesClosedCard({ replaces }: CardShare): boolean {
+  return replaces !== undefined
+}
+
+/** Returns the shares of a refund in which closed cards get their shares back, and so lose them. */
+export function keepClosedShares(order: HasHistory, shares: readonly CardShare[]): CardShare[] {
+  const paid = listEventsOf(order, 'paid').flatMap(({ giftCards = [] }) => giftCards)
+  return shares.map((share) => {
+    const { replaces: id, amount } = share
+    return id === undefined ? share : { id, last4: paid.find((one) => one.id === id)?.last4, amount }
+  })
+}

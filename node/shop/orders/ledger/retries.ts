@@ -1,11 +1,11 @@
 /** Tells a retry from another change with the same reference, by what the recorded history entry has done. */
 
-import { listEvents } from './events.ts'
-import { sumCards } from './gift-cards.ts'
-import { getOrderAtRevision, namesGoods, planTransition } from './state-machine.ts'
+import type { OrderChange, Plan } from '#node/shop/orders/changes/order-change.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import { describeTracking } from '#node/shop/orders/shipments/shipment-rules.ts'
-import type { OrderChange, Plan } from '#node/shop/orders/changes/order-change.ts'
+import { listEvents } from './events.ts'
+import { replacesClosedCard, sumCards } from './gift-cards.ts'
+import { getOrderAtRevision, namesGoods, planTransition } from './state-machine.ts'
 
 /** The changes whose amount or units have a default, which only planning them reveals. */
 const plannedChanges = new Set<OrderChange['to']>([
@@ -34,7 +34,8 @@ function isSamePlan(plan: Plan, recorded: Plan): boolean {
 }
 
 /** Returns whether a refund sends its money the same way as an entry: back, or to a new card. */
-function hasSameRoute({ isStoreCredit }: OrderChange, entry: HistoryEntry): boolean {
+function hasSameRoute({ isStoreCredit, keepsClosedShares }: OrderChange, entry: HistoryEntry): boolean {
+  if (keepsClosedShares && entry.giftCards?.some(replacesClosedCard)) return false
   const wasCredit = entry.giftCards?.some((share) => share.isStoreCredit && share.replaces === undefined)
   return wasCredit ? isStoreCredit === true : !isStoreCredit || sumCards(entry) === entry.amount
 }
@@ -53,7 +54,8 @@ function hasSameTracking(change: OrderChange, order: OrderRecord, index: number,
 export function isRetryOf(
   change: OrderChange,
   order: OrderRecord,
-  index: number, isErased: boolean
+  index: number,
+  isErased: boolean,
 ): boolean {
   const entry = order.history[index]!
   if (change.restock !== entry.restock || !hasSameRoute(change, entry)) return false

@@ -199,7 +199,7 @@ describe('a refund', () => {
     const [open, closed] = [shop.issue(), shop.issue()]
     const { id } = shop.spend({ book: 1 }, [open, 1_690], [closed, 1_000])
     shop.run({ kind: 'gift-card.close', id: closed })
-    shop.change(id, { to: 'refunded', amount: 600 }, 'cancelled')
+    shop.change(id, { to: 'refunded', amount: 600 }, 'refunded')
     const credits = shop.listCards(id)
     const toCredit = (amount: number) => ({
       id: credits.find(({ balance }) => balance === amount)!.id,
@@ -236,4 +236,59 @@ test('staff apply a card to what is due, and to no more', () => {
   expect(shop.get(order).status).toBe('paid')
   expect(() => shop.run(pay)).toThrow('less than that is due')
   expect(shop.card(card).balance).toBe(2_310)
+})
+
+describe('the share of a closed card', () => {
+  function payWithClosedCard(amount = 1_000) {
+    const shop = new CardShop()
+    const [open, closed] = [shop.issue(), shop.issue()]
+    const { id } = shop.spend({ book: 1 }, [closed, amount], [open, 1_000])
+    shop.run({ kind: 'gift-card.close', id: closed })
+    return { shop, id, open, closed }
+  }
+
+  test.for(['cancellation', 'expiry'])('stays due after a %s, and an open card gets its own', (ending) => {
+    const { shop, id, open, closed } = payWithClosedCard()
+    if (ending === 'cancellation') shop.change(id, 'cancelled')
+    else {
+      shop.voter.extraTimeMs += 3_600_000
+      shop.run({ kind: 'order.expire', order: id })
+    }
+    shop.attend()
+    expect(shop.get(id)).toMatchObject({ status: 'cancelled', payment: 'refund-due' })
+    expect([shop.balance(id), shop.card(open).balance, shop.card(closed).balance]).toEqual([-1_000, 5_000, 0])
+    expect(shop.listCards(id)).toEqual([])
+  })
+
+  test('becomes a new card once staff refund it', () => {
+    const { shop, id } = payWithClosedCard()
+    shop.change(id, 'cancelled', { to: 'refunded', amount: 1_000 })
+    expect([shop.balance(id), shop.listCards(id)]).toMatchObject([0, [{ status: 'active', balance: 1_000 }]])
+  })
+
+  test('goes to nobody if staff keep it', () => {
+    const { shop, id, closed } = payWithClosedCard()
+    shop.change(id, 'cancelled', { to: 'refunded', amount: 1_000, keepsClosedShares: true })
+    shop.attend()
+    expect([shop.balance(id), shop.listCards(id)]).toEqual([0, []])
+    expect(shop.card(closed)).toMatchObject({ status: 'closed', balance: 0 })
+    expect(shop.listMovements(closed).slice(-2)).toEqual(['returned 1000', 'closed -1000'])
+  })
+
+  test.for([false, true])('is part of a refund through a gateway, kept: %s', (isKept) => {
+    const { shop, id, open } = payWithClosedCard()
+    shop.payAtStripe(id, 690)
+    const keeping = isKept && { keepsClosedShares: true as const }
+    shop.run({
+      kind: 'payment.refund',
+      order: id,
+      reference: 'all',
+      lines: [{ line: 0, quantity: 1 }],
+      shipping: true,
+      ...keeping,
+    })
+    expect([shop.listStripeRefunds(id), shop.card(open).balance]).toEqual([[690], 5_000])
+    expect(shop.listCards(id).map(({ balance }) => balance)).toEqual(isKept ? [] : [1_000])
+    expect(shop.balance(id)).toBe(-690)
+  })
 })

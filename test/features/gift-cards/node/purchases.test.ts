@@ -245,18 +245,18 @@ describe('a payment that is in doubt', () => {
     const parked = shop.spend({ jacket: 1 }, [one!, 5_000], [other!, 5_000]).id
     shop.change(purchase, 'charged-back', { to: 'paid', amount: 4_000 })
     shop.change(parked, 'cancelled')
-    expect(shop.listCards(parked)).toMatchObject([{ balance: 4_000 }])
+    expect([shop.listCards(parked), shop.balance(parked)]).toEqual([[], -4_000])
     shop.attend()
     expect(shop.balance(purchase)).toBe(0)
   })
 
-  test('money that returns to a charged-back card settles the debt, and only the rest becomes a new card', () => {
+  test('money that returns to a charged-back card settles the debt, and only the rest stays due', () => {
     const shop = new CardShop()
     const { card, purchase } = shop.buyCard()
     const parked = shop.spend({ jacket: 1 }, [card, 5_000]).id
     shop.change(purchase, 'charged-back', { to: 'paid', amount: 1_000 })
     shop.change(parked, 'cancelled')
-    expect(shop.listCards(parked)).toMatchObject([{ balance: 1_000 }])
+    expect([shop.listCards(parked), shop.balance(parked)]).toEqual([[], -1_000])
     expect(shop.spend({ book: 1 }, [card, 100]).reason).toBe('gift-card-changed')
     shop.attend()
     expect(shop.balance(purchase)).toBe(0)

@@ -3,7 +3,7 @@
 import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
 import { hasHold } from '#node/shop/orders/ledger/holds.ts'
 import { dayMs } from '#util/durations.ts'
-import type { LogIndex } from '#util/ids.ts'
+import type { LogIndex, OrderId } from '#util/ids.ts'
 import type { GiftCard, StoredCard } from './gift-card.ts'
 import type { GiftCardRows, NewMovement } from './gift-cards-table.ts'
 
@@ -19,9 +19,13 @@ function getStatus(
 ): GiftCard['status'] {
   if (isClosed) return 'closed'
   if (origin !== 'sold' || order === undefined) return 'active'
-  const head = orders.getHead(order)!
-  const isUnpaid = [null, 'partially-paid', 'written-off'].includes(head.payment)
-  return isUnpaid || hasHold(head, 'disputed') ? 'frozen' : 'active'
+  return isInDoubt(orders, order) ? 'frozen' : 'active'
+}
+
+/** Returns whether a purchase of cards is disputed, or lacks its payment. */
+export function isInDoubt(orders: GiftCardRows['orders'], purchase: OrderId): boolean {
+  const head = orders.getHead(purchase)!
+  return [null, 'partially-paid', 'written-off'].includes(head.payment) || hasHold(head, 'disputed')
 }
 
 /** Returns a card without its secret, as queries and events have it. */

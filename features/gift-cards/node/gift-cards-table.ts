@@ -1,12 +1,12 @@
 import { PublishingTable } from '#node/shop/events/events-table.ts'
-import type { OrderRows } from '#node/shop/orders/orders-table.ts'
+import type { PaymentRows } from '#node/shop/payments/payments-table.ts'
 import { normalizeEmail } from '#util/email.ts'
 import { assert } from '#util/errors.ts'
 import type { OrderId } from '#util/ids.ts'
 import type { CardQuery, giftCardEventTypes, Movement, MovementQuery, StoredCard } from './gift-card.ts'
 
 /** The tables of `shop.db` that the commands of gift cards read and write. */
-export type GiftCardRows = OrderRows & { readonly giftCards: GiftCardTable }
+export type GiftCardRows = PaymentRows & { readonly giftCards: GiftCardTable }
 
 /** A movement without the fields that the table fills in. */
 export type NewMovement = Omit<Movement, 'number' | 'card' | 'currency' | 'balance'>
@@ -67,6 +67,14 @@ export class GiftCardTable extends PublishingTable<typeof giftCardEventTypes> {
   findMovement(card: OrderId, reference: string): Movement | null {
     const sql = 'SELECT json FROM gift_card_movements WHERE card = ? AND reference = ?'
     return this.connection.oneJson(sql, card, reference)
+  }
+
+  /** Returns the orders that the cards of a purchase have paid. */
+  listPaidOrders(purchase: OrderId): OrderId[] {
+    const sql = `SELECT DISTINCT movements.json ->> '$.order' AS paid
+      FROM gift_cards JOIN gift_card_movements AS movements ON card = id
+      WHERE gift_cards.json ->> '$.order' = ? AND movements.json ->> '$.reason' = 'spent' AND paid IS NOT NULL`
+    return this.connection.column(sql, purchase)
   }
 
   addCode(card: OrderId, hash: string): void {

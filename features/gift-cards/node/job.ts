@@ -11,6 +11,7 @@ import type { OrderId } from '#util/ids.ts'
 import { repeatingTask } from '#util/timing.ts'
 import { deliver } from './cards.ts'
 import type { GiftCardRows } from './gift-cards-table.ts'
+import { holdPaidOrders } from './holds.ts'
 import { followPurchase } from './purchases.ts'
 
 const pollIntervalMs = 10_000
@@ -34,6 +35,7 @@ export const attendCard = command('gift-card.attend', {
     const { isClosed, balance, order, sendAt, forgetAt } = card
     if (isClosed && balance > 0) {
       followPurchase(rows, orders.read(order!), position)
+      holdPaidOrders(rows, order!, false, position.index)
       // If the buyer has paid the debt meanwhile, the money is the holder's, so the card opens again.
       const settled = giftCards.get(id)!
       if (settled.balance > 0) giftCards.put({ ...settled, isClosed: undefined })

@@ -1,5 +1,6 @@
 import { defineModule } from '#node/core/module.ts'
 import { ordersModule } from '#node/shop/orders/module.ts'
+import { paymentsModule } from '#node/shop/payments/module.ts'
 import type { OrderId } from '#util/ids.ts'
 import { toGiftCard } from './cards.ts'
 import { addCode, closeCard, issueCards, moveBalance, replaceCode } from './commands.ts'
@@ -13,7 +14,7 @@ import { createHooks, payOrder } from './payments.ts'
 /** Gift cards and store credit: balances that pay for orders. */
 export const giftCardsModule = defineModule({
   name: 'gift-cards',
-  needs: [ordersModule],
+  needs: [ordersModule, paymentsModule],
   tables: { gift_cards: 'voters', gift_card_codes: 'voters', gift_card_movements: 'voters' },
   jsonColumns: [{ table: 'gift_cards', column: 'json', schema: storedCardSchema }],
   migrations: {

@@ -1,5 +1,6 @@
 /** Pays orders with cards, and takes their refunds. */
 
+import { holdPaidOrders, isHeld } from './holds.ts'
 import type { z } from 'zod'
 import type { CardPayment } from '#crdt/types.ts'
 import type { EntryPosition } from '#node/core/log/commands.ts'
@@ -13,7 +14,7 @@ import { update } from '#node/shop/orders/changes/related-orders.ts'
 import { resultByReference } from '#node/shop/orders/commands.ts'
 import type { GiftCardHooks } from '#node/shop/orders/gift-card-hooks.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
-import { findLatest } from '#node/shop/orders/ledger/events.ts'
+import { findLatest, getLatest } from '#node/shop/orders/ledger/events.ts'
 import { listRelated, splitRefund } from '#node/shop/orders/ledger/exchanges.ts'
 import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { getRevision } from '#node/shop/orders/ledger/history.ts'
@@ -103,7 +104,13 @@ export function createHooks(rows: GiftCardRows): GiftCardHooks {
     planRefund: (order, amount) => planRefund(rows, order, amount),
     book: (order, position) => book(rows, order, position),
     checkPurchase: (order, plan) => checkPurchase(rows, order, plan),
-    followPurchase: (order, position) => followPurchase(rows, order, position),
+    followPurchase(order, position) {
+      followPurchase(rows, order, position)
+      const isLoss = ['charged-back', 'payment-voided', 'refunded'].includes(getLatest(order).kind)
+      holdPaidOrders(rows, order.id, isLoss, position.index)
+    },
+    isHeld: (order) => isHeld(rows, order),
+    holdPaidOrders: (purchase, isNewDoubt, index) => holdPaidOrders(rows, purchase, isNewDoubt, index),
   }
 }
 

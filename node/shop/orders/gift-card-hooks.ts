@@ -1,6 +1,6 @@
 import type { CardPayment } from '#crdt/types.ts'
 import type { EntryPosition } from '#node/core/log/commands.ts'
-import type { OrderId } from '#util/ids.ts'
+import type { LogIndex, OrderId } from '#util/ids.ts'
 import type { Plan, Rejection } from './changes/order-change.ts'
 import type { CardShare, OrderRecord } from './order.ts'
 
@@ -23,4 +23,8 @@ export type GiftCardHooks = {
   checkPurchase(order: OrderRecord, plan: Plan): Rejection | null
   /** Issues, reduces or closes the cards that a changed order has bought. */
   followPurchase(order: OrderRecord, position: EntryPosition): void
+  /** Returns whether an order has the hold `disputed`, and a card whose purchase is in doubt has paid for it. */
+  isHeld(order: OrderRecord): boolean
+  /** Updates the holds of the orders that the cards of a purchase have paid. Only a new doubt starts one. */
+  holdPaidOrders(purchase: OrderId, isNewDoubt: boolean, index: LogIndex): void
 }

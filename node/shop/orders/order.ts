@@ -74,7 +74,8 @@ export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
 /**
  * The reasons why an order must not ship.
  * - `restored`: it is in review after a restore or recovery.
- * - `disputed`: a dispute of its payment is open or lost.
+ * - `disputed`: a dispute of its payment is open or lost, or the purchase of a gift card that has paid for it is
+ *   disputed or has lost its payment.
  * - `withdrawn`: a withdrawal is open.
  * - `credited`: all its items are credited, or all its money is to be refunded.
  * - `cancellation-requested`: the shopper wants to cancel it, and staff must decide.

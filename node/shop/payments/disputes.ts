@@ -4,6 +4,7 @@ import type { EntryPosition } from '#node/core/log/commands.ts'
 import type { ApplyOutcome } from '#node/core/log/outcome.ts'
 import { succeeded } from '#node/core/module.ts'
 import { updateHold } from '#node/shop/orders/changes/marks.ts'
+import { isCardPurchase } from '#node/shop/orders/ledger/gift-cards.ts'
 import { sumChargedBack } from '#node/shop/orders/ledger/voids.ts'
 import type { HistoryEntry, OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderId } from '#util/ids.ts'
@@ -152,6 +153,11 @@ function describeHold({ disputes }: PaymentRecord): string {
   return holding.map(({ id, status }) => `${id} ${status}`).join()
 }
 
+/** Returns whether a payment of an order has a dispute that holds the order. */
+export function hasDispute({ payments }: PaymentRows, order: OrderId): boolean {
+  return describeHold(payments.get(order)) !== ''
+}
+
 /**
  * Returns a failure report for each unsent refund of a payment, if a dispute has since taken the payment's
  * money or may take it. Staff requested the refund without knowing of the dispute. Sending it could pay the
@@ -187,12 +193,14 @@ export function applyDisputes(
   const record = mergeDisputes(known, body)
   const isOvertaken = revision !== undefined && revision !== (known.revision ?? 0)
   if (before === null || record === null || isOvertaken) return succeeded(false)
+  const { giftCards, read } = tables.orders
   const isDisputed = (order: OrderId): boolean =>
-    describeHold(order === id ? record : tables.payments.get(order)) !== ''
+    (order === id ? describeHold(record) !== '' : hasDispute(tables, order)) ||
+    giftCards?.isHeld(read(order)) === true
+  const isNew = describeHold(record) !== '' && describeHold(record) !== describeHold(known)
   // Start the hold before booking anything, and end it only afterward. Otherwise a chargeback could close the
   // order, or the order could be released for shipping before a refund is booked.
-  if (isDisputed(id) && describeHold(record) !== describeHold(known))
-    updateHold(tables, id, 'disputed', isDisputed, position.index)
+  if (isNew) updateHold(tables, id, 'disputed', isDisputed, position.index)
   for (const dispute of record.disputes) {
     const order = tables.orders.get(id)!
     const entry = planChargeback(order, dispute, position.atMs)
@@ -204,5 +212,6 @@ export function applyDisputes(
     applyRefunds(tables, { order: id, payment, refunds: [...refunds, ...stopped] }, position)
   }
   if (!isDisputed(id)) updateHold(tables, id, 'disputed', isDisputed, position.index)
+  if (isCardPurchase(before)) giftCards?.holdPaidOrders(id, isNew, position.index)
   return store(tables, tables.payments.get(id), before)
 }

@@ -23,6 +23,7 @@ import { msg, t, tHtml, linkTo } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { buyerLines } from '#http/shop/addresses/billing.ts'
 import type { HoldBody } from '#node/shop/orders/changes/order-change.ts'
+import { sumCardPayments } from '#node/shop/orders/ledger/gift-cards.ts'
 import { listCardShares } from '#node/shop/orders/ledger/gift-cards.ts'
 import { hasHold, isInReview } from '#node/shop/orders/ledger/holds.ts'
 import { getCashLedger, isOpenStatus, isSale } from '#node/shop/orders/ledger/ledger.ts'
@@ -152,7 +153,15 @@ function holdCard(shop: AppContext, order: OrderRecord, hold: HoldBody['hold'], 
   const [text, action] = holdTexts[hold]
   const form = buttonForm(`${orderHref(order.id)}/holds/${hold}/release`, t(action), 'secondary')
   const comparison = hold === 'unverified-buyer' ? buyerComparison(shop, order) : ''
-  return section(t(holdLabels[hold]), [paragraph(t(text)), comparison, isWriter ? form : ''])
+  const cards =
+    hold === 'disputed' && sumCardPayments(order) > 0
+      ? paragraph(
+          t(
+            'A gift card has paid for this order. The hold also starts if that card’s purchase is disputed, or has lost its payment. The card’s page leads to its purchase.',
+          ),
+        )
+      : ''
+  return section(t(holdLabels[hold]), [paragraph(t(text)), cards, comparison, isWriter ? form : ''])
 }
 
 function confirmationCard({ branding }: AppContext, order: OrderRecord, isWriter: boolean): Html | '' {

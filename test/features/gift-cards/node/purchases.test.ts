@@ -263,3 +263,78 @@ describe('a payment that is in doubt', () => {
     expect(shop.card(card)).toMatchObject({ status: 'closed', balance: 0 })
   })
 })
+
+describe('an order that a bought card has paid', () => {
+  function payWithBoughtCard(at: 'bank' | 'stripe', amount = 2_690) {
+    const shop = new CardShop()
+    const { card, purchase } = shop.buyCard(at)
+    const { id } = shop.spend({ book: 1 }, [card, amount])
+    return { shop, card, purchase, id, readHolds: () => shop.get(id).holds ?? [] }
+  }
+
+  test.for([{ to: 'charged-back' }, { to: 'payment-voided', reference: 'transfer' }] as const)(
+    'is on hold after the purchase is $to, until that is paid again',
+    (loss) => {
+      const { shop, purchase, readHolds } = payWithBoughtCard('bank')
+      shop.change(purchase, loss)
+      expect(readHolds()).toEqual(['disputed'])
+      shop.change(purchase, 'paid')
+      expect(readHolds()).toEqual([])
+    },
+  )
+
+  test.for([
+    ['won', []],
+    ['lost', ['disputed']],
+  ] as const)('is on hold during a dispute that is then %s', ([status, holds]) => {
+    const { shop, purchase, readHolds } = payWithBoughtCard('stripe')
+    shop.dispute(purchase, 'open')
+    expect(readHolds()).toEqual(['disputed'])
+    shop.dispute(purchase, status)
+    expect(readHolds()).toEqual(holds)
+  })
+
+  test.for([
+    [2_310, []],
+    [5_000, ['disputed']],
+  ] as const)('after a refund of %i at the provider has the holds %j', ([amount, holds]) => {
+    const { shop, purchase, readHolds } = payWithBoughtCard('stripe')
+    const refunds = [{ id: 're_1', token: null, amount, status: 'succeeded' as const, failure: null }]
+    shop.run({ kind: 'payment.refunds', order: purchase, payment: purchase, refunds })
+    expect(readHolds()).toEqual(holds)
+  })
+
+  test('is not held if the card still covers a chargeback, or if it has shipped', () => {
+    const { shop, purchase, id, readHolds } = payWithBoughtCard('bank')
+    shop.change(purchase, { to: 'charged-back', amount: 1_000 })
+    expect(readHolds()).toEqual([])
+    shop.change(id, 'shipped')
+    shop.change(purchase, 'charged-back')
+    expect(readHolds()).toEqual([])
+  })
+
+  test('stays on hold until both its own dispute and that of the card are won', () => {
+    const { shop, purchase, id, readHolds } = payWithBoughtCard('stripe', 1_000)
+    shop.payAtStripe(id, 1_690)
+    for (const [first, second] of [
+      [purchase, id],
+      [id, purchase],
+    ]) {
+      for (const order of [first!, second!]) shop.dispute(order, 'open', 1_690)
+      shop.dispute(first!, 'won', 1_690)
+      expect(readHolds()).toEqual(['disputed'])
+      shop.dispute(second!, 'won', 1_690)
+      expect(readHolds()).toEqual([])
+    }
+  })
+
+  test('loses the hold when it is canceled, or when staff end it', () => {
+    const { shop, card, purchase, id, readHolds } = payWithBoughtCard('bank')
+    const other = shop.spend({ jacket: 1 }, [card, 1_000]).id
+    shop.change(purchase, 'charged-back')
+    shop.run({ kind: 'order.release-hold', order: other, hold: 'disputed' })
+    shop.change(id, 'cancelled')
+    shop.attend()
+    expect([readHolds(), shop.get(other).holds]).toEqual([[], undefined])
+  })
+})

@@ -9,11 +9,15 @@ import { computeCommandId, pathId } from '#http/core/routes/input.ts'
 import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
+import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
+import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { SoukError, conflict, requireFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import { parseOrderId } from '#util/ids.ts'
 import { digestCode, revealCode } from './codes.ts'
 import { batchMax, cardQuerySchema, type GiftCard } from './node/gift-card.ts'
+import type { PayBody } from './node/payments.ts'
+import { findRestMin } from './rest.ts'
 import { giftCardsOf } from './service.ts'
 
 /** A card to issue. */
@@ -114,4 +118,25 @@ export async function replaceCardCode(
   await giftCardsOf(shop).replace({ ...fields, id, codeRequest, by: staff.name }, command)
   const code = await revealCode(shop, id, codeRequest)
   return { card: await giftCardsOf(shop).get(id), code }
+}
+
+/**
+ * Pays what is due for an order with the card of a code, as far as its balance goes. If the rest is to be paid
+ * online, the card leaves enough for that.
+ * @throws `not-found`, and the errors of the service's `pay`
+ */
+export async function payWithCard(
+  shop: AppContext,
+  code: string,
+  body: Pick<PayBody, 'order' | 'by' | 'revision'>,
+  key?: string,
+): Promise<OrderRecord> {
+  const { node } = shop
+  const { card, hash } = await requireCard(shop, code)
+  const { order } = await node.orders.get(body.order)
+  const due = getAmountToPay(order)
+  const isOnline = node.payments.getMethod(order) === 'online' && node.supports({ level: 5 })
+  const restMin = isOnline ? findRestMin(shop, order.currency, due, due - card.balance) : undefined
+  const command = key === undefined ? undefined : computeCommandId('card', [key, body.order, hash])
+  return await giftCardsOf(shop).pay({ ...body, hash, restMin }, command)
 }

@@ -22,6 +22,7 @@ import { priceAmountMax } from '#util/money.ts'
 import {
   issueCard,
   pathCard,
+  payWithCard,
   replaceCardCode,
   requireCard,
   cardsQuery,
@@ -51,9 +52,10 @@ const cardResponse = responseObject('GiftCard', {
   id: z.string(),
 })
 const cardWithCodeResponse = cardResponse.extend({
-  code: z.string().optional().describe(
-    'Absent if you have chosen the code, and for a retry once it was used or replaced',
-  ),
+  code: z
+    .string()
+    .optional()
+    .describe('Absent if you have chosen the code, and for a retry once it was used or replaced'),
 })
 const movementResponse = responseObject('GiftCardMovement', {
   ...movementSchema.shape,
@@ -223,16 +225,14 @@ export const adminGiftCardRoutes = [
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/gift-card-payments', {
     ...orderChangeSpec,
-    summary: 'Pay as much as possible of what is due with a gift card',
+    summary: 'Pay as much as possible of what is due with a gift card, once per Idempotency-Key',
+    headers: orderChangeSpec.headers.extend(keyHeader.shape),
     body: codeBody,
     problems: [...orderChangeSpec.problems, 'gift-card-changed'],
     handler: async (request) => {
       const { shop, context, body } = request
-      const { hash } = await requireCard(shop, body.code)
-      return respondWithOrder(
-        request,
-        await giftCardsOf(shop).pay({ order: pathOrder(context), hash, ...readAuthorship(request) }),
-      )
+      const payment = { order: pathOrder(context), ...readAuthorship(request) }
+      return respondWithOrder(request, await payWithCard(shop, body.code, payment, idempotencyKey(context)))
     },
   }),
 ]

@@ -16,6 +16,7 @@ import { requireCard } from './actions.ts'
 import { cardHref } from './admin/card.ts'
 import { endsLikeCode, findByCode } from './guesses.ts'
 import { allocate, type GiftCard } from './node/gift-card.ts'
+import { findRestMin } from './rest.ts'
 import { giftCardsOf } from './service.ts'
 
 const cookieName = 'souk_gift_cards'
@@ -45,23 +46,6 @@ function findRefusal({ node }: AppContext, cart: CartView, card: Entered | null)
   return card.balance === 0 ? 'empty' : null
 }
 
-/**
- * Returns the least that must be left to pay after the cards, so that no gateway drops out because of its
- * minimum charge. The result is between `rest` and `total`. A gateway only says whether it takes an amount, so
- * this is a binary search.
- */
-function findRestMin({ node }: AppContext, { currency }: CartView, total: number, rest: number): number {
-  const count = (amount: number): number => node.gateways.listOffered({ total: amount, currency }).length
-  const wanted = count(total)
-  let [low, high] = [Math.max(1, rest), total]
-  while (low < high && count(low) < wanted) {
-    const middle = Math.floor((low + high) / 2)
-    if (count(middle) < wanted) low = middle + 1
-    else high = middle
-  }
-  return low
-}
-
 /** Returns what each card pays of `total`. A repeated card pays only once. */
 function planPayments(shop: AppContext, cart: CartView, total: number, cards: readonly (Entered | null)[]) {
   const refusals = cards.map((card) => findRefusal(shop, cart, card))
@@ -70,7 +54,7 @@ function planPayments(shop: AppContext, cart: CartView, total: number, cards: re
       ? card!.balance
       : 0,
   )
-  const amounts = allocate(balances, total, findRestMin(shop, cart, total, total - sum(balances)))
+  const amounts = allocate(balances, total, findRestMin(shop, cart.currency, total, total - sum(balances)))
   return cards.map((card, index): PlannedCard => {
     const { id = '', hash = '', last4 = '', balance = 0, currency = cart.currency } = card ?? {}
     const amount = amounts[index]!

@@ -1,11 +1,10 @@
 /** The gift cards on an order's admin page: those that it has issued, and the form that pays with one. */
 
 import { html } from 'hono/html'
-import { requireCard } from '#features/gift-cards/actions.ts'
+import { payWithCard } from '#features/gift-cards/actions.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { adminPage } from '#http/core/routes/admin-page.ts'
-import { computeCommandId } from '#http/core/routes/input.ts'
 import { bestEffort, readForm, seeOther } from '#http/core/routes/page.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
@@ -57,11 +56,7 @@ export const payPage = adminPage('payments:write').post(
     const title = t('Pay with gift card')
     return await attempt(
       async () => {
-        const { hash } = await requireCard(shop, code)
-        await giftCardsOf(shop).pay(
-          { order, hash, by: staff.name },
-          computeCommandId('card', [key, order, hash]),
-        )
+        await payWithCard(shop, code, { order, by: staff.name }, key)
         return seeOther(shop, orderHref(order))
       },
       (message) => ({

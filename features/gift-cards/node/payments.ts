@@ -1,7 +1,6 @@
 /** Pays orders with cards, and takes their refunds. */
 
-import { holdPaidOrders, isHeld } from './holds.ts'
-import type { z } from 'zod'
+import { z } from 'zod'
 import type { CardPayment } from '#crdt/types.ts'
 import type { EntryPosition } from '#node/core/log/commands.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
@@ -22,8 +21,9 @@ import { putInReview } from '#node/shop/orders/ledger/holds.ts'
 import { changesMax, tooManyChanges, withEntry } from '#node/shop/orders/ledger/state-machine.ts'
 import type { CardShare, OrderRecord } from '#node/shop/orders/order.ts'
 import { getSpendable, issue, spend } from './cards.ts'
-import { codeDigestSchema, toCardId, type StoredCard } from './gift-card.ts'
+import { allocate, codeDigestSchema, toCardId, type StoredCard } from './gift-card.ts'
 import type { GiftCardRows, NewMovement } from './gift-cards-table.ts'
+import { holdPaidOrders, isHeld } from './holds.ts'
 import { checkPurchase, followPurchase, sumDebt } from './purchases.ts'
 
 function checkPayment(rows: GiftCardRows, payments: readonly CardPayment[], currency: string) {
@@ -116,11 +116,14 @@ export function createHooks(rows: GiftCardRows): GiftCardHooks {
 
 const payBody = transitionBody
   .pick({ order: true, by: true, revision: true, amount: true })
-  .extend({ hash: codeDigestSchema.shape.hash })
+  .extend({ hash: codeDigestSchema.shape.hash, restMin: z.int().min(0).optional() })
 /** The body of `gift-card.pay`. */
 export type PayBody = z.infer<typeof payBody>
 
-/** Pays what is due for an order with a card. Without an `amount`, the card pays as much as it can. */
+/**
+ * Pays what is due for an order with a card. Without an `amount`, the card pays as much as it can, but leaves
+ * either nothing or at least `restMin`.
+ */
 export const payOrder = command('gift-card.pay', {
   level: 4,
   body: payBody,
@@ -134,7 +137,7 @@ export const payOrder = command('gift-card.pay', {
     if (getRevision(before) >= changesMax) return reject({ problem: tooManyChanges }, before)
     const max = getAmountToPay(before)
     const balance = getSpendable(rows, rows.giftCards.find(body.hash), before.currency)
-    const { hash, amount = Math.min(max, balance) } = body
+    const { hash, amount = allocate([balance], max, body.restMin)[0]! } = body
     if (max === 0 || amount > max)
       return reject({ problem: 'less than that is due for the order', path: 'amount', max }, before)
     const giftCards = amount === 0 ? null : checkPayment(rows, [{ hash, amount }], before.currency)

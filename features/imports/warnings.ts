@@ -18,6 +18,9 @@ export type Warn = (code: ImportWarning['code'], message: Message) => void
 export const regularPriceWarning =
   'Variants are on sale, so this sets their sale price. Their regular price stays, and returns when the sale ends.'
 
+/** The warning about the addresses in a list that were erased. */
+export const erasedWarning = 'People whose data was erased were not imported again.'
+
 type Subject = ImportWarning['products'][number]
 
 /** How many products a warning names even if the earlier warnings have used up the size limit. */

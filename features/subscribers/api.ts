@@ -59,6 +59,7 @@ const importResponse = responseObject('SubscriberImportResult', {
   unsubscribed: z.int(),
   unchanged: z.int(),
   left: z.int().describe('Not subscribed, because they have unsubscribed earlier'),
+  erased: z.int().describe('Skipped, because their data was erased'),
 })
 
 /** The endpoints of the mailing list. */
@@ -102,7 +103,8 @@ export const subscriberRoutes = [
     handler: (request) => exportSubscribers(request, request.query.status),
   }),
   administrator('customers:write').post(`${path}/import`, {
-    summary: 'Import addresses without emailing them. One that has left is never subscribed. Idempotent',
+    summary:
+      'Import addresses without emailing them. One that has left or was erased is never subscribed. Idempotent',
     body: importBody,
     response: importResponse,
     handler: ({ shop, body }) => {

@@ -19,7 +19,7 @@ import {
   type ImportedCustomer,
   type Note,
 } from './customer.ts'
-import { importCustomers } from './import.ts'
+import { importCustomers, isImportable } from './import.ts'
 import { addNote, deleteNote, type NoteRows } from './notes.ts'
 
 const customersQuery = query('customers', {
@@ -43,9 +43,7 @@ const freeEmailsQuery = query('free-emails', {
  * Each method may throw `no-primary`.
  */
 export function createCustomerService({ log, random, reports, shop }: Core<NoteRows>) {
-  log.handleQuery(freeEmailsQuery, ({ emails }) =>
-    emails.map((email) => shop.accounts.byEmail(email) === null),
-  )
+  log.handleQuery(freeEmailsQuery, ({ emails }) => emails.map((email) => isImportable(shop, email)))
   log.handleQuery(customersQuery, (request) => reports.run(customerReport, request))
   log.handleQuery(notesQuery, ({ order }) => shop.notes.list(order).filter((note) => !note.isAboutCustomer))
   const list = (request: CustomerQuery): Promise<CustomerPage> =>

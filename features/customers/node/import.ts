@@ -7,16 +7,24 @@ import { z } from 'zod'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, succeeded } from '#node/core/module.ts'
 import { createAccount, saveAddress } from '#node/shop/accounts/commands.ts'
+import { hashAddress } from '#node/shop/accounts/erased-addresses-table.ts'
 import { describeBatch } from '#util/audit.ts'
 import { omitUndefined, text } from '#util/id-schemas.ts'
+import { normalizeEmail } from '#util/email.ts'
 import { customersPerCommandMax, importedCustomerSchema } from './customer.ts'
 import type { NoteRows } from './notes.ts'
 
 /**
- * Creates an account for each e-mail address that has none, and returns for each customer whether an account
- * was created. An existing account is left unchanged: anybody can register any address, so adding the
- * imported data could reveal it to a stranger.
+ * Returns whether an import creates an account for a stored address. It skips an address that was erased. It
+ * also leaves an existing account unchanged: anybody can register any address, so adding the imported data
+ * could reveal it to a stranger.
  */
+export function isImportable(rows: NoteRows, email: string): boolean {
+  const isErased = rows.erasedAddresses.has(hashAddress(rows, normalizeEmail(email)))
+  return !isErased && rows.accounts.byEmail(email) === null
+}
+
+/** Creates the accounts that are importable, and returns for each customer whether an account was created. */
 export const importCustomers = command('customers.import', {
   level: 1,
   body: z.object({
@@ -29,7 +37,8 @@ export const importCustomers = command('customers.import', {
     const at = formatInstant(position.atMs)
     const outcomes = customers.map(({ id, email, name, address, note }) => {
       const account = { id, email, ...omitUndefined({ name }), passwordHash: '', createdAt: at }
-      if (!createAccount.apply(rows, { account }, position).result.ok) return false
+      if (!isImportable(rows, email) || !createAccount.apply(rows, { account }, position).result.ok)
+        return false
       if (address !== undefined)
         saveAddress.apply(rows, { user: id, address: { ...address, id: 'imported' } }, position)
       if (note !== undefined)

@@ -11,6 +11,7 @@ import {
 } from '#features/customers/node/customer.ts'
 import { customersOf } from '#features/customers/service.ts'
 import type { Run } from '#features/imports/run.ts'
+import { erasedWarning } from '#features/imports/warnings.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
 import { type ColumnFields, labelFields } from '#http/core/csv/columns.ts'
@@ -228,12 +229,14 @@ export function openCustomers(
       const created = dryRun
         ? await customersOf(shop).previewImport(customers)
         : await customersOf(shop).import(customers, id, by)
-      return batch.map(([line], at) => {
+      const skipped = customers.filter((_, at) => !created[at]).map(({ email }) => email)
+      const erased = await shop.node.erasures.findErased(skipped)
+      return batch.map(([line, { email }], at) => {
         if (created[at]) return 'created'
-        tally.warnings.add('assumption', 'Customers who have an account already were left as they are.', {
-          handle: '',
-          line,
-        })
+        const warning = erased.has(email)
+          ? erasedWarning
+          : 'Customers who have an account already were left as they are.'
+        tally.warnings.add('assumption', warning, { handle: '', line })
         return 'unchanged'
       })
     },

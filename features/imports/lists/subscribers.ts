@@ -6,6 +6,8 @@
 
 import type { Run } from '#features/imports/run.ts'
 import type { ColumnChoice } from '#features/imports/schemas.ts'
+import { erasedWarning } from '#features/imports/warnings.ts'
+import type { ImportOutcome } from '#features/subscribers/node/commands.ts'
 import { subscribersPerPageMax, type ImportedAddress } from '#features/subscribers/node/subscriber.ts'
 import { subscribersOf } from '#features/subscribers/service.ts'
 import { actingAs } from '#http/core/auth/actor.ts'
@@ -82,9 +84,21 @@ function warnOfLeaving(header: Header, row: Row, { warn }: RowNotes): void {
       )
 }
 
+/** Returns the outcomes of a dry run. It counts what the file says, except for the addresses that were erased. */
+async function predict(shop: Run['shop'], addresses: readonly ImportedAddress[]): Promise<ImportOutcome[]> {
+  const erased = await shop.node.erasures.findErased(addresses.map(({ email }) => email))
+  return await Array.fromAsync(addresses, async ({ email, isSubscribed }) => {
+    const stated = isSubscribed ? 'subscribed' : 'unsubscribed'
+    if (!erased.has(email)) return stated
+    // The person may have signed up again since the erasure.
+    const again = await subscribersOf(shop).find(email)
+    return again === null || (isSubscribed && again.status === 'pending') ? 'erased' : stated
+  })
+}
+
 /**
  * Returns the function that imports a batch. A subscription counts as `created`, and an unsubscription as
- * `updated`. A dry run counts what the file says, and does not look at the mailing list.
+ * `updated`.
  * @param leaving The normalized addresses that the file unsubscribes. These are never subscribed, even if
  * another line says so.
  */
@@ -99,10 +113,11 @@ function createWrite(
     // Name the import's author explicitly for the audit log, because the import keeps running after the HTTP
     // request that identified them has ended.
     const results = dryRun
-      ? addresses.map(({ isSubscribed }) => (isSubscribed ? 'subscribed' : 'unsubscribed'))
+      ? await predict(shop, addresses)
       : await actingAs({ kind: 'job', name: by }, () => subscribersOf(shop).importBatch(addresses, wording))
     return batch.map(([line, address]): ItemOutcome => {
       const result = results[addresses.indexOf(address)] ?? 'left'
+      if (result === 'erased') tally.warnings.add('assumption', erasedWarning, { handle: '', line })
       if (result === 'left')
         tally.warnings.add('assumption', 'People who have left were not subscribed again.', {
           handle: '',

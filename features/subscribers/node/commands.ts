@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
+import { hashAddress } from '#node/shop/accounts/erased-addresses-table.ts'
 import { describeBatch, named } from '#util/audit.ts'
 import { hourMs } from '#util/durations.ts'
 import { requestLocaleSchema, text } from '#util/id-schemas.ts'
@@ -129,16 +130,16 @@ export const unsubscribe = command('subscriber.unsubscribe', {
   audit: (_rows, { id }) => named('subscriber.unsubscribed', id),
 })
 
-const outcomeSchema = z.enum(['subscribed', 'unsubscribed', 'unchanged', 'left'])
+const outcomeSchema = z.enum(['subscribed', 'unsubscribed', 'unchanged', 'left', 'erased'])
 /**
  * The outcome of importing an address. `left` means that the address was not subscribed, because it had
- * unsubscribed earlier.
+ * unsubscribed earlier. `erased` means that the address was skipped, because its owner's data was erased.
  */
 export type ImportOutcome = z.infer<typeof outcomeSchema>
 
 /**
  * Imports a batch of addresses. It can unsubscribe any address, but never subscribes an address that has
- * unsubscribed.
+ * unsubscribed, and never adds or subscribes one that was erased.
  */
 export const importSubscribers = command('subscribers.import', {
   level: 1,
@@ -155,7 +156,8 @@ export const importSubscribers = command('subscribers.import', {
       .max(subscribersPerPageMax),
   }),
   result: z.array(outcomeSchema),
-  apply({ subscribers }: SubscriberRows, { wording, addresses }, { atMs }) {
+  apply(rows: SubscriberRows, { wording, addresses }, { atMs }) {
+    const { subscribers, erasedAddresses } = rows
     const at = formatInstant(atMs)
     const outcomes = addresses.map(
       ({ emailKey, isSubscribed, confirmedAt, details = {}, ...address }): ImportOutcome => {
@@ -164,6 +166,7 @@ export const importSubscribers = command('subscribers.import', {
           return leave(subscribers, before, at) ? 'unsubscribed' : 'unchanged'
         if (before !== null && before.status !== 'pending')
           return before.status === 'subscribed' ? 'unchanged' : 'left'
+        if (erasedAddresses.has(hashAddress(rows, emailKey))) return 'erased'
         const status = isSubscribed ? 'subscribed' : 'unsubscribed'
         const { link, locale, unsubscribedAt } = details
         const consent = {

@@ -6,7 +6,7 @@ import type { Subscriber, SubscriberPage, subscriberQuerySchema, subscriberEvent
 type EventType = (typeof subscriberEventTypes)[number]
 
 /** The `shop.db` tables that the commands of the mailing list use. */
-export type SubscriberRows = Pick<AccountRows, 'erasures'> & {
+export type SubscriberRows = Pick<AccountRows, 'erasures' | 'erasedAddresses' | 'timelines'> & {
   readonly subscribers: SubscriberTable
 }
 

@@ -177,7 +177,7 @@ export class SubscriberService {
    * unsubscribed. Returns the count of each outcome.
    */
   async import(all: readonly ImportedAddress[], wording: string): Promise<Record<ImportOutcome, number>> {
-    const counts = { subscribed: 0, unsubscribed: 0, unchanged: 0, left: 0 }
+    const counts = { subscribed: 0, unsubscribed: 0, unchanged: 0, left: 0, erased: 0 }
     // Import the unsubscribed addresses first, so that an address listed in both states is never subscribed,
     // even for a moment.
     const sorted = all.toSorted(ascending(({ isSubscribed }) => Number(isSubscribed)))

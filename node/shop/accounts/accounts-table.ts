@@ -9,6 +9,7 @@ import type { Digest, LogIndex, UserId } from '#util/ids.ts'
 import type { accountEventTypes, AccountRecord, RevokedToken } from './account.ts'
 import type { AddressTable } from './addresses-table.ts'
 import type { EmailChangeTable } from './email-changes-table.ts'
+import type { ErasedAddressTable } from './erased-addresses-table.ts'
 import type { ErasureTable } from './erasures-table.ts'
 import type { RevocationTable } from './revocations-table.ts'
 
@@ -21,6 +22,7 @@ export type AccountRows = CatalogRows & {
   readonly addresses: AddressTable
   readonly emailChanges: EmailChangeTable
   readonly erasures: ErasureTable
+  readonly erasedAddresses: ErasedAddressTable
   eraseUser(user: UserId): void
 }
 

@@ -2,7 +2,10 @@ import { CachedMax } from '#node/core/sqlite/cached-max.ts'
 import { Table } from '#node/core/state/table.ts'
 import type { LogIndex, OrderId, UserId } from '#util/ids.ts'
 
-/** The guests and orders that one log entry erased. Their ids are random and contain no personal data. */
+/**
+ * The guests and orders that one log entry erased, by their random ids. `orders` also has the ids of other rows,
+ * and the results of `hashAddress`.
+ */
 type Erasure = { index: LogIndex; guests: UserId[]; orders: OrderId[] }
 
 /**

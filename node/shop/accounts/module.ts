@@ -11,6 +11,7 @@ import { createAddressBook } from './address-book.ts'
 import { AddressTable } from './addresses-table.ts'
 import { accountCommands } from './commands.ts'
 import { EmailChangeTable } from './email-changes-table.ts'
+import { ErasedAddressTable } from './erased-addresses-table.ts'
 import { ErasureTable } from './erasures-table.ts'
 import { revocationsMemberList, revocationChanges, revocationsTopic } from './messages.ts'
 import { RevocationTable } from './revocations-table.ts'
@@ -30,6 +31,7 @@ export const accountsModule = defineModule({
     replaced_accounts: 'voters',
     erasures: 'voters',
     erasure_jobs: 'voters',
+    erased_addresses: 'voters',
   },
   meta: { accounts_digest: { scope: 'voters', scrub: false } },
   jsonColumns: [
@@ -82,6 +84,7 @@ export const accountsModule = defineModule({
         user TEXT PRIMARY KEY, successor TEXT NOT NULL UNIQUE, replaced_index INTEGER NOT NULL
       ) WITHOUT ROWID;
       CREATE INDEX replaced_accounts_by_index ON replaced_accounts (replaced_index);`,
+      { level: 5, additive: 'CREATE TABLE erased_addresses (hash TEXT PRIMARY KEY) WITHOUT ROWID;' },
     ],
     local: [
       `-- Sessions that were revoked at this node must still be proposed to the log, which replicates them to
@@ -109,6 +112,7 @@ export const accountsModule = defineModule({
       addresses: new AddressTable(database),
       emailChanges: new EmailChangeTable(database, appendEvent),
       erasures,
+      erasedAddresses: new ErasedAddressTable(database),
     }
   },
   localRows: (database) => ({ revocations: new RevocationTable(database) }),

@@ -1,10 +1,11 @@
-/** The erasure commands. They identify people only by random ids, and each does a bounded amount of work. */
+/** The erasure commands. None of them has an e-mail address, and each does a bounded amount of work. */
 
 import { z } from 'zod'
 import { command } from '#node/core/log/commands.ts'
 import { succeeded } from '#node/core/log/outcome.ts'
 import type { StateModules } from '#node/core/state/definition.ts'
 import { checkAccount, deleteAccount, revocationResultSchema } from '#node/shop/accounts/commands.ts'
+import { addressHashSchema } from '#node/shop/accounts/erased-addresses-table.ts'
 import type { ErasureJob } from '#node/shop/accounts/erasures-table.ts'
 import { isErasable } from '#node/shop/orders/changes/pending-erasure.ts'
 import type { OrderRows, OrderHead } from '#node/shop/orders/orders-table.ts'
@@ -120,6 +121,18 @@ export const erasePreviousEmails = command('previous-emails.erase', {
   audit: () => named('customer.erased', 'previous-emails'),
 })
 
+/** Records the hash of an address that is being erased, so that imports skip the address. Idempotent. */
+export const recordErasedAddress = command('erased-address.record', {
+  level: 5,
+  body: z.object({ hash: addressHashSchema }),
+  apply({ erasedAddresses, erasures }: OrderRows, { hash }, { index }) {
+    if (erasedAddresses.has(hash)) return succeeded(null)
+    erasedAddresses.add([hash])
+    erasures.append({ index, orders: [hash as OrderId] })
+    return succeeded(null)
+  },
+})
+
 /**
  * Erases personal records (stored items that belong to an e-mail address, such as an extension's queued
  * e-mails) by their erasure ids. It also makes every node purge deleted data from its files. With an empty
@@ -162,7 +175,7 @@ export const expireBuyers = command('invoice-buyers.expire', {
  * given users and orders, and completes the erasures that were unfinished in the backup.
  *
  * Besides order ids, `orders` also contains the ids of erased personal records and of rows in the
- * `personalData` of `modules`.
+ * `personalData` of `modules`, and the hashes of erased addresses.
  */
 export function eraseRestored(
   tables: OrderRows & RecordRows,
@@ -182,5 +195,6 @@ export function eraseRestored(
   for (const order of orders.flatMap((id) => tables.orders.getHead(id) ?? [])) eraseOrder(tables, order)
   for (const { personalData } of modules) personalData?.eraseRestored(tables, orders)
   for (const id of orders) tables.records.erase(id, index)
+  tables.erasedAddresses.add(orders)
   if (users.length + orders.length > 0) tables.erasures.append({ index })
 }

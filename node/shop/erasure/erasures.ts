@@ -3,6 +3,7 @@ import type { Core } from '#node/core/core.ts'
 import { getTrustedMs } from '#node/core/log/calendar.ts'
 import { query, type PersonalData } from '#node/core/module.ts'
 import type { UserService } from '#node/shop/accounts/accounts.ts'
+import { addressHashSchema, hashAddress } from '#node/shop/accounts/erased-addresses-table.ts'
 import { accountByEmail } from '#node/shop/accounts/queries.ts'
 import { getRetentionCutoff } from '#node/shop/invoices/retention.ts'
 import { hasLostContact } from '#node/shop/orders/changes/pending-erasure.ts'
@@ -22,6 +23,7 @@ import {
   continueErasure,
   expireBuyers,
   eraseRecords,
+  recordErasedAddress,
 } from './commands.ts'
 import { contactOrdersReport } from './contact-orders.ts'
 import {
@@ -34,6 +36,8 @@ import { describeOrders, foundPageSchema, visitOrders, type Visitor } from './fo
 import { personOrdersReport } from './person-orders.ts'
 
 const continueIntervalMs = 2_000
+/** The most addresses that one query looks up. No batch of an import is larger. */
+const addressesPerQueryMax = 200
 
 /** Finds a page of the orders that belong to an account or have a contact e-mail. */
 const ordersOfPerson = query('orders-of-person', {
@@ -69,6 +73,11 @@ const changesFromEmail = query('changes-from-email', {
   level: 1,
   request: z.object({ email: text().max(254) }),
   response: emailChangesSchema,
+})
+const erasedAddresses = query('erased-addresses', {
+  level: 5,
+  request: z.object({ hashes: z.array(addressHashSchema).max(addressesPerQueryMax) }),
+  response: z.array(z.boolean()),
 })
 type OrdersReport = Omit<ErasureReport, 'rowsByModule' | 'records'>
 const asReport = { isReport: true }
@@ -106,6 +115,7 @@ export class ErasureService {
       const order = shop.orders.get(request.order)
       return order !== null && hasLostContact(shop, order)
     })
+    log.handleQuery(erasedAddresses, ({ hashes }) => hashes.map((hash) => shop.erasedAddresses.has(hash)))
     log.handleQuery(changesFromEmail, ({ email }) =>
       shop.emailChanges.findByPrevious(email, previousEmailsPerCommandMax),
     )
@@ -130,6 +140,7 @@ export class ErasureService {
       // Erase the other data that is stored under this e-mail address only if the account has verified the
       // address. Otherwise anybody could register with a stranger's address and erase the stranger's data.
       if (account.isEmailVerified) {
+        await this.#recordAddress(account.email)
         await this.#visitModules(account.email, async (data, ids) => {
           if (!data.isErasedWithAccount) return
           await data.erase(log, ids)
@@ -167,6 +178,7 @@ export class ErasureService {
    */
   async erase(email: string): Promise<ErasureReport> {
     const { log } = this.#context
+    await this.#recordAddress(email)
     await this.#fenceLateContacts()
     // Count the rows of the modules first, because erasing an order may also erase the rows that refer to it.
     const rowsByModule = await this.#visitModules(email)
@@ -204,6 +216,25 @@ export class ErasureService {
    */
   async hasLostContact(order: OrderId): Promise<boolean> {
     return await this.#context.log.query(lostContact, { order })
+  }
+
+  /**
+   * Returns those of up to 200 addresses that were erased, in any spelling. An import must not store them.
+   * @throws `no-primary`
+   */
+  async findErased(emails: readonly string[]): Promise<Set<string>> {
+    const { log, shop } = this.#context
+    if (emails.length === 0 || !log.supports(erasedAddresses)) return new Set()
+    const hashes = emails.map((email) => hashAddress(shop, toComparableEmail(email)))
+    const found = await log.query(erasedAddresses, { hashes })
+    return new Set(emails.filter((_, at) => found[at]))
+  }
+
+  /** Makes imports skip an address. Call it before erasing its rows, or a running import could add them again. */
+  async #recordAddress(email: string): Promise<void> {
+    const { log, shop } = this.#context
+    if (log.supports(recordErasedAddress))
+      await log.submit(recordErasedAddress, { hash: hashAddress(shop, toComparableEmail(email)) })
   }
 
   /**

@@ -9,6 +9,7 @@ import {
   erasePreviousEmails,
   expireBuyers,
   eraseRecords,
+  recordErasedAddress,
 } from './commands.ts'
 import { ErasureService } from './erasures.ts'
 import { startPurging } from './purger.ts'
@@ -17,7 +18,15 @@ import { startPurging } from './purger.ts'
 export const erasureModule = defineModule({
   name: 'erasure',
   needs: [accountsModule, ordersModule, recordsModule],
-  commands: [eraseAccount, continueErasure, eraseOrders, eraseRecords, erasePreviousEmails, expireBuyers],
+  commands: [
+    eraseAccount,
+    continueErasure,
+    eraseOrders,
+    eraseRecords,
+    erasePreviousEmails,
+    expireBuyers,
+    recordErasedAddress,
+  ],
   create: (core, { users, records }) => ({
     erasures: new ErasureService(core, users, records),
     purger: { start: () => startPurging(core, records) },

@@ -163,7 +163,7 @@ test('a confirmed import skips and names a customer who was erased since its pre
   await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email: ada.email } })
   expect(await confirm(preview!)).toMatchObject({
     created: 1,
-    rejected: [{ line: 2, reason: expect.stringContaining('since the preview') }],
+    warnings: [{ message: expect.stringContaining('was erased'), products: [{ line: 2 }] }],
   })
   expect(await findCustomer(app, ada.email)).toBeUndefined()
 })

@@ -144,6 +144,37 @@ test('erasing a subscriber who never ordered removes their address from every fi
   }
 })
 
+test('after an erasure, only the person can subscribe the address, and an import can then unsubscribe it', async () => {
+  const cluster = await stockedCluster(1)
+  const list = useList(cluster)
+  await list.load(email)
+  await list.leave()
+  await cluster.run(cluster.primary!.api.erasures.erase(email))
+  expect(await list.load(email)).toMatchObject({ subscribed: 0, erased: 1 })
+  // Anybody can ask to subscribe an address, so a request alone is no consent.
+  const token = await list.request()
+  expect(await list.load(email)).toMatchObject({ subscribed: 0, erased: 1 })
+  expect(await list.confirm(token)).toBe(true)
+  expect(await list.load(email)).toMatchObject({ unchanged: 1 })
+  expect(await list.load(email, false)).toMatchObject({ unsubscribed: 1 })
+})
+
+test('imports skip an erased address in a new cluster, which is restored from a backup before or after the erasure', async () => {
+  const cluster = await stockedCluster(1)
+  const beforeImport = await cluster.run(takeBackup(cluster.primary!))
+  await useList(cluster).load(email)
+  await cluster.run(cluster.primary!.api.erasures.erase(email))
+  const afterErasure = await cluster.run(takeBackup(cluster.primary!))
+  const erased = cluster.primary!.stores.shop.erasures.since(0, 10).flatMap(({ orders }) => orders)
+  for (const restored of [
+    await restoredCluster(beforeImport, { nodes: 1, erased }),
+    await restoredCluster(afterErasure, { nodes: 1 }),
+  ]) {
+    expect(await useList(restored).load(email)).toMatchObject({ subscribed: 0, erased: 1 })
+    expect(await useList(restored).load('other@example.org')).toMatchObject({ subscribed: 1 })
+  }
+})
+
 test('deleting an account erases its subscription only if its address is verified', async () => {
   const cluster = await stockedCluster(1)
   const { api, stores } = cluster.primary!
@@ -156,6 +187,7 @@ test('deleting an account erases its subscription only if its address is verifie
       await cluster.run(api.customers.verifyEmail(user, stores.shop.accounts.get(user)!.sessionsSince ?? 0))
     await cluster.run(api.erasures.deleteAccount({ user, password }))
     expect((await list.find())?.status).toBe(isVerified ? undefined : 'subscribed')
+    expect(await list.load(email)).toMatchObject({ erased: isVerified ? 1 : 0 })
   }
 })
 

@@ -6,7 +6,7 @@ import { administrator, anybody, type AdminRequest } from '#http/core/routes/end
 import { idempotencyKey, check } from '#http/core/routes/input.ts'
 import { createMoneyCodec, encode, moneyResponse, priceBody, inCurrency } from '#http/core/routes/money.ts'
 import { lookupProblems } from '#http/core/routes/problems.ts'
-import { emailField, keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
+import { emailField, flagSchema, keyHeader, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import { mapPage } from '#http/core/routes/responses.ts'
 import { settingEndpoints } from '#http/core/routes/setting-endpoints.ts'
@@ -124,11 +124,20 @@ export const adminGiftCardRoutes = [
       email: emailField.optional(),
       last4: z.string().max(4).toUpperCase().optional(),
       order: orderIdSchema.optional(),
+      guessable: flagSchema
+        .optional()
+        .describe('Only the imported cards whose codes count up, and should be replaced'),
     }),
     response: createListSchema(cardResponse),
     problems: ['no-primary'],
-    handler: async ({ shop, query }) =>
-      mapPage(await giftCardsOf(shop).list(query), (card) => serializeCard(shop, card)),
+    handler: async ({ shop, query: { guessable, ...query } }) => {
+      const page = await giftCardsOf(shop).list({
+        ...query,
+        findsShortCodes: true,
+        isGuessable: guessable || undefined,
+      })
+      return mapPage(page, (card) => serializeCard(shop, card))
+    },
   }),
   administrator('payments:write').post(path, {
     summary: 'Issue a gift card that was paid for elsewhere, such as at a till',

@@ -1,9 +1,9 @@
 /** The kinds of CSV files, and the fields for which staff can choose a column in each. */
 
 import { chooseColumns, mapColumns, parseChoices, type ColumnFields } from '#http/core/csv/columns.ts'
+import { nameAmountColumns } from '#http/core/csv/currencies.ts'
 import type { Header } from '#http/core/csv/table.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
-import { namePriceColumn } from './csv/currencies.ts'
 import { listMetafields } from './formats/metafields.ts'
 import { listOldUrlFields } from './formats/old-urls.ts'
 import { shopifyFields, shopifyTitles } from './formats/shopify-columns.ts'
@@ -48,7 +48,7 @@ export const fileKinds: { readonly [name in FileKind]: Kind } = {
   products: {
     label: msg('Products, prices or stock'),
     fields: { ...shopifyFields, ...listOldUrlFields() },
-    translate: (header) => namePriceColumn(header, shopifyTitles.price),
+    translate: (header) => (header.has(shopifyTitles.price) ? header : nameAmountColumns(header, ['Price'])),
     matches: () => true,
   },
 }

@@ -143,3 +143,34 @@ test(
     await inspect(page, 'card-cancelled', 'enter its code')
   },
 )
+
+test('a merchant previews a file of cards, chooses a column, and imports it', needs(chromium), async () => {
+  const port = await findFreePort()
+  const baseURL = `http://127.0.0.1:${port}`
+  const { app } = await startCardShop({ http: { publicUrl: baseURL } })
+  await issue(app, 5_000, { code: 'OLD-CARD-AAAA-7Q1X' })
+  await listenLocally(app.app, { port })
+  const browser = await launchBrowser()
+  onTestFinished(() => browser.close())
+  const page = await newPage(browser, { baseURL })
+  await page.goto('/admin/login')
+  await page.request.post('/admin/login', { form: { token: adminToken, name: 'Zoë' } })
+  await page.goto('/admin/gift-cards/import')
+  const lines = [
+    'Code,Balance (EUR),Email,Zustand',
+    'OLD-CARD-AAAA-7Q1X,30.00,,active',
+    '7M2K-QX9D-04RT-HV5B,1250.00,ada.lovelace@example.org,active',
+    'W3ZP-8NCF-6YGA-JE1S,20.00,,disabled',
+  ]
+  const buffer = Buffer.from(lines.join('\n'))
+  await page.setInputFiles('[name=file]', { name: 'cards.csv', mimeType: 'text/csv', buffer })
+  await page.click('text=Preview import')
+  await page.click('summary:text("Choose columns")')
+  await page.selectOption('[name="column.active"]', '4')
+  await page.click('text=Update preview')
+  await page.waitForSelector('td:has-text("Spent, disabled or expired")')
+  await inspect(page, 'gift-card-import', '1 card has another balance', 'It keeps €50.00', '€1,250.00')
+  await page.click('.confirm-form button')
+  await inspect(page, 'gift-cards', 'Gift cards imported.', '…HV5B', 'CSV with decimal commas')
+  expect(await page.locator('tbody tr').count()).toBe(2)
+})

@@ -3,14 +3,15 @@
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import { issueCard, requireCard, cardsQuery } from '#features/gift-cards/actions.ts'
+import { cardExportQuery, exportCards } from '#features/gift-cards/export.ts'
 import { giftCardsOf } from '#features/gift-cards/service.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { checkQuery } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
-import { emailField } from '#http/core/routes/request-schemas.ts'
-import { listTable, pageHead, searchInput } from '#http/core/ui/admin-lists.ts'
+import { emailField, flagSchema } from '#http/core/routes/request-schemas.ts'
+import { csvLinks, listTable, pageHead, searchInput } from '#http/core/ui/admin-lists.ts'
 import {
   buttonLink,
   nextPageLink,
@@ -19,6 +20,7 @@ import {
   submitButton,
   textLink,
   toolbar,
+  warningNotice,
   withDetail,
 } from '#http/core/ui/components.ts'
 import { toQueryString } from '#http/core/ui/format.ts'
@@ -34,13 +36,18 @@ import { invalidField } from '#util/field-errors.ts'
 import { cardHref, listPath, nameCard, noteInput, seeCode, statusBadge, toReference } from './card.ts'
 
 const settingsPath = '/admin/gift-card-settings'
-const listQuery = cardsQuery.extend({ q: z.string().max(254).optional() })
+const listQuery = cardsQuery.extend({ q: z.string().max(254).optional(), guessable: flagSchema.optional() })
 
 async function listView({ shop, context, staff }: AdminVisit, message: Content = ''): Promise<View> {
-  const { q, ...page } = checkQuery(nonEmptyQuery(context), listQuery)
+  const { q, guessable, ...page } = checkQuery(nonEmptyQuery(context), listQuery)
   const email = emailField.safeParse(q).data
   const filter = email === undefined ? { last4: q?.slice(-4).toUpperCase() } : { email }
-  const { items, next } = await giftCardsOf(shop).list({ ...page, ...filter })
+  const { items, next } = await giftCardsOf(shop).list({
+    ...page,
+    ...filter,
+    findsShortCodes: true,
+    isGuessable: guessable || undefined,
+  })
   const rows = items.map((card) => [
     withDetail(textLink(cardHref(card.id), nameCard(card)), card.recipient?.email),
     shop.branding.admin.day(card.issuedAt),
@@ -55,14 +62,19 @@ async function listView({ shop, context, staff }: AdminVisit, message: Content =
       : '',
     hasPermission(staff, 'payments:write') ? buttonLink(`${listPath}/new`, t('Issue gift card')) : '',
   )
+  const advice = t(
+    'The imported codes of these cards count up, so whoever has one can guess the others. Open each card, replace its code, and give the new code to its holder.',
+  )
   // The search is a POST, so that a code is in no URL.
   const body = html`${pageHead(title, actions)} ${message}
+    ${guessable && rows.length > 0 && warningNotice(advice)}
     <form class="filters" method="post" action="${listPath}" aria-label="${t('verb|Search')}">
       ${searchInput(q, { placeholder: t('Code, its last characters, or email') })}
       ${secondaryButton(t('verb|Search'))}
     </form>
     ${listTable('list amounts', [t('Gift card'), t('Date'), t('Status'), t('card|Balance')], rows, t('No gift cards found.'))}
-    ${nextPageLink(listPath, { q }, next)}`
+    ${nextPageLink(listPath, { q, guessable: guessable ? 'true' : undefined }, next)}
+    ${q === undefined && !guessable && csvLinks(listPath, {})}`
   return { title, body }
 }
 
@@ -139,6 +151,9 @@ export const listPages = [
     listView(visit, doneNotice(visit, '', { imported: msg('Gift cards imported.') })),
   ),
   adminPage('finances:read').post(listPath, search),
+  adminPage('finances:read').get(`${listPath}/export`, (visit) =>
+    exportCards(visit, checkQuery(nonEmptyQuery(visit.context), cardExportQuery).decimalMark),
+  ),
   ...issuePages,
   ...settingsPages,
 ]

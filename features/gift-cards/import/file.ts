@@ -1,22 +1,18 @@
-/** Reads a file of open gift cards, and imports them. No error quotes a code. */
+/** Reads a file of gift cards. No error quotes a code. */
 
 import { hash, randomUUID } from 'node:crypto'
-import { chunk } from 'es-toolkit/array'
-import { mapValues } from 'es-toolkit/object'
-import type { NewCard } from '#features/gift-cards/actions.ts'
-import { digestCode, parseCardCode } from '#features/gift-cards/codes.ts'
-import { batchMax } from '#features/gift-cards/node/gift-card.ts'
-import { giftCardsOf } from '#features/gift-cards/service.ts'
 import type { AppContext } from '#http/core/context.ts'
-import { parseBoolean, parseCode } from '#http/core/csv/cells.ts'
-import type { Table } from '#http/core/csv/open.ts'
+import { readAmount } from '#http/core/csv/amounts.ts'
 import {
-  dropZeroDecimals,
-  type FileChoice,
-  listIgnored,
-  openFields,
-  readAllRows,
-} from '#http/core/csv/small-table.ts'
+  createCurrencyReader,
+  currencyTitles,
+  isCurrencyCode,
+  namesCurrency,
+  type CurrencyReader,
+} from '#http/core/csv/currencies.ts'
+import { createRepeatCheck } from '#http/core/csv/find-header.ts'
+import type { Table } from '#http/core/csv/open.ts'
+import { type FileChoice, listIgnored, openFields, readAllRows } from '#http/core/csv/small-table.ts'
 import {
   checkErrorValues,
   checkRow,
@@ -25,19 +21,23 @@ import {
   type Column,
   type Row,
 } from '#http/core/csv/table.ts'
+import { beginsWithTotalWord, endsWithTotalWord, isTotalWord } from '#http/core/csv/totals.ts'
 import { emailField } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
-import { parsePrice } from '#http/core/ui/i18n/price.ts'
-import { LruMap } from '#util/lru.ts'
-import { nested, withValues } from '#util/message.ts'
-import { priceAmountMax } from '#util/money.ts'
+import type { SoukError } from '#util/errors.ts'
+import { isMessage, nested, withValues, type Message } from '#util/message.ts'
+import { readStatus, type Now, type StatusField } from './status.ts'
+import { findWholeCodes, toPlainCode } from './whole-codes.ts'
 
 /** The size limit of a file. */
 export const fileSizeBytesMax = 4 * 1024 * 1024
 /** The most cards in a file. Hashing as many short codes takes about a minute. */
 const rowsMax = 10_000
 
-/** The fields for which staff can choose a column. Of several titles, the first that a file has counts. */
+/**
+ * The fields for which staff can choose a column. Of several titles, the first that a file has counts, except
+ * that every column of a status is read.
+ */
 export const cardFields = {
   code: {
     label: msg('Code'),
@@ -47,135 +47,204 @@ export const cardFields = {
     label: msg('card|Balance'),
     titles: ['Current Balance', 'Remaining Balance', 'Remaining', 'Balance', 'Guthaben', 'Restwert', 'Solde'],
   },
-  currency: { label: msg('Currency'), titles: ['Currency', 'Währung', 'Devise'] },
+  currency: { label: msg('Currency'), titles: currencyTitles },
   email: { label: msg('Email'), titles: ['Recipient Email', 'Email', 'Customer Email', 'Email Address'] },
   id: { label: msg('ID in the old shop'), titles: ['Id'] },
-  active: { label: msg('Active'), titles: ['Enabled', 'Active', 'Is active'] },
-  expired: { label: msg('Expired'), titles: ['Expired'] },
+  active: {
+    label: msg('Active'),
+    titles: [
+      'Enabled',
+      'Active',
+      'Is active',
+      'Aktiv',
+      'Status',
+      'Card status',
+      'Gift card status',
+      'Statut',
+    ],
+  },
+  disabled: {
+    label: msg('Disabled'),
+    titles: ['Disabled', 'Disabled at', 'Deactivated', 'Deactivated at', 'Inactive', 'Blocked', 'Gesperrt'],
+  },
+  expired: {
+    label: msg('Expired'),
+    titles: [
+      'Expired',
+      'Expires',
+      'Expires on',
+      'Expires at',
+      'Expiration',
+      'Expiration date',
+      'Expiry',
+      'Expiry date',
+      'Valid until',
+      'Gültig bis',
+      'Ablaufdatum',
+    ],
+  },
 }
-type Columns = Record<keyof typeof cardFields, Column>
+const statusFields: readonly StatusField[] = ['active', 'disabled', 'expired']
 
-/** A card of a file. Without a `code`, it gets a new one by e-mail, and `reference` identifies it. */
-type FileCard = Omit<NewCard, 'code'> & { readonly code: string | undefined; readonly line: number }
+/** A row of a file. */
+export type FileCard = {
+  readonly line: number
+  /** Null if the card is spent, disabled or expired. */
+  readonly balance: { readonly amount: number; readonly currency: string } | null
+  /** The whole code, without separators. A card without one gets a new code at its `email`. */
+  readonly code: string | undefined
+  /** The cell of the code, if a shopper could type it. It may also be a mask or a remark. */
+  readonly typedCode: string | undefined
+  readonly email: string | undefined
+  /** The card's id in the shop that has made the file, or empty. */
+  readonly id: string
+  /** Identifies a card without a code. It is random for a card with one. */
+  readonly reference: string
+}
 
 /**
  * Opens a file of cards.
  * @throws `invalid-request`, `too-large`
  */
 export function openCardFile(bytes: Buffer, choice: FileChoice): Promise<Table> {
-  return openFields(bytes, cardFields, choice)
+  return openFields(bytes, cardFields, { ...choice, amountTitles: cardFields.balance.titles })
 }
 
-/** The signs of currencies, by locale and code. Finding a sign costs several times as much as reading a row. */
-const signs = new LruMap<string, string>(100)
-
-/** Returns a currency's shortest sign, such as "$" for CAD. */
-function getSign(locale: string, currency: string): string {
-  return signs.getOrInsertComputed(
-    `${locale} ${currency}`,
-    () =>
-      new Intl.NumberFormat(locale, { style: 'currency', currency, currencyDisplay: 'narrowSymbol' })
-        .formatToParts(0)
-        .find(({ type }) => type === 'currency')!.value,
-  )
+/** Returns the error that refuses a file because of one line. */
+export function refuseLine(line: number, reason: Message): SoukError {
+  return unreadable(withValues('line {line}: {reason}', { line, reason: nested(reason) }))
 }
 
-/** Returns the shop's currencies that fit what a row states, as codes or signs. By default it is the own. */
-function listCurrencies({ node, i18n }: AppContext, stated: readonly string[]): string[] {
-  const offered = node.currency.listOffered()
-  if (stated.length === 0) return offered.slice(0, 1)
-  const isNamed = (currency: string, text: string): boolean =>
-    text.toUpperCase() === currency || text === getSign(i18n.locale, currency)
-  return offered.filter((currency) => stated.every((text) => isNamed(currency, text)))
+/** Reads the rows of one file. */
+class CardReader {
+  readonly #shop: AppContext
+  readonly #table: Table
+  readonly #now: Now
+  readonly #columns: Readonly<Record<'code' | 'balance' | 'email' | 'id', Column>>
+  readonly #statusColumns: readonly (readonly [StatusField, Column])[]
+  readonly #listCurrencies: CurrencyReader
+
+  /** Marks the columns that are read. */
+  constructor(shop: AppContext, table: Table) {
+    const { header } = table
+    const keep = (field: keyof typeof cardFields): Column => header.keep(cardFields[field].titles)
+    this.#shop = shop
+    this.#table = table
+    this.#now = { instant: new Date(shop.now()).toISOString(), timeZone: shop.i18n.timeZone }
+    this.#columns = { code: keep('code'), balance: keep('balance'), email: keep('email'), id: keep('id') }
+    if (this.#columns.balance === undefined) throw unreadable('choose the column of the balance')
+    this.#statusColumns = statusFields.flatMap((field) =>
+      cardFields[field].titles
+        .filter((title) => header.has(title))
+        .map((title) => [field, header.keep(title)] as const),
+    )
+    this.#listCurrencies = createCurrencyReader(table)
+  }
+
+  /** @throws LineError for the first row that is wrong */
+  read(rows: readonly Row[]): FileCard[] {
+    const { numbers, dates } = this.#table
+    const dateColumns = this.#statusColumns.map(([, column]) => column)
+    for (const row of rows) {
+      numbers.observe(row, [this.#columns.balance])
+      dates.observe(row, dateColumns)
+    }
+    const codes = findWholeCodes(rows.map((row) => row.textOrEmpty(this.#columns.code)))
+    return rows.map((row, at) => this.#readCard(row, codes[at]))
+  }
+
+  #readCard(row: Row, code: string | undefined): FileCard {
+    const malformed = checkRow(this.#table, row)
+    if (malformed !== null) throw row.toError(malformed)
+    checkErrorValues(this.#table.header, row)
+    const cell = row.textOrEmpty(this.#columns.code)
+    const id = row.textOrEmpty(this.#columns.id)
+    const email = emailField.safeParse(row.text(this.#columns.email)).data
+    const isNameless = code === undefined && (cell === '' || email === undefined)
+    const hasOtherLabel = isNameless && row.cells.some((other) => isTotalWord(other.trim()))
+    if (isTotalWord(cell) || beginsWithTotalWord(cell) || endsWithTotalWord(cell) || hasOtherLabel)
+      throw row.toError('the line looks like a total; delete it')
+    const balance = this.#readBalance(row)
+    if (balance !== null && email === undefined) {
+      if (row.isFilled(this.#columns.email)) throw row.toError('the email address is not valid')
+      if (code === undefined)
+        throw row.toError('a card needs its whole code, of 8 to 64 letters and digits, or an email address')
+    }
+    const identity = JSON.stringify(id ? [id] : [email?.toLowerCase(), cell.slice(-4)])
+    // Staff can read a reference, so it must not be derived from a code.
+    const reference = `import-${code === undefined ? hash('sha256', identity).slice(0, 32) : randomUUID()}`
+    return { line: row.line, balance, code, typedCode: toPlainCode(cell), email, id, reference }
+  }
+
+  #readBalance(row: Row): FileCard['balance'] {
+    const statuses = this.#statusColumns.map((column) => readStatus(this.#table, row, column, this.#now))
+    if (statuses.includes('ended')) return null
+    const stated = this.#listCurrencies(row, this.#columns.balance)
+    const { currency: currencies } = this.#shop.node
+    const fitting = currencies
+      .listOffered()
+      .filter((code) => stated.every((text) => namesCurrency(text, code)))
+    // The shop's own currency comes first, and applies if the file states none.
+    const [currency = currencies.own().code] = fitting
+    const read = readAmount(this.#table, row, this.#columns.balance, currencies.resolve(currency))
+    if (isMessage(read)) throw row.toError('the balance is not an amount of money')
+    if (read.amount === 0) return null
+    if (statuses.includes('spent'))
+      throw row.toError('the card is marked as spent, but has a balance; write active or disabled')
+    if (stated.length === 0) this.#checkIgnoredCurrency(row, currency)
+    else if (fitting.length !== 1)
+      throw row.toError(
+        withValues('the balance is not clearly in one of the shop’s currencies, which are {codes}', {
+          codes: currencies.listOffered(),
+        }),
+      )
+    return { amount: read.amount, currency }
+  }
+
+  /** @throws LineError if a column that is not read has the code of another currency than `assumed` */
+  #checkIgnoredCurrency(row: Row, assumed: string): void {
+    const column = row.cells.findIndex(
+      (cell, at) => !this.#table.header.isKept(at) && isCurrencyCode(cell.trim()) && cell.trim() !== assumed,
+    )
+    if (column < 0) return
+    const values = { column: column + 1, code: row.textOrEmpty(column) }
+    throw row.toError(
+      withValues('column {column} says {code}; choose it as the currency, or delete it', values),
+    )
+  }
 }
 
-function readBalance(shop: AppContext, { numbers }: Table, row: Row, columns: Columns) {
-  const number = numbers.read(row, columns.balance)
-  if (number !== null && 'ambiguity' in number) throw row.toError(number.ambiguity)
-  // Take the sign from the text, because a workbook's number has it only in its format.
-  const sign = row.text(columns.balance)?.replaceAll(/[\d\s.,'’–-]/g, '') ?? ''
-  const [currency, other] = listCurrencies(
-    shop,
-    [row.textOrEmpty(columns.currency), sign].filter((text) => text !== ''),
-  )
-  const { digits } = shop.node.currency.resolve(currency ?? shop.node.currency.own().code)
-  const amount = number?.isNegative === false && parsePrice(`${number.whole}.${number.fraction}`, digits)
-  if (typeof amount !== 'number' || amount > priceAmountMax)
-    throw row.toError('the balance is not an amount of money')
-  if (currency === undefined || other !== undefined)
-    throw row.toError('the currency is not clearly one of the shop’s')
-  return { amount, currency }
-}
-
-/** Returns a row's card, or null if it is spent, disabled or expired. */
-function readCard(shop: AppContext, table: Table, row: Row, columns: Columns): FileCard | null {
-  const { line } = row
-  const read = (name: keyof Columns): string => row.textOrEmpty(columns[name])
-  const malformed = checkRow(table, row)
-  if (malformed !== null) throw row.toError(malformed)
-  checkErrorValues(table.header, row)
-  const [isActive, isExpired] = [parseBoolean(read('active') || '1'), parseBoolean(read('expired') || '0')]
-  if (isActive === undefined || isExpired === undefined)
-    throw row.toError('write yes or no for whether the card is active or expired')
-  const balance = readBalance(shop, table, row, columns)
-  if (!isActive || isExpired || balance.amount === 0) return null
-  const email = emailField.safeParse(read('email')).data
-  if (email === undefined && read('email') !== '') throw row.toError('the email address is not valid')
-  // A masked code, such as XXXX-XXXX-XXXX-1234, would be easy to guess. Two lines may be two codes.
-  const typed = /[•*…\t\n]|^x{4}/i.test(read('code')) ? '' : (parseCode(read('code')) ?? '')
-  const code = parseCardCode(dropZeroDecimals(typed))?.plain
-  if ((code ?? email) === undefined)
-    throw row.toError('a card needs its whole code, of 8 to 64 letters and digits, or an email address')
-  if (code === undefined && !shop.node.mail.isConfigured())
-    throw row.toError('this card needs a new code by email, so set up email first')
-  const identity = JSON.stringify(read('id') ? [read('id')] : [email?.toLowerCase(), read('code').slice(-4)])
-  // Staff can read a reference, so it must not be derived from a code.
-  const reference = `import-${code === undefined ? hash('sha256', identity).slice(0, 32) : randomUUID()}`
-  return { ...balance, line, code, reference, recipient: email === undefined ? undefined : { email } }
+/** @throws LineError if a card is in two lines. That does no harm if both say that the card has ended. */
+function checkRepeats(cards: readonly FileCard[]): void {
+  const firsts = new Map<string, FileCard>()
+  // Without a code, an ended card may just have the same holder as an open one.
+  for (const card of cards.filter(({ code, balance }) => code !== undefined || balance !== null)) {
+    const { line, balance } = firsts.getOrInsert(card.code ?? card.reference, card)
+    if (line === card.line || (balance ?? card.balance) === null) continue
+    const reason =
+      card.code === undefined
+        ? withValues('this card is also in line {line}; if it is another card, add a column Id', { line })
+        : withValues('this card is also in line {line}', { line })
+    throw new LineError(card.line, reason)
+  }
 }
 
 /**
- * Returns a file's open cards, how many rows it has skipped, and the columns that it ignores.
+ * Returns a file's cards, and the columns that it ignores.
  * @throws `invalid-request` for the first line that is wrong
  */
-export async function readCardFile(shop: AppContext, table: Table) {
-  const { header } = table
-  const columns = mapValues(cardFields, ({ titles }) => header.keep(titles)) as Columns
-  if (columns.balance === undefined) throw unreadable('choose the column of the balance')
-  const rows = await readAllRows(table, rowsMax)
-  for (const row of rows) table.numbers.observe(row, [columns.balance])
-  const cards = new Map<string, FileCard>()
+export async function readCardFile(
+  shop: AppContext,
+  table: Table,
+): Promise<{ cards: FileCard[]; ignored: string[] }> {
+  const reader = new CardReader(shop, table)
+  const repeatsHeader = createRepeatCheck(table.header)
+  const rows = (await readAllRows(table, rowsMax)).filter((row) => !repeatsHeader(row))
   try {
-    for (const card of rows.flatMap((row) => readCard(shop, table, row, columns) ?? [])) {
-      const { line } = cards.getOrInsert(card.code ?? card.reference, card)
-      if (line !== card.line)
-        throw new LineError(
-          card.line,
-          withValues('this card is also in line {line}; if it is another card, add a column Id', { line }),
-        )
-    }
+    const cards = reader.read(rows)
+    checkRepeats(cards)
+    return { cards, ignored: listIgnored(table.header, rows) }
   } catch (error) {
-    if (!(error instanceof LineError)) throw error
-    throw unreadable(withValues('line {line}: {reason}', { line: error.line, reason: nested(error.reason) }))
+    throw error instanceof LineError ? refuseLine(error.line, error.reason) : error
   }
-  return { cards: [...cards.values()], skipped: rows.length - cards.size, ignored: listIgnored(header, rows) }
-}
-
-/**
- * Imports cards, and returns those that are new. A card that was imported before keeps its balance, so an import
- * that has failed halfway can be repeated.
- * @throws `no-primary`, `outcome-unknown`
- */
-export async function importCards(shop: AppContext, by: string, cards: FileCard[], isDryRun: boolean) {
-  const created: FileCard[] = []
-  for (const batch of chunk(cards, batchMax)) {
-    // Hash one code at a time, so that logins don't wait for the thread pool.
-    const hashed = await Array.fromAsync(batch, async ({ line: _line, code, ...card }) => ({
-      ...card,
-      code: code === undefined ? undefined : (await digestCode(code))!,
-    }))
-    const results = await giftCardsOf(shop).issue({ origin: 'imported', by, cards: hashed, isDryRun })
-    created.push(...batch.filter((_, index) => results[index]!.outcome === 'created'))
-  }
-  return created
 }

@@ -46,6 +46,8 @@ export const giftCardSchema = z.object({
   sendAt: text().optional(),
   /** Set once staff have replaced the code. */
   isReplaced: z.literal(true).optional(),
+  /** Set if the imported code belongs to a series. It stays set when that code is replaced. */
+  isGuessable: z.literal(true).optional(),
 })
 /** A gift card, or store credit. */
 export type GiftCard = z.infer<typeof giftCardSchema>
@@ -111,6 +113,10 @@ export const cardQuerySchema = z.object({
   order: orderIdSchema.optional(),
   email: text().max(254).optional(),
   last4: codeDigestSchema.shape.last4.optional(),
+  /** Whether `last4` also finds a short code, of which only the last two or three characters are stored. */
+  findsShortCodes: z.literal(true).optional(),
+  /** Only the cards with a balance whose code belongs to a series. */
+  isGuessable: z.literal(true).optional(),
   ...pageFields,
 })
 /** A query for a page of cards. Only the first of its filters applies. */

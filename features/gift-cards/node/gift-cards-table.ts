@@ -20,6 +20,9 @@ const cardPageSql = {
   order: `${cardsBefore} AND json ->> '$.order' = ? ORDER BY number DESC LIMIT ?`,
   email: `${cardsBefore} AND json ->> '$.emailKey' = ? ORDER BY number DESC LIMIT ?`,
   last4: `${cardsBefore} AND json ->> '$.last4' = ? ORDER BY number DESC LIMIT ?`,
+  endings: `${cardsBefore} AND json ->> '$.last4' IN (?, ?, ?) ORDER BY number DESC LIMIT ?`,
+  guessable: `${cardsBefore} AND json ->> '$.isGuessable' AND json ->> '$.isReplaced' IS NULL AND balance > 0
+    ORDER BY number DESC LIMIT ?`,
 }
 
 /** Tables `gift_cards`, `gift_card_codes` and `gift_card_movements`. */
@@ -89,7 +92,12 @@ export class GiftCardTable extends PublishingTable<typeof giftCardEventTypes> {
   /** Returns a page of cards, newest first. */
   page(query: CardQuery) {
     const filter = (['order', 'email', 'last4'] as const).find((name) => query[name] !== undefined)
-    return this.#page<StoredCard>(cardPageSql[filter ?? 'any'], query, filter && query[filter])
+    if (filter === undefined)
+      return this.#page<StoredCard>(cardPageSql[query.isGuessable ? 'guessable' : 'any'], query)
+    const value = query[filter]!
+    return filter === 'last4' && query.findsShortCodes
+      ? this.#page<StoredCard>(cardPageSql.endings, query, value, value.slice(-3), value.slice(-2))
+      : this.#page<StoredCard>(cardPageSql[filter], query, value)
   }
 
   /** Returns a page of movements, newest first. */
@@ -98,14 +106,38 @@ export class GiftCardTable extends PublishingTable<typeof giftCardEventTypes> {
       query.card === undefined
         ? `${movementsBefore} ORDER BY number DESC LIMIT ?`
         : `${movementsBefore} AND card = ? ORDER BY number DESC LIMIT ?`
-    return this.#page<Movement>(sql, query, query.card)
+    return this.#page<Movement>(sql, query, ...(query.card === undefined ? [] : [query.card]))
   }
 
-  #page<Item>(sql: string, { limit, cursor }: MovementQuery, value: string | undefined) {
-    const values = [Number(cursor ?? Number.MAX_SAFE_INTEGER), ...(value === undefined ? [] : [value])]
+  #page<Item>(sql: string, { limit, cursor }: MovementQuery, ...filters: string[]) {
+    const values = [Number(cursor ?? Number.MAX_SAFE_INTEGER), ...filters]
     const rows = this.connection.all<{ number: number; json: string }>(sql, ...values, limit + 1)
     const items = rows.slice(0, limit).map(({ json }) => JSON.parse(json) as Item)
     return { items, next: rows.length > limit ? String(rows[limit - 1]!.number) : null }
+  }
+
+  hasImportedAfter(number: number): boolean {
+    const sql = `SELECT 1 FROM gift_cards WHERE json ->> '$.origin' = 'imported' AND number > ? LIMIT 1`
+    return this.connection.exists(sql, number)
+  }
+
+  /**
+   * Returns up to `before` imported cards through the card `number`, and up to `after` later ones, oldest first.
+   * `last` is the number of the newest.
+   */
+  listImportedAround(number: number, before: number, after: number): { cards: StoredCard[]; last: number } {
+    type Row = { number: number; json: string }
+    const imported = `${selectCard} WHERE json ->> '$.origin' = 'imported'`
+    const rows = [
+      ...this.connection
+        .all<Row>(`${imported} AND number <= ? ORDER BY number DESC LIMIT ?`, number, before)
+        .toReversed(),
+      ...this.connection.all<Row>(`${imported} AND number > ? ORDER BY number LIMIT ?`, number, after),
+    ]
+    return {
+      cards: rows.map(({ json }) => JSON.parse(json) as StoredCard),
+      last: rows.at(-1)?.number ?? number,
+    }
   }
 
   /** Returns the cards that `gift-card.attend` has work for, except the `skipped` ones. */

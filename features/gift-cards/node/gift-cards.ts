@@ -38,6 +38,7 @@ import {
   type MovementSum,
 } from './gift-card.ts'
 import type { GiftCardRows } from './gift-cards-table.ts'
+import { examineImportedCodes } from './guessable.ts'
 import { attendCards } from './job.ts'
 import { monthReport } from './month-report.ts'
 import { payOrder, planRefund, type PayBody } from './payments.ts'
@@ -80,7 +81,7 @@ const refundQuery = query('gift-card-refund', {
 const previewQuery = query('gift-card-preview', {
   level: 4,
   request: issueBody,
-  response: z.array(issuedSchema),
+  response: z.array(issuedSchema.extend({ card: giftCardSchema.optional() })),
 })
 
 /**
@@ -104,11 +105,20 @@ export function createGiftCardService(context: Core<GiftCardRows>) {
   })
   log.handleQuery(movementsQuery, (request) => giftCards.pageMovements(request))
   log.handleQuery(sumsQuery, (period) => reports.run(monthReport, period))
-  log.handleQuery(previewQuery, (body) => body.cards.map((card) => checkNew(shop, card, body)))
+  log.handleQuery(previewQuery, (body) =>
+    body.cards.map((wanted) => {
+      const checked = checkNew(shop, wanted, body)
+      const known = giftCards.get(checked.id)
+      return { ...checked, card: known === null ? undefined : toGiftCard(shop, known) }
+    }),
+  )
   log.handleQuery(refundQuery, ({ order, amount }) => planRefund(shop, shop.orders.read(order), amount))
   log.handleQuery(cardsOfPerson, ({ emailKey, afterId }) => findHolders(giftCards, clock, emailKey, afterId))
   return {
-    start: (): void => attendCards(context),
+    start(): void {
+      attendCards(context)
+      examineImportedCodes(context)
+    },
 
     /** Returns whether the shop has ever issued a card. Every node knows that without asking another. */
     hasAny: (): boolean => shop.settings.get(usedSettingName) !== null,
@@ -135,8 +145,11 @@ export function createGiftCardService(context: Core<GiftCardRows>) {
     previewRefund: (order: OrderId, amount: number) => log.query(refundQuery, { order, amount }),
 
     /** Returns a page of cards, newest first. */
-    list: ({ email, ...wanted }: CardQuery) =>
-      log.query(pageQuery, { ...wanted, email: email && toComparableEmail(email) }),
+    async list({ email, ...wanted }: CardQuery) {
+      // An older voter would ignore this filter, and no card is marked before the upgrade is finalized.
+      if (wanted.isGuessable && !log.supports({ level: 5 })) return { items: [], next: null }
+      return await log.query(pageQuery, { ...wanted, email: email && toComparableEmail(email) })
+    },
 
     /** Returns a page of movements, newest first. */
     listMovements: (wanted: MovementQuery) => log.query(movementsQuery, wanted),
@@ -145,9 +158,11 @@ export function createGiftCardService(context: Core<GiftCardRows>) {
     sum: (period: { from: string; to: string }): Promise<MovementSum[]> =>
       log.query(sumsQuery, period, { isReport: true }),
 
-    /** Issues cards, and returns what has become of each. With `isDryRun`, nothing is stored. */
-    issue: ({ isDryRun = false, ...body }: IssueBody & { isDryRun?: boolean }) =>
-      isDryRun ? log.query(previewQuery, body) : log.submit(issueCards, body),
+    /** Issues cards, and returns what has become of each. */
+    issue: (body: IssueBody) => log.submit(issueCards, body),
+
+    /** Returns what `issue` would return, with each `card` that exists already. */
+    previewIssue: (body: IssueBody) => log.query(previewQuery, body),
 
     /**
      * Changes a card's balance, once per reference.

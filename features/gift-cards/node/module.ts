@@ -8,6 +8,7 @@ import { eraseCards, personalData } from './erasure.ts'
 import { giftCardEventTypes, giftCardSchema, storedCardSchema } from './gift-card.ts'
 import { GiftCardTable, type GiftCardRows } from './gift-cards-table.ts'
 import { createGiftCardService } from './gift-cards.ts'
+import { examineCodes } from './guessable.ts'
 import { attendCard } from './job.ts'
 import { createHooks, payOrder } from './payments.ts'
 
@@ -42,6 +43,12 @@ export const giftCardsModule = defineModule({
       CREATE INDEX gift_card_movements_by_card ON gift_card_movements (card);
       CREATE INDEX gift_card_references ON gift_card_movements (card, reference) WHERE reference IS NOT NULL;`,
       },
+      {
+        level: 5,
+        additive: `CREATE INDEX imported_gift_cards ON gift_cards (number) WHERE json ->> '$.origin' = 'imported';
+      CREATE INDEX guessable_gift_cards ON gift_cards (number)
+        WHERE json ->> '$.isGuessable' AND json ->> '$.isReplaced' IS NULL AND balance > 0;`,
+      },
     ],
   },
   triggers: [
@@ -62,7 +69,17 @@ export const giftCardsModule = defineModule({
     )
     return { giftCards }
   },
-  commands: [issueCards, moveBalance, closeCard, replaceCode, addCode, payOrder, attendCard, eraseCards],
+  commands: [
+    issueCards,
+    moveBalance,
+    closeCard,
+    replaceCode,
+    addCode,
+    payOrder,
+    attendCard,
+    eraseCards,
+    examineCodes,
+  ],
   events: {
     types: giftCardEventTypes,
     payload: {

@@ -19,6 +19,7 @@ import { checkCount } from '#features/imports/limits.ts'
 import type { Spool } from '#features/imports/spool.ts'
 import type { Warn } from '#features/imports/warnings.ts'
 import { quote } from '#http/core/csv/cells.ts'
+import { createCurrencyReader } from '#http/core/csv/currencies.ts'
 import { createRepeatCheck } from '#http/core/csv/find-header.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { checkRow, LineError, Row, type RowArguments } from '#http/core/csv/table.ts'
@@ -26,7 +27,6 @@ import type { Currency } from '#util/currencies.ts'
 import { SoukError } from '#util/errors.ts'
 import type { Handle } from '#util/ids.ts'
 import { nested, withValues } from '#util/message.ts'
-import { createCurrencyCheck } from './currencies.ts'
 import { collectIgnored } from './ignored.ts'
 import { keepVariantOrder, toPatch } from './patch.ts'
 import { ValueReader, type FileValues } from './values.ts'
@@ -249,7 +249,7 @@ export async function* readCsvProducts(
     ignored,
     reader: openFormat(header, options),
     readOldPaths: createOldUrlReader(header, options.kind, ignored.add),
-    checkCurrency: createCurrencyCheck(header, options.currency.code),
+    listCurrencies: createCurrencyReader(table),
     ambiguities: new Map(),
     // The steps above have marked the columns that are imported.
     unreadColumns: [...header.titles.keys()].filter((column) => !header.isKept(column)),

@@ -1,7 +1,9 @@
 import type { Warn } from '#features/imports/warnings.ts'
+import { readAmount } from '#http/core/csv/amounts.ts'
 import { isFormulaError, quote, parseBoolean, parseCode } from '#http/core/csv/cells.ts'
+import { findSign, namesCurrency, type CurrencyReader } from '#http/core/csv/currencies.ts'
 import { toInstant, type FileDate } from '#http/core/csv/dates.ts'
-import { toNumber, type Decimal } from '#http/core/csv/numbers.ts'
+import { toNumber } from '#http/core/csv/numbers.ts'
 import type { Table } from '#http/core/csv/open.ts'
 import { checkErrorValues, normalizeTitle, type Column, type Row } from '#http/core/csv/table.ts'
 import { isErrorValue } from '#http/core/csv/values-in-text.ts'
@@ -19,8 +21,6 @@ import type { Currency } from '#util/currencies.ts'
 import { parseSku, type Sku } from '#util/ids.ts'
 import { isMessage, nested, withValues, type Message } from '#util/message.ts'
 import type { Money } from '#util/money.ts'
-import type { CurrencyCheck } from './currencies.ts'
-import { isCurrency, toPrice } from './prices.ts'
 
 const gramsByUnit = new Map(
   Object.entries({ 'g gr г': 1, 'kg кг': 1_000, 'lb lbs': 453.59237, oz: 28.349523125 }).flatMap(
@@ -40,7 +40,7 @@ type MeasureColumns = Readonly<Record<`${'total' | 'base'}Measure${'' | 'Unit'}`
 export type FileValues = {
   readonly table: Table
   readonly currency: Currency
-  readonly checkCurrency: CurrencyCheck
+  readonly listCurrencies: CurrencyReader
   readonly timeZone: string
   readonly sellsGiftCards?: boolean
   /** The first ambiguous cell of each column. It stands for the others, so that a column gets one warning. */
@@ -121,36 +121,35 @@ export class ValueReader {
     )
   }
 
-  /**
-   * Reads a number that changes money or stock. Returns null if the cell is no number.
-   * @throws LineError if the number has two readings
-   */
-  #number(row: Row, column: Column, only?: 'thousands'): Decimal | null {
-    const number = this.#file.table.numbers.read(row, column, only)
-    if (number !== null && 'ambiguity' in number) throw row.toError(number.ambiguity)
-    return number
-  }
-
-  #price(row: Row, column: Column, text: string, rounds: boolean): Money | Message {
-    const { currency, checkCurrency } = this.#file
-    // In a currency without minor units, 1,500 has only one reading that is a price.
-    const number = this.#number(row, column, currency.digits === 0 ? 'thousands' : undefined)
-    const value = row.value(column)
-    const isText = value === undefined || value === text
-    // A workbook's format names the currency, and hides the further decimals of a formula's result.
-    const sign = isText ? (number?.unit ?? '') : text.replace(/[\d\s().,-]/g, '')
-    checkCurrency(row, column, isCurrency(sign) ? sign : undefined)
+  /** @throws LineError if the price has two readings, or the file states another currency for it */
+  #price(row: Row, column: Column, rounds: boolean): Money | Message {
+    const { table, currency, listCurrencies } = this.#file
+    const { code, digits } = currency
+    const price = readAmount(table, row, column, currency, rounds)
+    const foreign = listCurrencies(row, column).find((stated) => !namesCurrency(stated, code))
+    if (foreign !== undefined)
+      throw row.toError(
+        withValues(
+          'the prices are in {stated}, but the shop’s currency is {code}; convert them in the file',
+          {
+            stated: quote(foreign),
+            code,
+          },
+        ),
+      )
+    const sign = findSign(table, row, column) ?? ''
     if (sharedSign.test(sign))
       this.warn(
         'assumption',
         withValues('Prices marked {sign} were read as {currency}, without conversion.', {
           sign: quote(sign),
-          currency: currency.code,
+          currency: code,
         }),
       )
-    if (isText) return toPrice({ text, number }, currency, this.warn, rounds)
-    const shownDigits = /\d\.(\d+)/.exec(text)?.[1]?.length ?? 0
-    return toPrice({ text: value, number }, currency, this.warn, rounds || shownDigits <= currency.digits)
+    if (isMessage(price)) return price
+    if (price.isRounded)
+      this.warn('shortened', withValues('Prices were rounded to {count} decimal places.', { count: digits }))
+    return { amount: price.amount, currency: code }
   }
 
   /**
@@ -169,7 +168,7 @@ export class ValueReader {
   price(row: Row, column: Column, rounds = false): Money | undefined {
     const text = row.text(column)
     if (!text) return undefined
-    const price = this.#price(row, column, text, rounds)
+    const price = this.#price(row, column, rounds)
     if (isMessage(price)) throw row.toError(price)
     return price
   }
@@ -185,7 +184,7 @@ export class ValueReader {
   optionalPrice(row: Row, column: Column, rounds = false): Money | null | undefined {
     const text = row.text(column)
     if (!text) return text === '' ? null : undefined
-    const price = this.#price(row, column, text, rounds)
+    const price = this.#price(row, column, rounds)
     return isMessage(price) ? this.skip(column, 'clearly a price') : price
   }
 
@@ -251,7 +250,8 @@ export class ValueReader {
    */
   quantity(row: Row, column: Column): number | undefined {
     if (!row.isFilled(column)) return undefined
-    const number = this.#number(row, column)
+    const number = this.#file.table.numbers.read(row, column)
+    if (number !== null && 'ambiguity' in number) throw row.toError(number.ambiguity)
     const quantity = number === null || number.unit !== '' ? Number.NaN : toNumber(number)
     return Number.isInteger(quantity) && Math.abs(quantity) <= stockQuantityMax
       ? quantity

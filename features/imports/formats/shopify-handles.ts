@@ -2,6 +2,7 @@
 
 import { quote } from '#http/core/csv/cells.ts'
 import { LineError, type Header, type Row } from '#http/core/csv/table.ts'
+import { beginsWithTotalWord, isTotalWord } from '#http/core/csv/totals.ts'
 import type { ProductFields } from '#node/shop/catalog/product.ts'
 import { singleVariantTitle, type VariantPatch } from '#node/shop/catalog/variant.ts'
 import { handleSchema } from '#util/id-schemas.ts'
@@ -26,11 +27,6 @@ export function readHandle(row: Row, text: string): Handle {
   )
 }
 
-const totalWords =
-  '(?:(?:grand|sub|sous)[ -]?)?tota(?:l|ls|le|al|ux)|sum|suma|somme|razem|(?:zwischen|gesamt|end)?summe|(?:ins)?gesamt(?:ergebnis|wert|betrag)?'
-const onlyTotal = new RegExp(`^(?:${totalWords}):?$`, 'i')
-const beginsWithTotal = new RegExp(`^(?:${totalWords})[: ]`, 'i')
-
 /**
  * Returns whether a row of a list adds up other rows. Such a row has amounts, and no label or one such as
  * "Total". A longer label, such as "Total mugs", could be a product's title, so it counts only if the list
@@ -38,9 +34,9 @@ const beginsWithTotal = new RegExp(`^(?:${totalWords})[: ]`, 'i')
  */
 function isTotal(row: Row, columns: ShopifyColumns, hasSkus: boolean): boolean {
   const sku = row.text(columns.sku)
-  if ((sku && !onlyTotal.test(sku)) || columns.options.some(({ value }) => row.isFilled(value))) return false
+  if ((sku && !isTotalWord(sku)) || columns.options.some(({ value }) => row.isFilled(value))) return false
   const title = row.text(columns.title)
-  if (title) return onlyTotal.test(title) || (hasSkus && beginsWithTotal.test(title))
+  if (title) return isTotalWord(title) || (hasSkus && beginsWithTotalWord(title))
   return [columns.price, columns.cost, columns.quantity].some((column) => row.isFilled(column))
 }
 

@@ -4,6 +4,7 @@ import { z } from '@hono/zod-openapi'
 import { formatMessage, withValues } from '#util/message.ts'
 import type { TableChoice } from './choices.ts'
 import { chooseColumns, type ColumnFields } from './columns.ts'
+import { nameAmountColumns } from './currencies.ts'
 import { listNotices, openTable, type Table } from './open.ts'
 import type { ReadOptions } from './records.ts'
 import { describeMissingResult, missingResult, unreadable, type Header, type Row } from './table.ts'
@@ -59,14 +60,19 @@ export function formatReading(table: Table, ignoredColumns: string[]) {
 
 /**
  * Opens a table that has the given fields, and applies the choice of their columns.
- * @param options `titles` are those of further columns, which help to find the header.
+ * @param options `titles` are those of further columns, which help to find the header. `amountTitles` may
+ * have a currency in the file, as in `Balance (PLN)`.
  */
 export async function openFields(
   bytes: Buffer,
   fields: ColumnFields,
-  options: FileChoice & Partial<ReadOptions>,
+  {
+    amountTitles = [],
+    ...options
+  }: FileChoice & Partial<ReadOptions> & { readonly amountTitles?: readonly string[] },
 ): Promise<Table> {
   const titles = [...Object.values(fields).flatMap((field) => field.titles), ...(options.titles ?? [])]
   const table = await openTable(bytes, { ...options, titles })
-  return { ...table, header: chooseColumns(table.header, fields, options.columns) }
+  const named = nameAmountColumns(table.header, amountTitles)
+  return { ...table, header: chooseColumns(named, fields, options.columns) }
 }

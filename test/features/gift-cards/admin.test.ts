@@ -1,6 +1,6 @@
 /** What staff and tills do with gift cards, and what the books say about them. */
 
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
 import { restoredCluster, takeBackup } from '#test/fixtures/backups.ts'
 import { setBrand } from '#test/fixtures/invoices.ts'
@@ -320,73 +320,18 @@ test.for(['paid', 'unpaid'])(
   },
 )
 
-describe('imports', () => {
-  const send = (app: TestNode, path: string, body: string) =>
-    fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin, type: 'text/csv', body })
-  const file = [
-    'Code;Initial Balance;Current Balance;Email;Enabled?',
-    'XMAS-2026-A1;50,00;1.012,50 €;;true',
-    '•••• •••• •••• 7k2m;20,00;20,00;bo@example.org;true',
-    'SPENT-000001;20,00;0,00;;true',
-    'OFF-00000001;20,00;20,00;;false',
-  ].join('\r\n')
-
-  test('open cards keep their codes or get new ones by e-mail, and a repeated import adds nothing', async () => {
-    const shop = await startCardShop()
-    const { app } = shop
-    expect((await send(app, 'gift-cards/import', file)).text).toMatch(/line 3: .*set up email first/)
-    await switchMailOn(shop)
-    const counts = { created: 2, mailed: 1, unchanged: 0, skipped: 2, ignoredColumns: ['Initial Balance'] }
-    for (const query of ['?dryRun', ''])
-      expect((await send(app, `gift-cards/import${query}`, file)).json).toEqual(counts)
-    const { json: card } = await lookUp(app, 'xmas2026a1')
-    expect(card['balance']).toMatchObject(euros(101_250))
-    expect((await readMails(app)).map(({ to }) => to)).toEqual(['bo@example.org'])
-    const later = file.replace('20,00;bo', '5,00;bo').replace('1.012,50', '3,00')
-    expect((await send(app, 'gift-cards/import', later)).json).toMatchObject({ created: 0, unchanged: 2 })
-    expect((await callAdmin(app, 'gift-cards')).json['items']).toHaveLength(2)
-  })
-
-  test('the sign of a currency is not looked up again for each row', async () => {
-    const { app } = await startCardShop()
-    const rows = Array.from({ length: 50 }, (_, index) => `GOOD-CODE-${index},€5`)
-    using formats = vi.spyOn(Intl.NumberFormat.prototype, 'formatToParts')
-    const { json } = await send(app, 'gift-cards/import?dryRun', ['Code,Balance', ...rows].join('\n'))
-    expect(json['created']).toBe(50)
-    expect(formats.mock.calls.length).toBeLessThan(5)
-  })
-
-  test.each([
-    ['XXXX-XXXX-XXXX-1234,5', 'needs its whole code'],
-    ['1.23457E+15,5', 'needs its whole code'],
-    ['"OTHER-CODE-1\tOTHER-CODE-2",5', 'needs its whole code'],
-    ['"OTHER-CODE-1\nOTHER-CODE-2",5', 'needs its whole code'],
-    ['#N/A,5', 'error value'],
-    ['GOOD-CODE-1,6', 'also in line 2'],
-    ['OTHER-CODE-1,-5', 'not an amount'],
-    ['OTHER-CODE-1,$5', 'currency'],
-    ['OTHER-CODE-1,1.250', 'can mean'],
-  ])('the line %s stops the whole import, without quoting a code', async (line, reason) => {
-    const { app } = await startCardShop()
-    const { text } = await send(app, 'gift-cards/import', `Code,Balance\nGOOD-CODE-1,5\n${line}\n`)
-    expect(text).toMatch(new RegExp(`line 3: .*${reason}`))
-    expect(text).not.toMatch(/CODE-1|1234/)
-    expect((await callAdmin(app, 'gift-cards')).json['items']).toEqual([])
-  })
-
-  test('a Shopify product becomes a gift card only in a shop that has confirmed how cards are taxed', async () => {
-    const { app } = await startCardShop()
-    const products = 'Handle,Title,Variant Price,Status,Gift Card\nvoucher,Voucher,25.00,active,true\n'
-    for (const isMultiPurpose of [false, true]) {
-      await app.node.settings.update(giftCardSetting, () => ({ isMultiPurpose }))
-      await send(app, 'import', products)
-      const { json } = await callAdmin(app, 'products/voucher')
-      expect(json['status']).toBe(isMultiPurpose ? 'active' : 'draft')
-      expect(json['isGiftCard']).toBe(isMultiPurpose || undefined)
-    }
-    const exported = (await callAdmin(app, 'export?format=csv')).text
-    expect(exported).toMatch(/^voucher,.*,TRUE$/m)
-  })
+test('a Shopify product becomes a gift card only in a shop that has confirmed how cards are taxed', async () => {
+  const { app } = await startCardShop()
+  const products = 'Handle,Title,Variant Price,Status,Gift Card\nvoucher,Voucher,25.00,active,true\n'
+  for (const isMultiPurpose of [false, true]) {
+    await app.node.settings.update(giftCardSetting, () => ({ isMultiPurpose }))
+    await fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body: products })
+    const { json } = await callAdmin(app, 'products/voucher')
+    expect(json['status']).toBe(isMultiPurpose ? 'active' : 'draft')
+    expect(json['isGiftCard']).toBe(isMultiPurpose || undefined)
+  }
+  const exported = (await callAdmin(app, 'export?format=csv')).text
+  expect(exported).toMatch(/^voucher,.*,TRUE$/m)
 })
 
 test('the product form marks a gift card', async () => {

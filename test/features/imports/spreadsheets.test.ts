@@ -91,7 +91,7 @@ test.each([
     table,
     currency: initialCurrency(code),
     timeZone: 'UTC',
-    checkCurrency: () => undefined,
+    listCurrencies: () => [],
     sellsGiftCards: false,
     ambiguities: new Map(),
   }

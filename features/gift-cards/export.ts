@@ -1,0 +1,54 @@
+/** Exports all gift cards as CSV. The shop does not have their codes, so the file can't pay for anything. */
+
+import type { AppRequest } from '#http/core/context.ts'
+import type { Columns, DecimalMark } from '#http/core/csv/report.ts'
+import { administrator, textResponse } from '#http/core/routes/endpoint.ts'
+import { formatCsvPages } from '#http/core/routes/responses.ts'
+import { toLocalTimestamp } from '#http/core/ui/i18n/days.ts'
+import { formatPrice } from '#http/core/ui/i18n/price.ts'
+import { reportQuery } from '#http/shop/orders/schemas.ts'
+import { batchMax, type GiftCard } from './node/gift-card.ts'
+import { giftCardsOf } from './service.ts'
+
+/** The query of the export. */
+export const cardExportQuery = reportQuery.pick({ decimalMark: true })
+
+/**
+ * Responds with a file of all cards, newest first. Its titles are those that the import knows.
+ * @throws `no-primary`
+ */
+export async function exportCards(
+  { shop, context }: AppRequest,
+  decimalMark: DecimalMark,
+): Promise<Response> {
+  const money = (amount: number, currency: string) => ({
+    value: formatPrice(amount, shop.node.currency.resolve(currency).digits),
+  })
+  const time = (instant: string | undefined) =>
+    instant && { code: toLocalTimestamp(instant, shop.i18n.timeZone) }
+  const columns: Columns<GiftCard> = {
+    Id: ({ id }) => id,
+    'Last Characters': ({ last4 }) => last4,
+    Status: ({ status }) => status,
+    'Current Balance': ({ balance, currency }) => money(balance, currency),
+    'Initial Balance': ({ amount, currency }) => money(amount, currency),
+    Currency: ({ currency }) => currency,
+    'Recipient Email': ({ recipient }) => recipient?.email,
+    Origin: ({ origin }) => origin,
+    'Order Id': ({ order }) => order,
+    'Issued At': ({ issuedAt }) => time(issuedAt),
+    'Send At': ({ sendAt }) => time(sendAt),
+  }
+  const read = (cursor?: string) => giftCardsOf(shop).list({ cursor, limit: batchMax })
+  const parts = formatCsvPages(await read(), read, ({ id }) => id, columns, decimalMark)
+  return shop.responses.file(context, 'gift-cards', 'csv', parts)
+}
+
+/** The endpoint of the export. */
+export const exportRoute = administrator('finances:read').get('/api/admin/gift-cards/export', {
+  summary: 'Export all gift cards as CSV, without their codes',
+  query: cardExportQuery,
+  response: textResponse('text/csv'),
+  problems: ['no-primary'],
+  handler: (request) => exportCards(request, request.query.decimalMark),
+})

@@ -80,7 +80,8 @@ class ImportJobs {
     this.#now = now
     node.imports.register((id) => {
       if (id === null) return [...this.#jobs.values()].map(withoutDetails)
-      return [this.#jobs.get(id)].filter((job) => job !== undefined)
+      const job = this.#jobs.get(id)
+      return job === undefined ? [] : [job]
     }, this.#importLocalPreview.bind(this))
   }
 

@@ -195,7 +195,7 @@ export class Progress {
     this.#othersByGeneralId ??= Map.groupBy(this.#others.keys(), toGeneralId)
     const others = this.#othersByGeneralId.get(generalId) ?? []
     const ids = [...new Set([...others, ...this.#products.listIds(generalId)])]
-    return (await Array.fromAsync(ids, (id) => this.find(id))).filter((text) => text !== null)
+    return (await Array.fromAsync(ids, (id) => this.find(id))).filter((found) => found !== null)
   }
 
   /** Returns the texts that match a filter in all but their state. */

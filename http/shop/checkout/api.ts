@@ -27,7 +27,7 @@ async function hashCards(
     if (hash === undefined) throw invalidField('giftCards', 'no gift card has this code')
     return { hash, amount }
   })
-  if (new Map(hashed.map((item) => [item.hash, item])).size < hashed.length)
+  if (new Set(hashed.map(({ hash }) => hash)).size < hashed.length)
     throw invalidField('giftCards', 'a gift card is named twice')
   return hashed.length === 0 ? undefined : hashed
 }

@@ -27,7 +27,7 @@ const feedQuery = z.object({
   types: z
     .string()
     .max(500)
-    .transform((types) => types.split(',').filter((text) => text !== ''))
+    .transform((types) => types.split(',').filter((type) => type !== ''))
     .pipe(z.array(z.string()).max(100))
     .default([])
     .openapi({

@@ -30,13 +30,11 @@ export type SoakOptions = {
 
 /** Returns the test files that a new seed or the full cases can make fail, as paths from the root. */
 export function listRandomizedFiles(): string[] {
-  return (
-    selectFiles(toSelection('all'))
-      .map(({ path }) => path)
-      // Leave out the files that only run seeds of the simulator, because a soak starts the simulator itself.
-      .filter((path) => !['test/sim/sim.test.ts', 'test/sim/more-seeds.test.ts'].includes(path))
-      .filter((path) => randomizedSource.test(readFileSync(join(root, path), 'utf8')))
-  )
+  return selectFiles(toSelection('all'))
+    .map(({ path }) => path)
+    // Leave out the files that only run seeds of the simulator, because a soak starts the simulator itself.
+    .filter((path) => !['test/sim/sim.test.ts', 'test/sim/more-seeds.test.ts'].includes(path))
+    .filter((path) => randomizedSource.test(readFileSync(join(root, path), 'utf8')))
 }
 
 /**

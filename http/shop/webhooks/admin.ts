@@ -2,12 +2,13 @@ import { html } from 'hono/html'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
 import { check, toSenderKey } from '#http/core/routes/input.ts'
-import { readForm } from '#http/core/routes/page.ts'
+import { bestEffort, readForm } from '#http/core/routes/page.ts'
 import { keyField } from '#http/core/routes/request-schemas.ts'
 import { seeSecret } from '#http/core/routes/shown-once.ts'
 import { breadcrumb, relativeTime, capitalize } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
 import {
+  alert,
   badge,
   hidden,
   hiddenWithKey,
@@ -15,7 +16,6 @@ import {
   submitButton,
   table,
   textLink,
-  itemList,
   smallText,
 } from '#http/core/ui/components.ts'
 import { Editor } from '#http/core/ui/forms/editor.ts'
@@ -37,14 +37,8 @@ import type { Outcome } from '#http/core/ui/forms/submission.ts'
 import { msg, t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import { translateMessage } from '#http/core/ui/i18n/errors.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
-import { deliveriesHtml, readerStateHtml } from '#http/shop/events/deliveries.ts'
-import {
-  parseFeedCursor,
-  feedCursorSchema,
-  checkEventFilters,
-  listEventSubjects,
-} from '#http/shop/events/schemas.ts'
-import type { ReaderState } from '#node/shop/events/delivery/delivery.ts'
+import { deliveriesHtml, isAccepted, loadEventNames, readerStateHtml } from '#http/shop/events/deliveries.ts'
+import { checkEventFilters, listEventSubjects } from '#http/shop/events/schemas.ts'
 import { webhookNamePattern, type WebhookView } from '#node/shop/webhooks/webhook.ts'
 import { isSoukError, notFound } from '#util/errors.ts'
 import { getFieldErrors, invalidRequest, invalidField } from '#util/field-errors.ts'
@@ -79,14 +73,20 @@ function eventsHtml(shop: AppContext, form: FormState, name: string): Html {
     <div class="event-types" translate="no">${groups}</div>`
 }
 
-function stateHtml(shop: AppContext, { disabled, state }: Pick<WebhookView, 'disabled' | 'state'>): Html {
+function stateHtml(shop: AppContext, { disabled, state, lastDelivery }: WebhookView): Html {
   if (disabled !== null)
     return html`${badge(t('disabled'), disabled.why === null ? '' : 'dead')}
     ${tHtml('since {time}', { time: relativeTime(shop, disabled.at) })}`
-  return readerStateHtml(shop, state, 'event')
+  return readerStateHtml(shop, state, lastDelivery, 'event')
 }
 
-function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html, message: Content): Html {
+function listHtml(
+  shop: AppContext,
+  webhooks: readonly WebhookView[],
+  isRejected: boolean,
+  form: Html,
+  message: Content,
+): Html {
   const rows = webhooks.map((webhook) => [
     textLink(webhookHref(webhook.name), webhook.name),
     html`<span class="receiver breakable">${webhook.url}</span>`,
@@ -96,11 +96,12 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
     'Webhooks send shop events to your integrations, such as payments, shipping, accounting and inventory.',
   )
   return html`<h1>${t('Webhooks')}</h1>
+    ${!isRejected && message}
     <p>${intro} ${textLink('/docs', t('API reference'))}</p>
     ${rows.length > 0 && table('list', [t('Name'), 'URL', t('Status')], rows)}
-    <details class="box" ${(rows.length === 0 || message !== '') && 'open'}>
+    <details class="box" ${(rows.length === 0 || isRejected) && 'open'}>
       <summary>${t('New webhook')}</summary>
-      ${message} ${form}
+      ${isRejected && message} ${form}
     </details>`
 }
 
@@ -117,16 +118,39 @@ function replayForm(name: string, after: number): Html {
   )
 }
 
-function failedEventsHtml(shop: AppContext, name: string, { givenUp }: ReaderState): Html | '' {
-  if (givenUp.length === 0) return ''
+async function failedEventsHtml(shop: AppContext, { name, state }: WebhookView): Promise<Html | ''> {
+  if (state === null || state.givenUp.length === 0) return ''
+  const lookups = state.givenUp.map(async ({ event, at }) => {
+    const page = await bestEffort(shop.node.feed.read({ after: event - 1, types: [], limit: 1 }))
+    // The event may have expired from the feed.
+    const { type = '', subject = '' } = page?.events[0] ?? {}
+    return { event, at, type, subject }
+  })
+  const failed = await Promise.all(lookups)
+  const nameEvent = await loadEventNames(shop, failed)
+  const rows = failed.map((one) => [
+    relativeTime(shop, one.at),
+    nameEvent(one),
+    replayForm(name, one.event - 1),
+  ])
   const intro = t(
     'The endpoint rejected these events for three days while accepting others, so they are no longer retried.',
   )
   return html`<section>
     <h2>${t('Failed events')}</h2>
     <p>${intro}</p>
-    ${itemList(givenUp.map(({ event, at }) => html`${t('Event {event}', { event })}, ${relativeTime(shop, at)} ${replayForm(name, event - 1)}`))}
+    ${table('list deliveries', [t('Time'), t('Event'), ''], rows)}
   </section>`
+}
+
+async function historyHtml(shop: AppContext, webhook: WebhookDetails): Promise<Html> {
+  const [failed, deliveries] = await Promise.all([
+    failedEventsHtml(shop, webhook),
+    deliveriesHtml(shop, webhook.deliveries, (event) => replayForm(webhook.name, event - 1)),
+  ])
+  return html`${failed}
+    <h2>${t('Recent deliveries')}</h2>
+    ${deliveries}`
 }
 
 function seeSigningSecret(visit: AdminVisit, name: string, secret: string): Response {
@@ -135,22 +159,29 @@ function seeSigningSecret(visit: AdminVisit, name: string, secret: string): Resp
 }
 
 /** Renders a webhook's action buttons and its edit form. */
-function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: boolean): Html {
+function actionsHtml({ name, disabled, state }: WebhookDetails, form: Html, isEditing: boolean): Html {
   const href = webhookHref(name)
   const button = (action: string, label: string): Html => buttonForm(`${href}/${action}`, label, 'secondary')
-  const state = { typed: { after: 'oldest' } }
-  const after = field(state, {
-    name: 'after',
-    label: t('Start after event'),
-    lengthMax: 15,
-    attributes: html`pattern="\\d+|oldest|latest"`,
-    hint: t(
-      'An event ID, “oldest” for all retained events, or “latest” to skip pending events. Receivers can detect duplicates by event ID.',
-    ),
-  })
+  const typed = { after: 'oldest' }
+  const after = field(
+    { typed },
+    {
+      name: 'after',
+      label: t('Start after event'),
+      lengthMax: 15,
+      attributes: html`pattern="\\d+|oldest"`,
+      hint: t(
+        'An event ID, or “oldest” for all retained events. Pending events are never skipped. Receivers can detect duplicates by event ID.',
+      ),
+    },
+  )
   const warning = t('No more events will be sent, and the signing secret will be permanently deleted.')
   const deleteForm = buttonForm(`${href}/delete`, t('Delete {name}', { name }), '', paragraph(warning))
+  const skipWarning = paragraph(t('The events that are pending will not be sent.'))
+  const skipForm = buttonForm(`${href}/skip`, t('Skip pending events'), '', skipWarning)
+  const isWaiting = state !== null && state.waiting > 0
   return html`<div class="webhook-actions chips nowrap">
+      ${isWaiting && disabled === null && buttonForm(`${href}/retry`, t('Retry now'))}
       ${button('test', t('Send test event'))}
       ${disabled === null ? button('off', t('Disable')) : button('on', t('Enable'))}
       ${buttonForm(`${href}/secret`, t('Rotate secret'), 'secondary', hiddenWithKey())}
@@ -158,12 +189,13 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
     <div class="box">
       ${disclosure(t('Edit'), form, isEditing)}
       ${disclosure(t('Replay events'), buttonForm(`${href}/replay`, t('Replay'), '', after))}
+      ${(isWaiting || state?.hasMore) && disclosure(t('Skip pending events'), skipForm)}
       ${disclosure(t('Delete'), deleteForm)}
     </div>`
 }
 
-function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, message: Content): Html {
-  const { name, url, disabled, state, deliveries } = found
+function detailHtml(shop: AppContext, found: WebhookDetails, content: Content, message: Content): Html {
+  const { name, url, disabled } = found
   const resumption = t('Delivery resumes where it stopped when you enable it.')
   const disabledNote =
     disabled === null
@@ -172,9 +204,7 @@ function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, mess
   return html`${breadcrumb(path, t('Webhooks'))}
     ${pageHead(html`${name} ${smallText(url, 'receiver breakable')}`)} ${message}
     <p>${stateHtml(shop, found)}</p>
-    ${disabledNote} ${actions} ${state && failedEventsHtml(shop, name, state)}
-    <h2>${t('Recent deliveries')}</h2>
-    ${deliveriesHtml(shop, deliveries, (event) => replayForm(name, event - 1))}`
+    ${disabledNote} ${content}`
 }
 
 function nameInput(input: InputTypes): Input<string> {
@@ -204,8 +234,12 @@ const editor = new Editor({
   noun: msg('webhook'),
   notices: {
     saved: msg('Saved.'),
-    tested: msg('Test event sent. See the response below.'),
+    tested: msg('The endpoint accepted the test event.'),
     replayed: msg('Replaying events.'),
+    queued: msg('The events will be replayed when you enable the webhook.'),
+    retried: msg('Retrying the pending events. Reload this page to see the responses.'),
+    idle: msg('No event is pending, so there was nothing to retry.'),
+    skipped: msg('Pending events skipped.'),
   },
   load: async ({ shop, context }) => {
     const value = await shop.node.webhooks.find(webhookName(context))
@@ -241,26 +275,47 @@ const editor = new Editor({
     const page = { fields: [Object.values(fields), button], buttons: '' }
     if (stored === null) {
       const webhooks = await shop.node.webhooks.list()
-      return { ...page, title: t('Webhooks'), body: (...parts) => listHtml(shop, webhooks, ...parts) }
+      return {
+        ...page,
+        title: t('Webhooks'),
+        body: (...parts) => listHtml(shop, webhooks, isRejected, ...parts),
+      }
     }
     const { value } = stored
+    const history = await historyHtml(shop, value)
     const body = (form: Html, message: Content) =>
-      detailHtml(shop, value, actionsHtml(value, form, isRejected), message)
+      detailHtml(shop, value, [actionsHtml(value, form, isRejected), history], message)
     return { ...page, title: value.name, action: webhookHref(value.name), body }
   },
 })
+
+/** Sends a test event. Returns the URL of the confirmation, or the page with the reason if it fails. */
+async function sendTest(visit: AdminVisit, name: string): Promise<Outcome> {
+  const delivery = await visit.shop.node.webhooks.test(name)
+  if (isAccepted(delivery)) return `${webhookHref(name)}?done=tested`
+  const { status, answer } = delivery
+  const failure =
+    status === null
+      ? t('The test failed: the endpoint did not respond.')
+      : t('The test failed: the endpoint responded with status {status}.', { status })
+  return await editor.show(visit, alert(html`${failure} ${smallText(answer, 'breakable')}`))
+}
 
 async function runAction(visit: AdminVisit): Promise<Outcome> {
   const { shop, context } = visit
   const { webhooks } = shop.node
   const { after = '', key } = await readForm(context)
-  const { name, url, events } = await requireWebhook(shop, webhookName(context))
+  const { name, url, events, disabled } = await requireWebhook(shop, webhookName(context))
   const action = context.req.param('action')
   const done = (what: string): string => `${webhookHref(name)}?done=${what}`
   switch (action) {
     case 'test':
-      await webhooks.test(name)
-      return done('tested')
+      return await sendTest(visit, name)
+    case 'retry':
+      return done((await webhooks.retry(name)) > 0 ? 'retried' : 'idle')
+    case 'skip':
+      await webhooks.skipPending(name)
+      return done('skipped')
     case 'on':
     case 'off':
       await webhooks.save(name, { url, events, isOn: action === 'on' })
@@ -273,12 +328,12 @@ async function runAction(visit: AdminVisit): Promise<Outcome> {
       return seeSigningSecret(visit, name, secret)
     }
     case 'replay':
-      if (!feedCursorSchema.safeParse(after).success) throw invalidRequest(t('Enter a valid event ID'))
-      await webhooks.replay(name, parseFeedCursor(after))
-      return done('replayed')
+      if (!/^(\d{1,15}|oldest)$/.test(after)) throw invalidRequest(t('Enter a valid event ID'))
+      await webhooks.replay(name, after === 'oldest' ? null : Number(after))
+      return done(disabled === null ? 'replayed' : 'queued')
     case 'delete':
       await webhooks.delete(name)
-      return path
+      return `${path}?done=deleted`
     default:
       throw notFound('there is no such webhook')
   }

@@ -11,6 +11,7 @@ import {
   serializeDelivery,
 } from '#http/shop/events/schemas.ts'
 import type { WebhookView } from '#node/shop/webhooks/webhook.ts'
+import { ignoreNotFound } from '#util/errors.ts'
 import { requireWebhook, webhookName, webhookBody } from './actions.ts'
 
 const timestamp = z.iso.datetime()
@@ -52,7 +53,9 @@ const secretResponseSchema = responseObject('WebhookSecret', {
 })
 
 const replayBody = requestObject('WebhookReplay', {
-  after: feedCursorSchema.describe('An event `id` or `oldest`. `latest` skips the backlog'),
+  after: feedCursorSchema.describe(
+    'An event `id` or `oldest`. Earlier events that are pending are sent too. Only `latest` discards them',
+  ),
 })
 
 function serializeWebhook(view: WebhookView): z.input<typeof webhookResponseSchema> {
@@ -99,9 +102,9 @@ export const webhookRoutes = [
   administrator('system').delete('/api/admin/webhooks/{name}', {
     isSensitive: true,
     summary: 'Delete a webhook. Idempotent',
-    response: 'Deleted',
+    response: 'Deleted, or did not exist',
     problems: writeProblems,
-    handler: ({ shop, context }) => shop.node.webhooks.delete(webhookName(context)),
+    handler: ({ shop, context }) => shop.node.webhooks.delete(webhookName(context)).catch(ignoreNotFound),
   }),
   administrator('system').post('/api/admin/webhooks/{name}/secret', {
     isSensitive: true,
@@ -119,9 +122,18 @@ export const webhookRoutes = [
     summary: 'Redeliver all events after a cursor, with their original ids',
     body: replayBody,
     response: 'The replay has started',
-    problems: ['not-found', 'too-old', 'other-timeline', ...writeProblems],
-    handler: ({ shop, context, body: { after } }) =>
-      shop.node.webhooks.replay(webhookName(context), parseFeedCursor(after)),
+    problems: ['not-found', 'conflict', 'too-old', 'other-timeline', ...writeProblems],
+    handler: ({ shop: { node }, context, body }) => {
+      const name = webhookName(context)
+      const after = parseFeedCursor(body.after)
+      return after === 'latest' ? node.webhooks.skipPending(name) : node.webhooks.replay(name, after)
+    },
+  }),
+  administrator('system').post('/api/admin/webhooks/{name}/retry', {
+    summary: 'Retry the pending events now, instead of after their backoff',
+    response: responseObject('WebhookRetry', { waiting: z.int().describe('How many events are pending') }),
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context }) => ({ waiting: await shop.node.webhooks.retry(webhookName(context)) }),
   }),
   administrator('system').post('/api/admin/webhooks/{name}/test', {
     summary: 'Send a `webhook.test` event, and wait up to 15 seconds for the response',

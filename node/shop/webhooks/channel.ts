@@ -60,6 +60,7 @@ export function createWebhookChannel(context: ChannelContext): WebhookChannel {
     transmitTimeoutMs: postTimeoutMs,
     /** 400 attempts per tick take about 10% of a sending node's time. */
     attemptsPerTick: 400,
+    keepsDroppedEvents: true,
     history,
 
     readers(): Reader[] {

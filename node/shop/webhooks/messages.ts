@@ -22,7 +22,26 @@ export const webhookReportRpc = rpc('webhook-report', {
       .max(webhooksMax)
       .nullable(),
     deliveries: z.array(deliverySchema).max(recentDeliveriesMax),
+    /** The member's newest delivery to each webhook. */
+    newest: z
+      .array(z.object({ name: text(), delivery: deliverySchema }))
+      .max(webhooksMax)
+      .optional(),
   }),
+})
+
+const nameSchema = z.object({ name: text().regex(webhookNamePattern) })
+
+/** Asks the primary up to which event a webhook's current run has nothing left to send. */
+export const webhookPositionRpc = rpc('webhook-position', {
+  request: nameSchema,
+  response: z.object({ run: text(), finishedCursor: z.int().nonnegative() }),
+})
+
+/** Asks the primary to end the backoffs of a webhook. The response counts its pending events. */
+export const webhookRetryRpc = rpc('webhook-retry', {
+  request: nameSchema,
+  response: z.object({ waiting: z.int().nonnegative() }),
 })
 
 /** The RPCs by which other members send webhook requests for the primary. */

@@ -4,9 +4,9 @@ import { ProgressTable } from '#node/shop/events/delivery/progress-table.ts'
 import { eventsModule } from '#node/shop/events/module.ts'
 import { recordsModule } from '#node/shop/records/module.ts'
 import { saveProgress } from './commands.ts'
-import { webhookReportRpc, webhookSenderRpcs } from './messages.ts'
+import { webhookPositionRpc, webhookReportRpc, webhookRetryRpc, webhookSenderRpcs } from './messages.ts'
 import type { WebhookPorts } from './port.ts'
-import { createWebhookService } from './webhooks.ts'
+import { WebhookService } from './webhooks.ts'
 
 /** At-least-once delivery of the event feed to webhooks. */
 export const webhooksModule = defineModule({
@@ -14,7 +14,13 @@ export const webhooksModule = defineModule({
   needs: [recordsModule, eventsModule],
   meta: { webhook_progress: 'voters' },
   rows: (database) => ({ webhooks: new ProgressTable(database, 'webhook_progress') }),
-  rpcs: [webhookReportRpc, webhookSenderRpcs.assign, webhookSenderRpcs.permit],
+  rpcs: [
+    webhookReportRpc,
+    webhookPositionRpc,
+    webhookRetryRpc,
+    webhookSenderRpcs.assign,
+    webhookSenderRpcs.permit,
+  ],
   commands: [saveProgress],
   counters: {
     webhook_attempts_total: 'Webhook deliveries that were attempted while this node was primary.',
@@ -22,7 +28,7 @@ export const webhooksModule = defineModule({
     webhook_events_given_up_total: 'Events that a webhook rejected for three days.',
   },
   create: (core, { records, feed }, ports: WebhookPorts & PatiencePort) => {
-    const webhooks = createWebhookService({ ...ports, ...core, records, feed })
+    const webhooks = new WebhookService({ ...ports, ...core, records, feed })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = webhooks.counts()
       gauge('webhook_events_waiting', 'Events that await delivery, on the primary.', waiting)

@@ -1,5 +1,10 @@
 import { z } from 'zod'
-import { readerNamePattern, runSchema, type ReaderState } from '#node/shop/events/delivery/delivery.ts'
+import {
+  readerNamePattern,
+  runSchema,
+  type Delivery,
+  type ReaderState,
+} from '#node/shop/events/delivery/delivery.ts'
 import { defineRecords } from '#node/shop/records/kind.ts'
 import { text } from '#util/id-schemas.ts'
 
@@ -84,6 +89,8 @@ export type WebhookView = Pick<Webhook, 'url' | 'events' | 'disabled'> & {
   readonly name: string
   /** Null if the primary does not respond. */
   readonly state: ReaderState | null
+  /** The newest attempt that a live node remembers, which may be a test. */
+  readonly lastDelivery: Delivery | null
 }
 
 /** The editable fields of a webhook. */

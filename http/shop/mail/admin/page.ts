@@ -48,7 +48,12 @@ async function loadOverview({ shop, context }: AdminVisit) {
     mail.status(),
     bestEffort(mail.previews.list(cursor), listTimeoutMs),
   ])
-  return { status, page }
+  const deliveries = await deliveriesHtml(
+    shop,
+    status.deliveries.slice(0, deliveriesShown),
+    (event, { audience }) => textLink(mailHref(event, audience), t(audienceNames[audience])),
+  )
+  return { status, page, deliveries }
 }
 
 function offHtml({ nodes }: MailStatus): Html {
@@ -75,8 +80,16 @@ function statusHtml({ shop, staff }: AdminVisit, status: MailStatus): Html {
   if (!status.isOn) return offHtml(status)
   const { queues, problem } = status
   const findState = (audience: Audience) => queues.find((queue) => queue.audience === audience)?.state ?? null
+  // A refused recipient or one of the shop's own limits says nothing about the SMTP server.
+  const last = status.deliveries.find(
+    (attempt) => attempt.problem !== 'recipient' && attempt.problem !== 'limit',
+  )
   const states = (['customer', 'merchant'] as const).map(
-    (audience) => [t(audienceNames[audience]), readerStateHtml(shop, findState(audience), 'email')] as const,
+    (audience) =>
+      [
+        t(audienceNames[audience]),
+        readerStateHtml(shop, findState(audience), last ?? null, 'email'),
+      ] as const,
   )
   const isStuck = problem !== null || queues.some(({ state }) => state.waiting + state.givenUp.length > 0)
   const wrongLinks = {
@@ -117,18 +130,14 @@ function listHtml({ shop, staff }: AdminVisit, page: Overview['page']): Html {
   ${nextPageLink(path, {}, page.next?.toString() ?? null, t('Older emails'))}`
 }
 
-function mailHtml(visit: AdminVisit, { status, page }: Overview, form: Html, message: Content): Html {
-  const { shop, staff } = visit
+function mailHtml(visit: AdminVisit, overview: Overview, form: Html, message: Content): Html {
+  const { staff } = visit
+  const { status, page, deliveries } = overview
   const list = listHtml(visit, page)
   const recentIntro = t('This list includes emails from before email was turned on, which were not sent.')
   const listSection = status.isOn
     ? section(t('Recent emails'), list, recentIntro)
     : section(t('Emails that would have been sent'), list)
-  const deliveries = deliveriesHtml(
-    shop,
-    status.deliveries.slice(0, deliveriesShown),
-    (event, { audience }) => textLink(mailHref(event, audience), t(audienceNames[audience])),
-  )
   return html`<div class="settings mail">
     <h1>${t('Email')}</h1>
     ${message} ${section(t('Status'), statusHtml(visit, status))} ${failedHtml(visit, status)}

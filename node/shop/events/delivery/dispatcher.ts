@@ -71,6 +71,8 @@ export type Channel<Result extends ReceiverResponse> = SendingChannel<Result> & 
   readonly policy: QueuePolicy
   /** The most attempts per `tickIntervalMs` and sender, for all readers together. */
   readonly attemptsPerTick: number
+  /** If true, a reader's new run still lists the dropped events that it does not send again. */
+  readonly keepsDroppedEvents?: boolean
   /**
    * Returns the limit on concurrent attempts across all readers and senders, and whether attempts that have
    * already been running for a long time count toward it. Without this method there is no limit, which
@@ -136,7 +138,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
   readonly #writer: string
   /** The revision of the newest checkpoint that the in-memory queues take into account. */
   #revision = 0
-  #isTakingOver = false
+  #takingOver: Promise<unknown> | null = null
   #isCheckpointScheduled = false
   /** The deliveries of the current tick, and of the one before. */
   #deliveryCounts = { current: 0, previous: 0 }
@@ -175,14 +177,42 @@ export class Dispatcher<Result extends ReceiverResponse> {
   }
 
   /**
+   * Ends every backoff of one reader, and returns how many of its events are pending.
+   * @throws SoukError `no-primary` unless this node is dispatching to the reader.
+   */
+  async retryReader(name: string): Promise<number> {
+    const { queue } = await this.#requireSubscription(name)
+    queue.retryNow()
+    this.#scheduleDispatch()
+    return queue.pendingCount
+  }
+
+  /**
+   * Returns the id of a reader's run, and the feed cursor up to which that run has no pending event.
+   * @throws SoukError `no-primary` unless this node is dispatching to the reader.
+   */
+  async findPosition(name: string): Promise<{ readonly run: string; readonly finishedCursor: number }> {
+    const { run, queue } = await this.#requireSubscription(name)
+    return { run, finishedCursor: queue.finishedCursor }
+  }
+
+  async #requireSubscription(name: string): Promise<Subscription> {
+    this.#dispatch()
+    // The first reader of a channel, or the first after an election, has no queue until the takeover is done.
+    await this.#takingOver
+    const subscription = this.#subscriptions.get(name)
+    if (subscription === undefined || this.#term === null)
+      throw noPrimary('the primary is not delivering yet')
+    return subscription
+  }
+
+  /**
    * Queues one event for a reader again, and saves that in a checkpoint. If the event is already waiting for
    * a retry, it becomes due at once.
    * @throws SoukError `no-primary` unless this node is dispatching, `overloaded` or `outcome-unknown`.
    */
   async redeliver(name: string, number: number): Promise<void> {
-    this.#dispatch()
-    const queue = this.#subscriptions.get(name)?.queue
-    if (queue === undefined || this.#term === null) throw noPrimary('the primary is not delivering yet')
+    const { queue } = await this.#requireSubscription(name)
     const row = this.#findEventRow(number)
     const { pendingCount } = queue
     if (row !== undefined && !queue.requeue(row)) throw overloaded('too many deliveries are waiting')
@@ -293,9 +323,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
    * Starts dispatching as the new primary, after a linearizable read brings the saved progress up to date.
    */
   #takeOver(term: number): void {
-    if (this.#isTakingOver) return
-    this.#isTakingOver = true
-    this.#context.feed
+    this.#takingOver ??= this.#context.feed
       .read({ after: 'latest', types: [], limit: 1 })
       .then(
         () => {
@@ -307,18 +335,23 @@ export class Dispatcher<Result extends ReceiverResponse> {
         ignoreExpected,
       )
       .finally(() => {
-        this.#isTakingOver = false
+        this.#takingOver = null
       })
   }
 
   #syncSubscriptions(readers: readonly Reader[]): void {
-    const { policy } = this.#channel
+    const { policy, keepsDroppedEvents = false } = this.#channel
     const names = new Set(readers.map((reader) => reader.name))
     for (const name of this.#subscriptions.keys()) if (!names.has(name)) this.#subscriptions.delete(name)
     for (const { name, run } of readers) {
-      if (this.#subscriptions.get(name)?.run === run.id) continue
+      const previous = this.#subscriptions.get(name)
+      if (previous?.run === run.id) continue
       const findSubject = (number: number): string | null => this.#findEventRow(number)?.subject ?? null
-      const progress = this.#loadProgress(name, run)
+      let progress = this.#loadProgress(name, run)
+      if (keepsDroppedEvents && previous !== undefined) {
+        const dropped = previous.queue.progress().dropped.filter(({ event }) => event <= run.after)
+        progress = { ...progress, dropped }
+      }
       const rows = this.#channel.table().deferredRows(progress)
       const queue = new DeliveryQueue(policy, progress, rows, findSubject)
       this.#subscriptions.set(name, { name, run: run.id, queue, choice: new SenderChoice(), attemptCount: 0 })

@@ -146,6 +146,11 @@ export class DeliveryQueue {
     return Number.isFinite(oldest) ? oldest : null
   }
 
+  /** The feed cursor up to which no event is pending: each was delivered, dropped, or not for this reader. */
+  get finishedCursor(): number {
+    return Math.min(this.#cursor, (this.oldest ?? Infinity) - 1)
+  }
+
   /** How many more events can be enqueued now. Deferred events don't count. */
   get capacity(): number {
     const waiting = [...this.#active.values()].filter(({ startedAtMs }) => startedAtMs === null)

@@ -70,6 +70,14 @@ test('the dashboard says why emails are waiting, and they are sent once the caus
   await vi.waitFor(() => expect(mailServer.mails.map(({ to }) => to)).toContain('ada@example.org'), waitMs)
 })
 
+test('the email page does not call a server healthy that has failed the test email', async () => {
+  const { cluster, clerk } = await startWithSmtp()
+  cluster.network.mailServer.refuse = () => ({ failedAt: 'login', status: 535, text: '535 no' })
+  await clerk.post('/admin/mail', { ...addresses, revision: '0', test: 'on' })
+  await expect.poll(async () => (await clerk.get('/admin/mail')).text).toContain('>test failed<')
+  expect((await clerk.get('/admin/mail')).text).not.toContain('>healthy<')
+})
+
 test('the email settings are not saved if an address is invalid or the form is stale', async () => {
   const { app, cluster, clerk } = await startWithSmtp()
   const wrong = await clerk.post('/admin/mail', { ...addresses, merchantAddress: 'owner@', test: 'on' })

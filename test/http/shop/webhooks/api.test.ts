@@ -143,17 +143,50 @@ test('an operator creates a webhook in the admin UI and sees the receiver’s re
   expect(refused.status).toBe(400)
   expect(refused.text).toEqual(expect.stringContaining(`value="${typed.url}"`))
   expect(refused.text).toMatch(/name="event.product.updated" checked/)
-  receiver.statusFor = () => 500
-  const done = await clerk.post(`${page}/books/test`, {})
-  const shown = await clerk.get(String(done.headers.get('location')))
-  expect(shown.text).toMatch(/Test event sent[^]*test event[^]*500[^]*thanks/)
   expect((await clerk.post(`${page}/books/replay`, { after: 'x' })).status).toBe(400)
-  expect((await clerk.post(`${page}/books/replay`, { after: 'latest' })).status).toBe(303)
+  expect((await clerk.post(`${page}/books/replay`, { after: 'oldest' })).status).toBe(303)
   // A browser may resubmit a form after a lost response.
   for (let times = 0; times < 2; times += 1) await clerk.post(`${page}/books/off`, {})
   expect((await clerk.get(page)).text).toMatch(/books[^]*off/)
   await clerk.post(`${page}/books/delete`, {})
   expect((await clerk.get(`${page}/books`)).status).toBe(404)
+})
+
+test('the admin reports the outcome of a test event, and calls a webhook healthy only after a success', async () => {
+  const shop = await stockedShop()
+  const receiver = createReceiver(shop)
+  const clerk = await AdminClient.at(shop.app)
+  await call(shop.app, '/books', { method: 'PUT', json: { url: receiver.url, events: ['order'] } })
+  const readList = async () => (await clerk.get('/admin/webhooks')).text
+  const sendTest = () => clerk.post('/admin/webhooks/books/test', {})
+  await expect.poll(readList).toContain('no recent deliveries')
+  receiver.isDead = true
+  expect((await sendTest()).text).toMatch(/The test failed: the endpoint did not respond[^]*>test failed</)
+  expect(await readList()).toContain('>test failed<')
+  receiver.isDead = false
+  receiver.statusFor = () => 500
+  expect((await sendTest()).text).toContain('responded with status 500')
+  receiver.statusFor = () => 200
+  const { text } = await clerk.get((await sendTest()).headers.get('location')!)
+  expect(text).toMatch(/The endpoint accepted the test event[^]*>healthy</)
+})
+
+test('a failed delivery names its event and its order, and can be retried', async () => {
+  const shop = await stockedShop()
+  const receiver = createReceiver(shop)
+  const clerk = await AdminClient.at(shop.app)
+  await call(shop.app, '/books', { method: 'PUT', json: { url: receiver.url, events: ['order'] } })
+  const page = '/admin/webhooks/books'
+  receiver.statusFor = () => 500
+  await order(shop.app)
+  await expect.poll(async () => (await clerk.get(page)).text, { timeout: 10_000 }).toContain('>failing<')
+  const { text } = await clerk.get(page)
+  expect(text).toMatch(/Retry now[^]*order\.placed[^]*Order S-000001[^]*Event \d+/)
+  const retry = async () => (await clerk.post(`${page}/retry`, {})).headers.get('location')
+  expect(await retry()).toBe(`${page}?done=retried`)
+  expect((await call(shop.app, '/books/retry', { method: 'POST' })).json).toEqual({ waiting: 1 })
+  expect((await clerk.post(`${page}/skip`, {})).status).toBe(303)
+  expect(await retry()).toBe(`${page}?done=idle`)
 })
 
 test('a webhook cannot be saved with a URL that delivery would reject, but an existing webhook with such a URL can be disabled', async () => {

@@ -217,6 +217,15 @@ test('a single event that is rejected for three days is dropped and reported', a
   )
   expect((await find(shop))?.state?.givenUp).toHaveLength(1)
   expect((await find(shop))?.disabled).toBeNull()
+
+  // The event stays listed until a replay covers it.
+  const { api } = cluster.up[0] as Host
+  const { event } = (await find(shop))!.state!.givenUp[0]!
+  await cluster.run(api.webhooks.replay('books', event))
+  expect((await find(shop))?.state?.givenUp).toMatchObject([{ event }])
+  await cluster.run(api.webhooks.replay('books', event - 1))
+  await cluster.runFor(1_000)
+  expect((await find(shop))?.state).toMatchObject({ givenUp: [], waiting: 1 })
 })
 
 test('410 Gone disables a webhook immediately', async () => {
@@ -243,6 +252,65 @@ test('a replay redelivers all events after a cursor, with the same ids', async (
     code: 'other-timeline',
   })
   await expect(cluster.run(api.webhooks.replay('nobody', null))).rejects.toMatchObject({ code: 'not-found' })
+})
+
+test('a replay from a later event also sends the earlier events that are pending', async () => {
+  const shop = await shopWithWebhook(['order'], 3)
+  const { cluster, receiver } = shop
+  const { api } = cluster.up.find((host) => host !== cluster.primary) as Host
+  await order(shop, 'delivered')
+  await cluster.waitFor('it arrives', () => receiver.received.size === 1)
+  receiver.received.clear()
+  receiver.isDead = true
+  const pending = [await order(shop, 'a'), await order(shop, 'b'), await order(shop, 'c')]
+  await cluster.runFor(30_000)
+  const third = (await find(shop))!.deliveries.find(({ subject }) => subject === pending[2])!
+  receiver.isDead = false
+  await cluster.run(api.webhooks.replay('books', third.event! - 1))
+  await cluster.runFor(10_000)
+  expect(statuses(receiver).map(([id]) => id)).toEqual(pending)
+})
+
+test('a replay of a disabled webhook keeps the events that it has not read yet', async () => {
+  const shop = await shopWithWebhook()
+  const { cluster, receiver } = shop
+  const { api, stores } = cluster.up[0] as Host
+  await save(cluster, 'books', { url: receiver.url, events: ['order'], isOn: false })
+  const missed = await order(shop, 'missed')
+  await cluster.run(api.webhooks.replay('books', stores.shop.events.newest()))
+  await expect(cluster.run(api.webhooks.retry('books'))).rejects.toMatchObject({ code: 'conflict' })
+  await save(cluster, 'books', { url: receiver.url, events: ['order'] })
+  await cluster.runFor(5_000)
+  expect(statuses(receiver)).toEqual([[missed, 'placed']])
+})
+
+test('skipping discards the pending events', async () => {
+  const shop = await shopWithWebhook()
+  const { cluster, receiver } = shop
+  receiver.isDead = true
+  await order(shop, 'skipped')
+  await cluster.runFor(30_000)
+  await cluster.run((cluster.up[0] as Host).api.webhooks.skipPending('books'))
+  receiver.isDead = false
+  const later = await order(shop, 'later')
+  await cluster.fastForward(400_000)
+  expect(statuses(receiver)).toEqual([[later, 'placed']])
+})
+
+test.for([500, 503])('a retry sends the events that got status %i without their backoff', async (status) => {
+  const shop = await shopWithWebhook()
+  const { cluster, receiver } = shop
+  const { api } = cluster.up[0] as Host
+  receiver.statusFor = () => status
+  for (const key of ['a', 'b']) await order(shop, key)
+  await cluster.runFor(120_000)
+  // Right after an attempt, the next one is many seconds away.
+  const attemptCount = receiver.requests.length
+  await cluster.until(() => receiver.requests.length > attemptCount, 301_000)
+  await cluster.runFor(1_000)
+  receiver.statusFor = () => 200
+  expect(await cluster.run(api.webhooks.retry('books'))).toBe(2)
+  expect(await cluster.until(() => receiver.received.size === 2, 2_000)).toBe(true)
 })
 
 test('a deleted webhook receives nothing more, and a new one receives only future events', async () => {

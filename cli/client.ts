@@ -5,7 +5,7 @@ import type { FlagTable, FlagValues } from '#server/flags/command-line.ts'
 import { duration, url } from '#server/flags/flag-values.ts'
 import { getErrorMessage } from '#util/errors.ts'
 import { tryParseJson } from '#util/json.ts'
-import { CliError, ConfirmationRequiredError, ReplicationPendingError } from './errors.ts'
+import { CliError, ConfirmationRequiredError, describeReason, ReplicationPendingError } from './errors.ts'
 
 /** The flags shared by all commands that send requests to a cluster. */
 export const clusterFlags = {
@@ -187,7 +187,7 @@ export class ClusterClient {
     try {
       return { authorization: `Bearer ${readFileSync(file, 'utf8').trim()}` }
     } catch (error) {
-      throw new CliError(`can't read the token file: ${getErrorMessage(error)}`, { cause: error })
+      throw new CliError(`can't read the token file ${file}: ${describeReason(error)}`, { cause: error })
     }
   }
 

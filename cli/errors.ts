@@ -1,3 +1,4 @@
+import { getSystemErrorMessage } from 'node:util'
 import { UsageError } from '#server/flags/command-line.ts'
 import { getErrorMessage, hasErrorCode, SoukError, StorageError } from '#util/errors.ts'
 
@@ -39,12 +40,21 @@ export function getErrorCode(error: unknown): string | undefined {
   return typeof error.code === 'string' ? error.code : undefined
 }
 
+/** Returns why a system call has failed, in words instead of a code such as ENOENT. */
+export function describeReason(error: unknown): string {
+  const { code, errno } = Object(error) as NodeJS.ErrnoException
+  if (code === 'EISDIR') return 'it is a directory'
+  return errno !== undefined && errno < 0 ? getSystemErrorMessage(errno) : getErrorMessage(error)
+}
+
 /**
  * Returns whether an error message reports denied access to Souk's system directories, such as /etc/souk. The
  * command then needs sudo.
  */
 export function needsRoot(text: string): boolean {
-  return /EACCES|SQLITE_CANTOPEN/.test(text) && /\/(etc|var\/lib|var\/backups)\/souk/.test(text)
+  return (
+    /EACCES|permission denied|SQLITE_CANTOPEN/.test(text) && /\/(etc|var\/lib|var\/backups)\/souk/.test(text)
+  )
 }
 
 /**
@@ -56,6 +66,9 @@ export function describeError(error: unknown): { readonly text: string; readonly
   const needsConfirmation =
     error instanceof ConfirmationRequiredError || hasErrorCode(error, 'needs-confirmation')
   if (needsConfirmation) return { text: error.message, exitCode: exitCodes.needsConfirmation }
+  const { path } = Object(error) as NodeJS.ErrnoException
+  if (typeof path === 'string' && getErrorCode(error) !== undefined)
+    return { text: `${path}: ${describeReason(error)}`, exitCode: exitCodes.failed }
   const isExpected =
     [CliError, SoukError, StorageError].some((kind) => error instanceof kind) ||
     getErrorCode(error) !== undefined

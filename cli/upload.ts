@@ -3,7 +3,6 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ImportResponse, ImportJobResponse } from '#features/imports/schemas.ts'
-import { getErrorMessage } from '#util/errors.ts'
 import { formatCount } from '#util/format-count.ts'
 import {
   tryFetch,
@@ -13,7 +12,7 @@ import {
   type ClusterClient,
   type Problem,
 } from './client.ts'
-import { getErrorCode, CliError } from './errors.ts'
+import { describeReason, CliError } from './errors.ts'
 import { withProgress } from './files.ts'
 import { Progress, formatSize } from './terminal.ts'
 import { slowPollIntervalMs } from './wait.ts'
@@ -53,8 +52,7 @@ async function getFileSize(path: string): Promise<number> {
     if (!stats.isFile()) throw new CliError('not a regular file')
     return stats.size
   } catch (error) {
-    const reason = getErrorCode(error) ?? getErrorMessage(error)
-    throw new CliError(`can't read ${path}: ${reason}`, { cause: error })
+    throw new CliError(`can't read ${path}: ${describeReason(error)}`, { cause: error })
   }
 }
 

@@ -81,6 +81,7 @@ export function createRestorePorts() {
 export { readReloadableConfig } from './lifecycle/config-files.ts'
 export { requestEnrollment } from '#node/core/network/enrollment.ts'
 export { findDirectoryRefusal, peekClusterId, peekStaleReason } from '#node/core/state/storage.ts'
+export { isBackupFile } from './backup/backup-source.ts'
 export { checkBucket } from './backup/backup-target.ts'
 export { discardHistory } from './backup/discard.ts'
 export { checkSandbox, listRefusals } from './payment-gateways/ports.ts'

@@ -24,7 +24,7 @@ function showStatus(status: AlertStatus): CommandResult {
     heartbeatNodes.length === 0 ? noHeartbeat : `--heartbeat-url is set at ${heartbeatNodes.join(', ')}.`,
     testedAt === null
       ? 'No test alert has been sent yet. To send one, run: souk alerts test'
-      : `The last test was at ${testedAt}.`,
+      : `The last successful test was at ${testedAt}.`,
     open.length === 0 ? 'No alert is open.' : `Open alerts (${delivery}):`,
     ...new Set(open.map(({ sentence }) => `  ${sentence}`)),
   ]

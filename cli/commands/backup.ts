@@ -2,7 +2,7 @@ import { statSync } from 'node:fs'
 import { ClusterClient, clusterFlags, timeFlag } from '#cli/client.ts'
 import { defineCommand, type CommandResult } from '#cli/command.ts'
 import { CliError } from '#cli/errors.ts'
-import { saveFile } from '#cli/files.ts'
+import { askToOverwrite, hasContent, saveFile } from '#cli/files.ts'
 import { findStaleness } from '#cli/stale-backup.ts'
 import { readBackupKey } from '#server/backup/backup-key.ts'
 import { isRecoveryFile } from '#server/backup/recovery-file.ts'
@@ -29,7 +29,10 @@ const flagTable = {
   ),
   cluster: restoreFlags.cluster,
   ...s3Flags,
-  yes: { help: 'confirm that `discard` deletes the backups', typed: true },
+  yes: {
+    help: 'overwrite a FILE that is not a backup, or confirm that `discard` deletes the backups',
+    typed: true,
+  },
 } as const
 
 async function verify(source: string | null, flags: FlagValues<typeof flagTable>): Promise<CommandResult> {
@@ -41,7 +44,10 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
   // If the source is a bucket or a directory, fetch the node's backup status before reading the source. In
   // this order, every upload that the node reports is also in the source's listing, so the two can be
   // compared.
-  const isBucket = source.startsWith('s3:') || isRecoveryFile(source) || statSync(source).isDirectory()
+  const isBucket =
+    source.startsWith('s3:') ||
+    isRecoveryFile(source) ||
+    statSync(source, { throwIfNoEntry: false })?.isDirectory()
   const view = isBucket ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
   const ports = createRestorePorts()
   const { facts, ...date } = await verifyRestorable(source, flags, ports)
@@ -91,9 +97,11 @@ export const command = defineCommand({
     if (path.startsWith('s3:'))
       throw new UsageError('only nodes write to a bucket; start them with --backup-to')
     const key = readBackupKey(flags.backupKeyFile)
+    const { createRestorePorts, isBackupFile, restoreFile } = await import('#server/offline.ts')
+    if (hasContent(path) && !flags.yes && !(await isBackupFile(path, key)))
+      throw askToOverwrite(path, key === null ? 'an unencrypted backup' : 'a backup that this key opens')
     const client = ClusterClient.fromFlags(flags)
     const { pieces } = await client.download('/api/admin/backup', timeoutMs)
-    const { createRestorePorts, restoreFile } = await import('#server/offline.ts')
     let facts: string[] = []
     await saveFile(path, key?.encrypt(pieces) ?? pieces, async (partial) => {
       facts = (await restoreFile(partial, null, createRestorePorts(), key)).facts

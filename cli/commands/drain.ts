@@ -33,7 +33,10 @@ export const command = defineCommand({
   async run({ flags, operands: [node = ''] }) {
     const client = ClusterClient.fromFlags(flags)
     const member = await updateMember(client, node, { draining: !flags.undo }, flags.yes)
-    if (flags.undo) return { json: member, text: `${node} accepts shoppers again.` }
+    if (flags.undo) {
+      const effect = member.alive ? 'accepts shoppers again' : 'is down, and accepts shoppers when it is back'
+      return { json: member, text: `${node} ${effect}.` }
+    }
     if (flags.wait === null) return { json: member, text: `${node} is draining.` }
     const blocker = await waitWithProgress(
       async () => findDrainBlocker(await client.fetchStatus(), node),

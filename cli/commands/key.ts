@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { ClusterClient, clusterFlags, timeFlag } from '#cli/client.ts'
 import { defineCommand, type CommandResult } from '#cli/command.ts'
+import { CliError } from '#cli/errors.ts'
 import { formatTable } from '#cli/terminal.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 
@@ -17,10 +18,28 @@ type ApiKey = {
 const roleNames = 'reader, orders, catalog, packer, accountant, manager or operator'
 const path = '/api/admin/keys'
 
-async function listKeys(client: ClusterClient): Promise<CommandResult> {
+const toKeyPath = (name: string): string => `${path}/${encodeURIComponent(name)}`
+
+async function fetchKeys(client: ClusterClient): Promise<ApiKey[]> {
   // Checks that the server is a Souk node before sending it the token.
   await client.fetchStatus()
-  const { items } = await client.getAdmin<{ items: ApiKey[] }>(path)
+  return (await client.getAdmin<{ items: ApiKey[] }>(path)).items
+}
+
+async function revokeKey(client: ClusterClient, typed: string): Promise<CommandResult> {
+  // Look the name up first, because the API's DELETE is idempotent, and also succeeds for a mistyped name.
+  const names = (await fetchKeys(client)).map(({ name }) => name)
+  const name = typed.normalize('NFC').trim()
+  if (!names.includes(name)) {
+    const known = names.length === 0 ? 'the shop has none' : `the keys are: ${names.join(', ')}`
+    throw new CliError(`there is no API key named ${typed}, so nothing was revoked; ${known}`)
+  }
+  await client.write(toKeyPath(name), { method: 'DELETE' })
+  return { json: { revoked: name }, text: `Revoked the API key ${name}.` }
+}
+
+async function listKeys(client: ClusterClient): Promise<CommandResult> {
+  const items = await fetchKeys(client)
   const rows = items.map(({ name, role, by, lastUsedOn, ends }) => [
     name,
     role,
@@ -49,17 +68,15 @@ export const command = defineCommand({
   async run({ flags, operands: [name] }) {
     if (name === undefined && (flags.revoke || flags.role !== null || flags.for !== null))
       throw new UsageError('NAME is missing: --role, --for and --revoke change one key')
+    if (flags.revoke && (flags.role !== null || flags.for !== null))
+      throw new UsageError('--revoke ends the key at once; leave out --role and --for')
     const client = ClusterClient.fromFlags(flags)
     if (name === undefined) return await listKeys(client)
-    const keyPath = `${path}/${encodeURIComponent(name)}`
-    if (flags.revoke) {
-      await client.write(keyPath, { method: 'DELETE' })
-      return { json: { revoked: name }, text: `Revoked the API key ${name}.` }
-    }
+    if (flags.revoke) return await revokeKey(client, name)
     if (flags.role === null) throw new UsageError(`--role is missing: ${roleNames}`)
     const ends = flags.for === null ? null : new Date(Date.now() + flags.for).toISOString()
     const headers = { 'idempotency-key': randomUUID() }
-    const saved = await client.writeJson<ApiKey>('PUT', keyPath, { role: flags.role, ends }, headers)
+    const saved = await client.writeJson<ApiKey>('PUT', toKeyPath(name), { role: flags.role, ends }, headers)
     return { json: saved, text: saved.key ?? `The API key ${name} now has the role ${saved.role}.` }
   },
 })

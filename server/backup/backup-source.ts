@@ -1,13 +1,15 @@
 /** Finds the backup that a command names: a bucket, a file, a directory, or that of a recovery file. */
 
 import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs'
+import { buffer } from 'node:stream/consumers'
 import { createFileReader } from '#node/core/state/snapshots/jobs.ts'
 import type { Bucket } from '#node/ops/backup/bucket/port.ts'
-import type { OpenFile } from '#node/ops/backup/file.ts'
+import { startsLikeBackup, type OpenFile } from '#node/ops/backup/file.ts'
 import { parseBucketUrl, type S3Flags } from '#server/flags/backup-flags.ts'
 import { UsageError } from '#server/flags/command-line.ts'
 import { trustAuthorities } from '#server/network/extra-ca.ts'
 import type { RestoreWorkspace } from '#server/recovery/restore-workspace.ts'
+import { requireFound, rethrowUnless } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { ageMagic, readBackupKey, type BackupKey } from './backup-key.ts'
 import { DirectoryBucket } from './directory-bucket.ts'
@@ -33,14 +35,15 @@ type BucketSource = {
 type PathSource = { readonly kind: 'path'; readonly path: string; readonly key: BackupKey | null }
 
 function openPath(path: string, key: BackupKey | null): BucketSource | PathSource {
-  if (!statSync(path).isDirectory()) return { kind: 'path', path, key }
+  const stats = requireFound(statSync(path, { throwIfNoEntry: false }), `there is no backup at ${path}`)
+  if (!stats.isDirectory()) return { kind: 'path', path, key }
   const directory = new DirectoryBucket(path)
   return { kind: 'bucket', bucket: encryptBucket(directory, key), lacksVersions: () => false, directory }
 }
 
 /**
  * Opens a backup. The settings of a recovery file apply where no flag is given.
- * @throws UsageError
+ * @throws UsageError, or `not-found` for a path that does not exist.
  */
 export function openSource(source: string, flags: S3Flags): BucketSource | PathSource {
   const isRecovery = isRecoveryFile(source)
@@ -61,6 +64,18 @@ export function openSource(source: string, flags: S3Flags): BucketSource | PathS
     stored === undefined ? readS3Credentials(flags.s3CredentialsFile) : parseS3Credentials(stored, source)
   const bucket = new S3Bucket(address, service, credentials)
   return { kind: 'bucket', bucket: encryptBucket(bucket, key), lacksVersions: () => !bucket.listsVersions }
+}
+
+/** Returns whether a file begins like a backup that is unencrypted, or is encrypted with `key`. */
+export async function isBackupFile(path: string, key: BackupKey | null): Promise<boolean> {
+  const start = await buffer(createReadStream(path, { end: ageMagic.length - 1 }))
+  if (key === null || !start.equals(ageMagic)) return startsLikeBackup(start)
+  try {
+    for await (const piece of key.decrypt(createReadStream(path))) return startsLikeBackup(piece)
+  } catch (error) {
+    rethrowUnless(error, 'invalid-request')
+  }
+  return false
 }
 
 /**

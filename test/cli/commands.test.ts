@@ -12,10 +12,11 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } fro
 import { ClusterClient } from '#cli/client.ts'
 import type { CommandResult } from '#cli/command.ts'
 import { loadCommand, loadCommands } from '#cli/commands.ts'
-import { CliError } from '#cli/errors.ts'
+import { CliError, describeError } from '#cli/errors.ts'
 import { saveFile } from '#cli/files.ts'
 import { slowPollIntervalMs } from '#cli/wait.ts'
 import { retireMember } from '#node/core/cluster/commands.ts'
+import { createBackupKey } from '#server/backup/backup-key.ts'
 import { parseCommandLine } from '#server/flags/command-line.ts'
 import { processHeap } from '#server/runtime/idle-gc.ts'
 import { listenLocally } from '#test/fixtures/listen.ts'
@@ -220,7 +221,7 @@ test('an import with an invalid line exits with 1 and reports the line', async (
   const { exitCode, text } = await souk('import', file('bad.jsonl'))
   expect(exitCode).toBe(1)
   expect(text).toEqual(expect.stringMatching(/^line 1 rejected: /))
-  await expect(souk('import', file('missing.csv'))).rejects.toThrow(/can't read .*missing\.csv: ENOENT/)
+  await expect(souk('import', file('missing.csv'))).rejects.toThrow(/can't read .*missing\.csv: no such file/)
   await expect(souk('import', file('token'))).rejects.toThrow('pass --format')
 })
 
@@ -265,6 +266,80 @@ test('`souk key --revoke` fails without the name of a key', async () => {
   await expect(souk('key', '--revoke')).rejects.toThrow('NAME is missing')
 })
 
+/** Returns what the program prints for a command that fails, and its exit code. */
+function fail(...[name = '', ...args]: string[]): Promise<{ text: string; exitCode: number }> {
+  return souk(name, ...args).then(({ text, exitCode = 0 }) => ({ text, exitCode }), describeError)
+}
+
+test('every command fails in plain words if its operand names nothing', async () => {
+  const none = file('none')
+  const calls: [string[], string][] = [
+    [['key', 'none', '--revoke'], 'there is no API key named none'],
+    [['token', 'revoke', '5f0c81d2a7e4'], 'no valid join token has this ID'],
+    [['drain', 'N1'], 'N1'],
+    [['drain', 'n9', '--undo'], 'n9'],
+    [['primary', 'N1'], 'N1'],
+    [['remove', 'N1', '--yes'], 'N1'],
+    [['replace', 'N1', '--yes'], 'N1'],
+    [['log-level', 'N1', 'debug'], 'N1'],
+    [['backup', 'verify', none], `there is no backup at ${none}`],
+    [['backup', 'verify', file('token/below')], 'below'],
+    [['backup', 'discard', '01234567', '--backup-to', directory], 'holds no cluster 01234567'],
+    [['backup', directory], 'is a directory; name a file'],
+    [['export', '--to', directory], 'is a directory; name a file'],
+    [['export', '--to', `${none}/all.csv`], 'does not exist'],
+    [['restore', none], `there is no backup at ${none}`],
+    [['recover', '--data', none], none],
+    [['import', `${none}.csv`], 'no such file'],
+    [['import', directory, '--format', 'csv'], directory],
+    [['import', '--confirm', 'none'], 'has expired'],
+    [['payments', 'check', 'none'], 'none is not configured'],
+  ]
+  for (const [args, reason] of calls) {
+    const { text, exitCode } = await fail(...args)
+    expect.soft(exitCode, args.join(' ')).toBeGreaterThan(0)
+    expect.soft(text, args.join(' ')).toContain(reason)
+    expect.soft(text, args.join(' ')).not.toMatch(/\bE[A-Z]{4,}\b|\n +at /)
+  }
+  expect(existsSync(none)).toBe(false)
+  // An operand in capitals is free text. `join` needs a host, and `local` has tests of its own.
+  const untried = [...(await loadCommands())]
+    .filter(([name, { operands }]) => /[A-Z]/.test(operands.join()) && !calls.some(([[one]]) => one === name))
+    .map(([name]) => name)
+  expect(untried.filter((name) => name !== 'join' && name !== 'local')).toEqual([])
+})
+
+test('`souk key --revoke` lists the keys if the name differs in case, or was revoked already', async () => {
+  await souk('key', 'warehouse', '--role', 'orders')
+  expect(await fail('key', 'Warehouse', '--revoke')).toEqual({
+    text: 'there is no API key named Warehouse, so nothing was revoked; the keys are: warehouse',
+    exitCode: 1,
+  })
+  expect((await souk('key', 'warehouse', '--revoke')).text).toBe('Revoked the API key warehouse.')
+  expect((await fail('key', 'warehouse', '--revoke')).exitCode).toBe(1)
+})
+
+test.for([['backup'], ['export', '--to'], ['export', 'orders', '--to']])(
+  '`souk %s` replaces its own earlier file, but asks before it overwrites another',
+  async ([name = '', ...args]) => {
+    const notes = file('notes.txt')
+    writeFileSync(notes, 'Call the bank')
+    expect(await fail(name, ...args, notes)).toEqual({ text: expect.stringContaining('--yes'), exitCode: 3 })
+    expect(readFileSync(notes, 'utf8')).toBe('Call the bank')
+    await souk(name, ...args, notes, '--yes')
+    expect(readFileSync(notes, 'utf8')).not.toContain('Call the bank')
+    await souk(name, ...args, notes)
+  },
+)
+
+test('`souk backup` replaces an encrypted file only if its key opens that', async () => {
+  for (const key of ['one.key', 'other.key']) writeFileSync(file(key), await createBackupKey())
+  const backUp = (key: string) => fail('backup', file('secret.backup'), '--backup-key-file', file(key))
+  expect((await backUp('one.key')).exitCode).toBe(0)
+  expect((await backUp('one.key')).exitCode).toBe(0)
+  expect((await backUp('other.key')).exitCode).toBe(3)
+})
+
 test('`souk import` warns about a misspelled column, which it ignores', async () => {
   writeFileSync(file('misspelled.csv'), 'Handle,Titel\nlamp,Lamp\n')
   expect((await souk('import', file('misspelled.csv'), '--dry-run')).text).toContain(
@@ -298,7 +373,7 @@ test('a wrong token prints a hint about --admin-token-file', async () => {
   const wrong = souk('primary', '--admin-token-file', file('wrong'))
   await expect(wrong).rejects.toThrow('or an API key with --admin-token-file')
   await expect(souk('primary', '--admin-token-file', file('none'))).rejects.toThrow(
-    /can't read the token file: ENOENT.*none/,
+    /can't read the token file .*none: no such file/,
   )
 })
 

@@ -97,6 +97,11 @@ export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<
   yield encodeDigestPart(digest)
 }
 
+/** Returns whether `start`, the first bytes of a file, are those of a backup of any release. */
+export function startsLikeBackup(start: Uint8Array): boolean {
+  return magic.equals(start.subarray(0, magic.length))
+}
+
 function corruptBackup(reason: string): SoukError {
   return invalidRequest(`this is not a valid backup: ${reason}`)
 }

@@ -41,3 +41,27 @@ test(
     })
   },
 )
+
+test(
+  'the cluster console says if no node responds, and marks its state as old until a node is back',
+  { ...needs(chromium), timeout: timeLimitMs },
+  async () => {
+    await withCluster({ nodes: 1 }, async (cluster) => {
+      const browser = await launchBrowser()
+      try {
+        const page = await openShop(browser, cluster.url('n1', '/cluster'))
+        const healthy = page.locator('.condition h1').filter({ hasText: 'The cluster is healthy.' })
+        await healthy.waitFor()
+        await cluster.crash('n1')
+        await page.getByText('No node responds.').waitFor({ timeout: silentNodeTimeoutMs })
+        expect(await page.innerText('main')).toMatch(/^No node responds[^]*last known state, from \d{4}-/)
+        expect(await healthy.isVisible()).toBe(false)
+        await cluster.restart('n1')
+        await healthy.waitFor({ timeout: silentNodeTimeoutMs })
+        expect(await page.locator('#old-state, #lost').count()).toBe(0)
+      } finally {
+        await browser.close()
+      }
+    })
+  },
+)

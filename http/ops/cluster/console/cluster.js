@@ -1,5 +1,6 @@
 /**
  * Refreshes the cluster status page on events. If the serving node fails, redirects to another node's page.
+ * If no node responds, says so, and marks what the page shows as old.
  */
 const refreshMs = 5000
 /** How long a refresh is delayed, so that a burst of events causes only one refresh. */
@@ -21,6 +22,13 @@ const probeTimeoutMs = 1500
 let refreshing = null
 let failures = 0
 let lastResponseAtMs = performance.now()
+let lastResponseAt = new Date()
+let hasRefreshFailed = false
+const oldNotice = Object.assign(document.createElement('div'), {
+  id: 'old-state',
+  className: 'condition waiting',
+  role: 'alert',
+})
 
 function refresh() {
   refreshing = null
@@ -55,22 +63,74 @@ function probe(url) {
   })
 }
 
+/**
+ * Says above the page that it shows an old state, and why. The style sheet then grays that state out.
+ * @param {string} headline
+ * @param {string} advice
+ */
+function markAsOld(headline, advice) {
+  if (oldNotice.isConnected && oldNotice.firstChild?.textContent === headline) return
+  const time = `${lastResponseAt.toISOString().slice(0, 19).replace('T', ' ')} UTC`
+  const state = `Below is the last known state, from ${time}. This page keeps trying.`
+  oldNotice.replaceChildren(createText('h1', headline), createText('p', advice), createText('p', state))
+  document.getElementById('cluster')?.before(oldNotice)
+}
+
+/**
+ * @param {string} tag
+ * @param {string} textContent
+ */
+function createText(tag, textContent) {
+  return Object.assign(document.createElement(tag), { textContent })
+}
+
+/**
+ * Returns the URL of a node that responds, or null if none does.
+ * @returns {Promise<string | null>}
+ */
+function findNode() {
+  const urls = [...document.querySelectorAll('[data-url]')].flatMap(({ dataset }) => dataset.url ?? [])
+  const others = urls.filter((url) => url !== location.origin)
+  // Probe the node that served this page first: it may only seem silent because the browser suspended this
+  // tab.
+  return probe(location.origin)
+    .catch(() => Promise.any(others.map(probe)))
+    .catch(() => null)
+}
+
 async function failOverIfNeeded() {
-  const isUnresponsive = performance.now() - lastResponseAtMs > unresponsiveAfterMs
+  const seenAtMs = lastResponseAtMs
+  const isUnresponsive = performance.now() - seenAtMs > unresponsiveAfterMs
   if (failures > failuresMax || isUnresponsive) {
-    const urls = [...document.querySelectorAll('[data-url]')].flatMap(({ dataset }) => dataset.url ?? [])
-    const others = urls.filter((url) => url !== location.origin)
-    // Probe the node that served this page first: it may only seem silent because the browser suspended this
-    // tab.
-    const own = probe(location.origin)
-    const other = await own.catch(() => Promise.any(others.map(probe))).catch(() => location.origin)
-    if (other !== location.origin) return location.replace(`${other}/cluster`)
+    const url = await findNode()
+    if (url !== null && url !== location.origin) return location.replace(`${url}/cluster`)
+    // A refresh that has succeeded during the probes is newer than their result.
+    if (lastResponseAtMs === seenAtMs) {
+      if (url === null)
+        markAsOld('No node responds.', 'Either all nodes are down, or this browser can’t reach them.')
+      else if (hasRefreshFailed)
+        markAsOld('This page is out of date.', 'Its node responds, but not with the state of the cluster.')
+    }
   }
   setTimeout(() => void failOverIfNeeded(), 1000)
 }
 
+// Keep a failed refresh from the layout's script, whose notice is meant for forms.
+for (const type of ['htmx:error', 'htmx:response:error'])
+  document.addEventListener(
+    type,
+    (event) => {
+      event.stopImmediatePropagation()
+      hasRefreshFailed = true
+    },
+    { capture: true },
+  )
 document.addEventListener('htmx:after:request', ({ detail }) => {
-  if (/** @type {HtmxResponse} */ (detail.ctx.response).status < 400) lastResponseAtMs = performance.now()
+  if (/** @type {HtmxResponse} */ (detail.ctx.response).status >= 400) return
+  lastResponseAtMs = performance.now()
+  lastResponseAt = new Date()
+  hasRefreshFailed = false
+  oldNotice.remove()
 })
 listen()
 setInterval(refresh, refreshMs)

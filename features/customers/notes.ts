@@ -106,9 +106,14 @@ async function add(
 }
 
 async function remove({ shop, context, staff }: AdminVisit, kind: Kind): Promise<void> {
-  const id = pathParameter(context, 'note')
-  if (!/^-?\d{1,15}$/.test(id)) throw notFound('there is no such note')
-  await customersOf(shop).deleteNote(Number(id), kind === 'customers', findOwnAuthor(staff))
+  const customers = customersOf(shop)
+  const notes =
+    kind === 'orders'
+      ? await customers.listNotes(pathOrder(context))
+      : (await customers.get(pathParameter(context, 'id'))).notes
+  const note = notes.find(({ id }) => String(id) === pathParameter(context, 'note'))
+  if (note === undefined) throw notFound('there is no such note')
+  await customers.deleteNote(note.id, kind === 'customers', findOwnAuthor(staff))
 }
 
 function createRoutes(kind: Kind) {

@@ -13,6 +13,7 @@ import { doneNotice } from '#http/core/ui/forms/form-page.ts'
 import { Invalid } from '#http/core/ui/forms/input.ts'
 import { msg, t, tLink } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
+import { notFound } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { writeSnippets, readSnippets } from './actions.ts'
 import { listWarnings } from './inspect.ts'
@@ -150,7 +151,8 @@ const formPages = editPages({
   },
   remove: async (visit, revision) => {
     const { snippets, index } = read(visit)
-    if (index >= 0) await writeSnippets(visit, { snippets: snippets.toSpliced(index, 1) }, revision)
+    if (index < 0) throw notFound('there is no such snippet')
+    await writeSnippets(visit, { snippets: snippets.toSpliced(index, 1) }, revision)
   },
   layout: (fields, { shop, stored, isRejected }) => ({
     title: stored?.value.name ?? t('Add snippet'),

@@ -80,17 +80,14 @@ export const addNote = command('note.add', {
   audit: (rows, { subject, isAboutCustomer }) => describeNote(rows, subject, isAboutCustomer, 'note-added'),
 })
 
-/**
- * Deletes a note. If `authorId` is given, the note must have been written by that author. Deleting a note
- * that no longer exists succeeds.
- */
+/** Deletes a note. If `authorId` is given, the note must have been written by that author. */
 export const deleteNote = command('note.delete', {
   level: 1,
   body: z.object({ id: z.int(), isAboutCustomer: z.boolean(), authorId: noteSchema.shape.authorId }),
   apply({ notes }: NoteRows, { id, isAboutCustomer, authorId }) {
     const note = notes.get(id)
-    if (note?.isAboutCustomer === !isAboutCustomer) return failed('not-found', 'there is no such note')
-    if (note !== null && authorId !== undefined && note.authorId !== authorId)
+    if (note?.isAboutCustomer !== isAboutCustomer) return failed('not-found', 'there is no such note')
+    if (authorId !== undefined && note.authorId !== authorId)
       return failed('forbidden', 'your role may delete only your own notes')
     notes.delete(id)
     return succeeded(null)

@@ -42,7 +42,7 @@ function statusHtml(shop: AppContext, status: AlertStatus): Html {
   ${descriptionList({
     [t('Recipients')]: html`<span class="breakable">${recipients.join(', ') || '–'}</span>`,
     [t('Heartbeat')]: heartbeatNodes.length > 0 ? t('on') : t('off'),
-    [t('Last test')]: testedAt === null ? t('never') : relativeTime(shop, testedAt),
+    [t('Last successful test')]: testedAt === null ? t('never') : relativeTime(shop, testedAt),
   })}
   ${buttonForm(`${path}/test`, t('Send test alert'), testedAt === null ? '' : 'secondary')}`
 }

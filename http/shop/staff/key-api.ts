@@ -8,7 +8,7 @@ import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { keyHeader, pathField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import type { ApiKey } from '#node/shop/staff/api-key.ts'
-import { requireFound } from '#util/errors.ts'
+import { requireFound, ignoreNotFound } from '#util/errors.ts'
 import { isOrphaned, parseNewName, putKey } from './actions.ts'
 
 const role = z
@@ -113,6 +113,6 @@ export const keyRoutes = [
       'at once on this node, and within a second on all connected nodes',
     response: 'Revoked, or did not exist',
     problems: commitProblems,
-    handler: ({ shop: { apiKeys }, context }) => apiKeys.revoke(keyName(context)),
+    handler: ({ shop: { apiKeys }, context }) => apiKeys.revoke(keyName(context)).catch(ignoreNotFound),
   }),
 ]

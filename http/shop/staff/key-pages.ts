@@ -105,8 +105,9 @@ function keyHtml(shop: AppContext, key: ApiKey, form: Html, message: Content): H
 }
 
 const editor = new Editor({
-  route: { path: `${path}/:name`, addPath: path, listPath: path, donePath: path },
+  route: { path: `${path}/:name`, addPath: path, listPath: path },
   noun: msg('API key'),
+  notices: { deleted: msg('API key revoked.') },
   load: ({ shop, context }) => {
     const value = shop.apiKeys.list().find(({ name }) => name === context.req.param('name'))
     return value === undefined ? null : { value }

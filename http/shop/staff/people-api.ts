@@ -7,6 +7,7 @@ import { writeProblems } from '#http/core/routes/problems.ts'
 import { emailField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import type { Person } from '#node/shop/staff/person.ts'
+import { ignoreNotFound } from '#util/errors.ts'
 import { parseNewName } from './actions.ts'
 import { deliverInvitation } from './links.ts'
 
@@ -124,7 +125,7 @@ export const peopleRoutes = [
       'at once on this node, and within a second on all connected nodes',
     response: 'Removed, or did not exist',
     problems: writeProblems,
-    handler: ({ shop, context }) => shop.people.remove(pathParameter(context, 'id')),
+    handler: ({ shop, context }) => shop.people.remove(pathParameter(context, 'id')).catch(ignoreNotFound),
   }),
   owners.get(`${path}-settings`, {
     summary: 'Get whether passkeys are required, and whether the staff list needs a review',

@@ -19,13 +19,13 @@ import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { Person } from '#node/shop/staff/person.ts'
 import { hourMs } from '#util/durations.ts'
-import { forbidden, requireFound } from '#util/errors.ts'
+import { forbidden, requireFound, notFound } from '#util/errors.ts'
 import { hashNewPassword, parseNewName, verifyPassword } from './actions.ts'
 import { currentPassword, newPassword, personName, usernameField, actionForm } from './forms.ts'
 import { enter, findSession } from './login.ts'
 import { addPasskey, passkeyForm, passkeyScript, toCreationOptions } from './passkeys.ts'
 import { nameRole } from './role-texts.ts'
-import { endSessions, sessionsTable } from './sessions.ts'
+import { endSessions, requireSession, sessionsTable } from './sessions.ts'
 
 type OwnVisit = AdminVisit & { readonly person: Person; readonly loggedInAtMs: number }
 
@@ -187,20 +187,18 @@ export const profilePages = [
     'remove-passkey',
     ['id'],
     ({ id }, visit) =>
-      visit.shop.people.changeOwn(visit.person, ({ passkeys, version }) => ({
-        passkeys: passkeys.filter((passkey) => passkey.id !== id),
-        version: version + 1,
-      })),
+      visit.shop.people.changeOwn(visit.person, ({ passkeys, version }) => {
+        const others = passkeys.filter((passkey) => passkey.id !== id)
+        if (others.length === passkeys.length) throw notFound(t('there is no such passkey'))
+        return { passkeys: others, version: version + 1 }
+      }),
     { isSensitive: true },
   ),
   action(
     'end-session',
     ['id'],
     async ({ id }, visit) => {
-      await endSessions(
-        visit,
-        listOwnSessions(visit).filter((session) => session.id === id),
-      )
+      await endSessions(visit, [requireSession(listOwnSessions(visit), id)])
       return null
     },
     { isSensitive: true },

@@ -11,6 +11,7 @@ import { buttonForm, settingsView } from '#http/core/ui/forms/form-page.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { Html } from '#http/core/ui/layouts/layout.ts'
 import { actorKinds, label } from '#http/shop/audit/labels.ts'
+import { requireFound } from '#util/errors.ts'
 import { findSession } from './login.ts'
 
 /** The page with everybody's sessions. */
@@ -37,6 +38,15 @@ export function sessionsTable(visit: AdminVisit, sessions: readonly ListedSessio
   return listTable('list', heads, rows, t('No other sessions.'))
 }
 
+/**
+ * Returns the session `id`.
+ * @throws `not-found`
+ */
+export function requireSession(sessions: readonly ListedSession[], id: string | undefined): ListedSession {
+  const session = sessions.find((listed) => listed.id === id)
+  return requireFound(session, t('there is no such session; it may have ended already'))
+}
+
 /** Ends the sessions on every node, and records that in the audit log. */
 export async function endSessions(visit: AdminVisit, sessions: readonly ListedSession[]): Promise<void> {
   const { staffSessions, accessLog } = visit.shop.auth
@@ -58,8 +68,11 @@ export const sessionPages = [
   adminPage('system').post(sessionsPath, { isSensitive: true }, async (visit) => {
     const { id: wanted } = await readForm(visit.context)
     const current = findSession(visit)?.id
-    const isWanted = ({ id }: ListedSession) => (wanted === 'others' ? id !== current : id === wanted)
-    await endSessions(visit, visit.shop.auth.staffSessions.list().filter(isWanted))
+    const all = visit.shop.auth.staffSessions.list()
+    await endSessions(
+      visit,
+      wanted === 'others' ? all.filter(({ id }) => id !== current) : [requireSession(all, wanted)],
+    )
     return seeOther(visit.shop, sessionsPath)
   }),
 ]

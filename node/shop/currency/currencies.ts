@@ -2,7 +2,9 @@ import type { Core } from '#node/core/core.ts'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import type { Currency } from '#util/currencies.ts'
+import { notFound } from '#util/errors.ts'
 import { requireValid, toFieldErrors } from '#util/field-errors.ts'
+import { currencySchema } from '#util/money.ts'
 import { trackReads } from '#util/read-set.ts'
 import { currencyChangeSchema, deleteCurrency, putCurrency, type CurrencyChange } from './commands.ts'
 import { convertPrice, toIdentity, type SellingCurrency } from './conversion.ts'
@@ -76,6 +78,7 @@ export function createCurrencyService(
     },
     /** Deletes a further currency. Throws like `put`, and `not-found`, or `conflict` if it has been used. */
     async delete(code: string, revision?: number) {
+      if (!currencySchema.safeParse(code).success) throw notFound('the shop has no such currency')
       await settings.waitForRevision(await log.submit(deleteCurrency, { code, revision }))
     },
   }

@@ -3,7 +3,7 @@ import type { Core } from '#node/core/core.ts'
 import { formatInstant, parseInstant } from '#node/core/log/outcome.ts'
 import type { Batch } from '#node/shop/records/batch.ts'
 import type { RecordService } from '#node/shop/records/records.ts'
-import { isSoukError, conflict, forbidden, requireFound } from '#util/errors.ts'
+import { isSoukError, conflict, forbidden, requireFound, notFound } from '#util/errors.ts'
 import { invalidRequest } from '#util/field-errors.ts'
 import { withValues } from '#util/message.ts'
 import type { Staff } from '#util/staff.ts'
@@ -197,11 +197,14 @@ export class ApiKeys {
     })
   }
 
-  /** Revokes a key and its dependents. Succeeds for an unknown name, so that a retry is idempotent. */
+  /**
+   * Revokes a key and its dependents.
+   * @throws `not-found`
+   */
   async revoke(name: string): Promise<void> {
     await this.#records.write((batch) => {
       const key = batch.get(apiKeyRecords, name)
-      if (key === undefined) return
+      if (key === undefined) throw notFound('there is no such API key')
       const { keys, invited } = this.findDependents({ kind: 'key', id: key.id })
       endAccess(batch, { keys: [key, ...keys], invited })
     })

@@ -4,7 +4,7 @@ import type { RecordService } from '#node/shop/records/records.ts'
 import type { SettingsService } from '#node/shop/settings/settings.ts'
 import { dayMs } from '#util/durations.ts'
 import { normalizeEmail } from '#util/email.ts'
-import { SoukError, conflict, forbidden, requireFound } from '#util/errors.ts'
+import { SoukError, conflict, forbidden, requireFound, notFound } from '#util/errors.ts'
 import { invalidField } from '#util/field-errors.ts'
 import type { Staff } from '#util/staff.ts'
 import { apiKeyRecords, type ApiKey } from './api-key.ts'
@@ -206,11 +206,14 @@ export class People {
   }
 
   /**
-   * Removes a person. Succeeds for an unknown id, so that a retry is idempotent.
-   * @throws `conflict` for the last owner
+   * Removes a person.
+   * @throws `not-found`, or `conflict` for the last owner
    */
   async remove(id: string): Promise<void> {
-    await this.#change(({ people }) => ({ people: people.filter((person) => person.id !== id) }))
+    await this.#change(({ people }) => {
+      if (!people.some((person) => person.id === id)) throw notFound('there is no such staff member')
+      return { people: people.filter((person) => person.id !== id) }
+    })
   }
 
   /**

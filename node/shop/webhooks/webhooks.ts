@@ -46,7 +46,9 @@ export class WebhookService {
     records.onChange(() => this.#channel.history.retainOnly(new Set(this.#listNames())))
     rpc.handle(webhookReportRpc, async (_from, { name }) => this.#report(name))
     rpc.handle(webhookPositionRpc, (_from, { name }) => this.#dispatcher.findPosition(name))
-    rpc.handle(webhookRetryRpc, async (_from, { name }) => ({ waiting: await this.#dispatcher.retryReader(name) }))
+    rpc.handle(webhookRetryRpc, async (_from, { name }) => ({
+      waiting: await this.#dispatcher.retryReader(name),
+    }))
   }
 
   start(): void {

@@ -13,7 +13,7 @@ import { alert, newTabLink } from '#http/core/ui/components.ts'
 import { t, tHtml } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { SettingValue, Setting } from '#node/api.ts'
-import { ignoreNotFound, notFound } from '#util/errors.ts'
+import { notFound, rethrowUnless } from '#util/errors.ts'
 import { type Content, type FormValues, type Errors, hasErrors } from './fields.ts'
 import { doneNotice, type FormPage, formPageView } from './form-page.ts'
 import {
@@ -97,7 +97,10 @@ type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
   readonly save: (values: InputValues<Of>, submit: Submit<Stored>) => Promise<Result>
   /** Returns the URL, the page or the response that follows a save, instead of the usual redirect. */
   readonly next?: (result: Result, submit: Submit<Stored>) => Outcome | Promise<Outcome>
-  /** Deletes the record. `not-found` counts as success, so that a form can be sent twice. */
+  /**
+   * Deletes the record.
+   * @throws `not-found` if it does not exist. The list then says that nothing was deleted.
+   */
   readonly remove?: (visit: AdminVisit, revision: number) => Promise<unknown>
   /**
    * Renders the list page with `message`. It is used when an action fails and its record no longer exists, so
@@ -191,8 +194,15 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
   readonly remove = (visit: AdminVisit, typed?: FormValues): Promise<View | Response> =>
     this.act(visit, async () => {
       const revision = parseFormRevision(typed ?? (await readForm(visit.context)))
-      await this.#form.remove?.(visit, revision).catch(ignoreNotFound)
-      return this.#doneHref(visit, 'deleted')
+      try {
+        await this.#form.remove?.(visit, revision)
+        return this.#doneHref(visit, 'deleted')
+      } catch (error) {
+        rethrowUnless(error, 'not-found')
+        // Show the list instead of an error page, because a double click sends the form twice.
+        const { path, listPath = path } = this.#form.route
+        return `${fillPath(listPath, visit)}?done=absent`
+      }
     })
 
   /**

@@ -6,7 +6,7 @@ import type { AdminVisit } from '#http/core/routes/admin-page.ts'
 import { secretDone, secretNotice } from '#http/core/routes/shown-once.ts'
 import { breadcrumb } from '#http/core/ui/admin-components.ts'
 import { pageHead } from '#http/core/ui/admin-lists.ts'
-import { notice, hidden, paragraph, textLink, toolbar } from '#http/core/ui/components.ts'
+import { alert, notice, hidden, paragraph, textLink, toolbar } from '#http/core/ui/components.ts'
 import { t } from '#http/core/ui/i18n/admin.ts'
 import type { View, Html } from '#http/core/ui/layouts/layout.ts'
 import type { Content, FormValues } from './fields.ts'
@@ -59,13 +59,14 @@ export function settingsView(title: string, body: Html): View {
 /**
  * Renders the success message after a redirect with `?done=saved` (or `?saved`), `?done=deleted`, or a key of
  * `others`. `what` names the object, as in "Rate saved." Mark the texts with `msg` for translation. After
- * `seeSecret`, it renders the secret.
+ * `seeSecret`, it renders the secret. `?done=absent` says that there was nothing to delete.
  */
 export function doneNotice(visit: AdminVisit, what: string, others: FormValues = {}): Html | '' {
   const { saved, done = saved === undefined ? '' : 'saved' } = visit.context.req.query()
   if (done === secretDone) return secretNotice(visit)
   if (Object.hasOwn(others, done)) return notice(t(others[done]!))
   if (done === 'saved') return notice(t('{what} saved.', { what: t(what) }))
+  if (done === 'absent') return alert(t('Nothing was changed: it doesn’t exist, or was already deleted.'))
   return done === 'deleted' ? notice(t('{what} deleted.', { what: t(what) })) : ''
 }
 

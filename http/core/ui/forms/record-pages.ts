@@ -23,6 +23,7 @@ import { toQueryString } from '#http/core/ui/format.ts'
 import { msg, t } from '#http/core/ui/i18n/admin.ts'
 import type { Html, View } from '#http/core/ui/layouts/layout.ts'
 import type { RecordKind } from '#node/api.ts'
+import { notFound } from '#util/errors.ts'
 import { editPages, type Edit } from './editor.ts'
 import { section, type Content, type FormValues } from './fields.ts'
 import { doneNotice } from './form-page.ts'
@@ -184,7 +185,10 @@ export function recordPages<
       return shop.node.records.write((batch) => batch.put(kind, beforeSave?.(value) ?? value, put))
     },
     remove: (visit, revision) =>
-      visit.shop.node.records.write((batch) => batch.delete(kind, readId(visit), revision || null)),
+      visit.shop.node.records.write((batch) => {
+        if (!batch.delete(kind, readId(visit), revision || null))
+          throw notFound(t('there is no such {noun}', { noun: t(noun) }))
+      }),
     layout: (fields) => ({
       listLabel: t(title),
       deleteWarning: msg('This can’t be undone.'),

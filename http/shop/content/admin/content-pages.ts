@@ -23,6 +23,7 @@ import {
   contentPageSchema,
 } from '#node/shop/content/content-page.ts'
 import { legalPageKinds } from '#node/shop/content/legal.ts'
+import { notFound } from '#util/errors.ts'
 
 const listPath = '/admin/pages'
 const path = `${listPath}/:name`
@@ -106,7 +107,10 @@ const editor = new Editor({
   },
   next: (href) => href,
   remove: ({ shop, context }, revision) =>
-    shop.node.records.write((batch) => batch.delete(pageRecords, pathParameter(context, 'name'), revision)),
+    shop.node.records.write((batch) => {
+      if (!batch.delete(pageRecords, pathParameter(context, 'name'), revision))
+        throw notFound('there is no such page')
+    }),
   layout: async (fields, edit) => ({
     ...(edit.stored ? await editLayout(edit, edit.stored.value) : listLayout(edit)),
     fields: html`<div class="box">${Object.values(fields)}</div>`,

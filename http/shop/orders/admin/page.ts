@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import type { Permission } from '#http/core/auth/roles.ts'
 import type { AppContext } from '#http/core/context.ts'
 import { adminPage, type AdminVisit } from '#http/core/routes/admin-page.ts'
-import { check } from '#http/core/routes/input.ts'
+import { pathId } from '#http/core/routes/input.ts'
 import { readForm, seeOther } from '#http/core/routes/page.ts'
 import { staleHeaders } from '#http/core/routes/response-schemas.ts'
 import { breadcrumb, relativeTime } from '#http/core/ui/admin-components.ts'
@@ -374,6 +374,9 @@ export const adminOrderPages = [
   }),
   orderButtonPage('orders:write', 'confirm', ({ shop }, id) => shop.node.orders.confirm(id)),
   orderButtonPage('orders:write', 'holds/:hold/release', ({ shop, context }, id) =>
-    shop.node.orders.releaseHold(id, check(releasableHoldSchema, context.req.param('hold'), 'hold')),
+    shop.node.orders.releaseHold(
+      id,
+      pathId(context, 'hold', (raw) => releasableHoldSchema.parse(raw), 'hold'),
+    ),
   ),
 ]

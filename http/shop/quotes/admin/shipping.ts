@@ -31,6 +31,7 @@ import {
   type ShippingRate,
   shippingMethodLengthMax,
 } from '#node/shop/quotes/shipping.ts'
+import { notFound } from '#util/errors.ts'
 import { countriesInput, countryPickerScript, readCountries } from './country-picker.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { formatPlace, placeListInput } from './place-list.ts'
@@ -134,13 +135,13 @@ function orderHtml(rates: readonly ShippingRate[]): Html | '' {
 /**
  * Returns the rates with all rates of the shipping method `name` moved directly before those of the method
  * `before`. It is idempotent.
+ * @throws `not-found` if one of the methods does not exist.
  */
 function moveBefore(rates: readonly ShippingRate[], name: string, before: string): ShippingRate[] {
   const others = rates.filter((rate) => rate.name !== name)
   const position = others.findIndex((rate) => rate.name === before)
-  return position < 0
-    ? [...rates]
-    : others.toSpliced(position, 0, ...rates.filter((rate) => rate.name === name))
+  if (position < 0 || others.length === rates.length) throw notFound(t('there is no such shipping method'))
+  return others.toSpliced(position, 0, ...rates.filter((rate) => rate.name === name))
 }
 
 function listView({ shop }: AdminVisit, message: Content): View {

@@ -191,7 +191,11 @@ function sectionForm(listPath: string, read: Permission, write: Permission): Pag
       ),
     next: (result) => result,
     remove: (visit) =>
-      editSections(visit, (all) => all.filter(({ id }) => id !== visit.context.req.param('id'))),
+      editSections(visit, (all) => {
+        const others = all.filter(({ id }) => id !== visit.context.req.param('id'))
+        if (others.length === all.length) throw notFound('there is no such section')
+        return others
+      }),
     layout: (fields, edit) => {
       const page = loadPage(edit)
       const section = getSection(edit)

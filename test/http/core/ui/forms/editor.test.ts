@@ -18,15 +18,14 @@ async function openForm() {
   return { app, clerk, readLimit, form: readFields(await clerk.get(path)) }
 }
 
-test('saving and deleting redirect to a confirmation, and deleting twice succeeds', async () => {
+test('saving and deleting redirect to a confirmation, and a second deletion says that it changed nothing', async () => {
   const { clerk, form } = await openForm()
   const follow = async ({ headers }: TestResponse) => (await clerk.get(headers.get('location')!)).text
   expect(await follow(await clerk.post(path, form))).toMatch(/role="status">[\w ]+ saved\./)
   const current = readFields(await clerk.get(path))
-  for (const _attempt of [1, 2])
-    expect(await follow(await clerk.post(`${path}/delete`, current))).toMatch(
-      /role="status">[\w ]+ deleted\./,
-    )
+  const remove = async () => await follow(await clerk.post(`${path}/delete`, current))
+  expect(await remove()).toMatch(/role="status">[\w ]+ deleted\./)
+  expect(await remove()).toContain('role="alert">Nothing was changed')
   expect((await clerk.get(path)).status).toBe(404)
 })
 

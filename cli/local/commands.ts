@@ -105,6 +105,7 @@ export async function runNodeCommand(
       if (!signalNode(local, 'SIGCONT')) throw new CliError(`${name} is not running; use start`)
       return waitServing(target)
     case 'stop':
+      if (livePid(local) === null) progress(`${name} is not running, so nothing was stopped`)
       await stop(local)
       return waitShopTakeover(target)
     case 'kill':

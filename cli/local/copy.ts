@@ -5,17 +5,20 @@ import { CliError } from '#cli/errors.ts'
 import { getCaller, progress } from './caller.ts'
 import { ensureSecrets, getNode, newRecord, readRecord, withMoreNodes, writeRecord } from './directory.ts'
 import type { Options } from './options.ts'
+import { checkPorts } from './ports.ts'
 import { findSoukEntry } from './start.ts'
 
 /**
  * Restores the backup `source` into the first node of a new local cluster. The result is a test copy of the
  * shop, with its own secrets.
- * @throws CliError if the directory has a cluster, or the restore fails.
+ * @throws CliError if the directory has a cluster, a port is taken, or the restore fails.
  */
-export function createCopy(directory: string, options: Options, source: string): void {
+export async function createCopy(directory: string, options: Options, source: string): Promise<void> {
   if (readRecord(directory) !== null)
     throw new CliError(`${directory} has a cluster; pass another --data, or delete it with --fresh`)
   const record = withMoreNodes(newRecord({ ...options, sample: false }), 1)
+  // Check the ports first, because a saved base port can't be changed.
+  await checkPorts(directory, record, [getNode(directory, record, 1)])
   const flags = ['--data', getNode(directory, record, 1).directory, '--copy', '--yes', '--json']
   const souk = [...getCaller().runtimeFlags, findSoukEntry(process.env)]
   progress(`copying ${source}`)

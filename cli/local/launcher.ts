@@ -22,9 +22,12 @@ async function runCommand(options: Options): Promise<void> {
       return
     case 'add':
       return add(options)
-    case 'down':
+    case 'down': {
       // `down` is idempotent, because a cleanup script may run twice.
-      return readRecord(resolveDirectory(options.data)) === null ? undefined : down(options)
+      const directory = resolveDirectory(options.data)
+      if (readRecord(directory) !== null) return down(options)
+      return progress(`there is no cluster in ${directory}, so nothing was stopped`)
+    }
   }
 }
 

@@ -31,7 +31,8 @@ export const flags = {
 /** The options that `--copy-of` passes on to the restore. */
 const restoreOptions = ['to', 's3-endpoint', 's3-region', 's3-credentials-file', 'backup-key-file'] as const
 
-const nodeCommands = ['start', 'stop', 'kill', 'pause', 'resume', 'wipe', 'remove', 'logs'] as const
+/** The commands that act on one node. */
+export const nodeCommands = ['start', 'stop', 'kill', 'pause', 'resume', 'wipe', 'remove', 'logs'] as const
 const clusterCommands = ['status', 'add', 'down'] as const
 /** The names of all commands of the launcher. */
 export const commandNames = ['up', ...clusterCommands, ...nodeCommands]

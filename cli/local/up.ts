@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { CliError } from '#cli/errors.ts'
 import type { ClusterView } from '#node/ops/monitoring/status.ts'
@@ -48,12 +49,12 @@ const countDefault = 3
  * @throws CliError if it stays incomplete; started nodes keep running.
  */
 export async function up(options: Options, count: number | null): Promise<void> {
+  checkFiles(options)
   // Validates the directory and cluster.json before creating anything.
   claimDirectory(resolveDirectory(options.data))
   const directory = resolveDirectory(options.data)
-  const record = await withLock(directory, () => startAll(directory, options, count))
+  const record = await startReady(directory, options, count)
   const nodes = listNodes(directory, record)
-  await waitReady(readyWaitUpMs, ...nodes)
   const members = await waitVoters(options, directory, nodes)
   for (const node of nodes.filter((one) => !members.includes(one))) {
     await retire(directory, node)
@@ -66,6 +67,41 @@ export async function up(options: Options, count: number | null): Promise<void> 
   if (!isSamplePending(record)) return
   await withLock(directory, () => loadSample(directory))
   await waitSameCatalog(members)
+}
+
+/**
+ * Checks the files that the options name, before `--fresh` deletes anything, and before an option is saved.
+ * @throws CliError
+ */
+function checkFiles({ extensions = [], copyOf }: Options): void {
+  for (const file of extensions)
+    if (!statSync(file, { throwIfNoEntry: false })?.isFile())
+      throw new CliError(`--extension: there is no file ${file}; nothing was changed`)
+  if (copyOf !== null && !copyOf.startsWith('s3:') && !statSync(copyOf, { throwIfNoEntry: false }))
+    throw new CliError(`--copy-of: there is no backup at ${copyOf}; nothing was changed`)
+}
+
+/**
+ * Starts all nodes, and waits until they are ready. If that fails, cluster.json gets its previous extensions
+ * back. An extension that does not load would otherwise fail every later `up` too.
+ */
+async function startReady(directory: string, options: Options, count: number | null): Promise<ClusterRecord> {
+  const previous = options.fresh ? undefined : readRecord(directory)?.extensions
+  try {
+    const record = await withLock(directory, () => startAll(directory, options, count))
+    await waitReady(readyWaitUpMs, ...listNodes(directory, record))
+    return record
+  } catch (error) {
+    // An empty `--extension=` stays saved, because it is the way to get rid of a broken extension.
+    if (options.extensions?.length) {
+      await withLock(directory, async () => {
+        const record = readRecord(directory)
+        if (record !== null) writeRecord(directory, { ...record, extensions: previous })
+      })
+      progress('--extension was not saved, because the start has failed')
+    }
+    throw error
+  }
 }
 
 /** Waits until all nodes have the imported catalog, so that the status table shows no node catching up. */
@@ -85,7 +121,7 @@ async function startAll(directory: string, options: Options, given: number | nul
   const basePort = options.basePort ?? readRecord(directory)?.basePort ?? null
   if (options.fresh) await deleteCluster(directory)
   const count = given ?? readRecord(directory)?.nodes.length ?? countDefault
-  if (options.copyOf !== null) createCopy(directory, { ...options, basePort }, options.copyOf)
+  if (options.copyOf !== null) await createCopy(directory, { ...options, basePort }, options.copyOf)
   const stored = readRecord(directory) ?? newRecord({ ...options, basePort })
   checkCurrency(directory, stored.currency, options.currency)
   const { extensions } = options

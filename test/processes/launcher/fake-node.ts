@@ -24,10 +24,12 @@ const { values } = parseArgs({
     'admin-token-file': string,
     join: string,
     expect: string,
+    extension: string,
     'not-eligible': boolean,
   },
 })
 const { name = '', data = '', http = '' } = values
+if (values.extension !== undefined) await import(values.extension)
 const cluster = dirname(data)
 const database = join(data, 'log.db')
 /** What the launcher calls to add the sample's content. */

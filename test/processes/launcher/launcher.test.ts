@@ -156,6 +156,23 @@ describe('the launcher’s `up`', () => {
     }
   })
 
+  test('saves no option that has failed, and deletes nothing for a mistyped path', async () => {
+    await withCluster({ nodes: 1, entry }, async (cluster) => {
+      const missing = join(cluster.directory, 'missing.js')
+      for (const option of ['--extension', '--copy-of']) {
+        const outcome = await cluster.run('up', '--fresh', option, missing)
+        expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining('nothing was changed') })
+      }
+      expect(states(await cluster.status())).toEqual(['ready'])
+      await cluster.command('down')
+      const broken = join(cluster.directory, 'broken.js')
+      writeFileSync(broken, 'throw new Error("broken")')
+      const outcome = await cluster.run('up', '--extension', broken)
+      expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining('--extension was not saved') })
+      expect(states(await cluster.command('up'))).toEqual(['ready'])
+    })
+  })
+
   test('creates only one cluster when it is run twice concurrently', async () => {
     const { cluster, close } = await prepareCluster({ entry })
     try {
@@ -213,7 +230,10 @@ describe('the launcher’s node processes', () => {
       expect(code).toBe(1)
       expect(JSON.parse(stdout)).toMatchObject({ nodes: [], primary: null })
       expect(stderr).toContain('there is no cluster')
-      expect((await cluster.run('down')).code).toBe(0)
+      expect(await cluster.run('down')).toMatchObject({
+        code: 0,
+        stderr: expect.stringContaining('nothing was stopped'),
+      })
     } finally {
       await close(false)
     }

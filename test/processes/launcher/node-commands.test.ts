@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process'
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { nodeCommands } from '#cli/local/options.ts'
 import { withCluster, type ClusterInfo } from '#test/fixtures/real-cluster.ts'
 import { database, entry, states } from './fake-cluster.ts'
 
@@ -29,7 +30,14 @@ describe('with the launcher, a node', () => {
       expect(states(await cluster.command('stop', 'n2'))).toEqual(['ready', 'stopped', 'stopped'])
       expect((await cluster.run('pause', 'n2')).code).toBe(1)
       expect((await cluster.run('resume', 'n2')).code).toBe(1)
-      expect((await cluster.run('kill', 'n9')).stderr).toContain('there is no node n9')
+      expect((await cluster.run('stop', 'n2')).stderr).toContain('nothing was stopped')
+      for (const command of nodeCommands) {
+        const outcome = await cluster.run(command, 'N1')
+        expect(outcome, command).toMatchObject({
+          code: 1,
+          stderr: expect.stringContaining('there is no node N1'),
+        })
+      }
       expect((await cluster.run('kill')).code).toBe(2)
       expect(states(await cluster.command('down'))).toEqual(['stopped', 'stopped', 'stopped'])
       expect(states(await cluster.command('up'))).toEqual(['ready', 'ready', 'ready'])

@@ -72,11 +72,11 @@ test('no item of a list, and no union or pipe, in a request can have tens of tho
   expect(requests.flatMap(([name, schema]) => (schema ? listTooLarge(schema, name) : []))).toEqual([])
 })
 
-test('the checks find a list without a size, a size that follows a refinement, and lists within a union', () => {
+test('the checks find a list without a size, a size that follows an overwrite, and lists within a union', () => {
   const list = z.array(z.string())
   const schema = z.object({
     open: z.array(z.object({ inner: list.optional() })).max(3),
-    late: list.refine(() => true).max(3),
+    late: list.overwrite((items) => items).max(3),
     bounded: list.min(1).max(3),
   })
   expect(listUnbounded(schema, '')).toEqual(['.open.inner', '.late'])

@@ -9,6 +9,7 @@ import { computeCommandId, pathId } from '#http/core/routes/input.ts'
 import { createLimitSchema } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import { giftCardSetting } from '#node/shop/catalog/gift-cards.ts'
+import type { TransitionBody } from '#node/shop/orders/changes/order-change.ts'
 import { getAmountToPay } from '#node/shop/orders/ledger/due.ts'
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { SoukError, conflict, requireFound } from '#util/errors.ts'
@@ -16,7 +17,6 @@ import { invalidField } from '#util/field-errors.ts'
 import { parseOrderId } from '#util/ids.ts'
 import { digestCode, revealCode } from './codes.ts'
 import { batchMax, cardQuerySchema, type GiftCard } from './node/gift-card.ts'
-import type { PayBody } from './node/payments.ts'
 import { findRestMin } from './rest.ts'
 import { giftCardsOf } from './service.ts'
 
@@ -128,7 +128,7 @@ export async function replaceCardCode(
 export async function payWithCard(
   shop: AppContext,
   code: string,
-  body: Pick<PayBody, 'order' | 'by' | 'revision'>,
+  body: Pick<TransitionBody, 'order' | 'by' | 'revision'>,
   key?: string,
 ): Promise<OrderRecord> {
   const { node } = shop

@@ -20,9 +20,15 @@ const cardPageSql = {
   order: `${cardsBefore} AND json ->> '$.order' = ? ORDER BY number DESC LIMIT ?`,
   email: `${cardsBefore} AND json ->> '$.emailKey' = ? ORDER BY number DESC LIMIT ?`,
   last4: `${cardsBefore} AND json ->> '$.last4' = ? ORDER BY number DESC LIMIT ?`,
-  endings: `${cardsBefore} AND json ->> '$.last4' IN (?, ?, ?) ORDER BY number DESC LIMIT ?`,
   guessable: `${cardsBefore} AND json ->> '$.isGuessable' AND json ->> '$.isReplaced' IS NULL AND balance > 0
     ORDER BY number DESC LIMIT ?`,
+}
+
+type NumberedRow = { readonly number: number; readonly json: string }
+
+function toPage<Item>(rows: readonly NumberedRow[], { limit }: MovementQuery) {
+  const items = rows.slice(0, limit).map(({ json }) => JSON.parse(json) as Item)
+  return { items, next: rows.length > limit ? String(rows[limit - 1]!.number) : null }
 }
 
 /** Tables `gift_cards`, `gift_card_codes` and `gift_card_movements`. */
@@ -74,10 +80,10 @@ export class GiftCardTable extends PublishingTable<typeof giftCardEventTypes> {
 
   /** Returns the orders that the cards of a purchase have paid. */
   listPaidOrders(purchase: OrderId): OrderId[] {
-    const sql = `SELECT DISTINCT movements.json ->> '$.order' AS paid
+    const sql = `SELECT movements.json ->> '$.order' AS paid
       FROM gift_cards JOIN gift_card_movements AS movements ON card = id
       WHERE gift_cards.json ->> '$.order' = ? AND movements.json ->> '$.reason' = 'spent' AND paid IS NOT NULL`
-    return this.connection.column(sql, purchase)
+    return [...new Set(this.connection.column<OrderId>(sql, purchase))]
   }
 
   addCode(card: OrderId, hash: string): void {
@@ -93,11 +99,19 @@ export class GiftCardTable extends PublishingTable<typeof giftCardEventTypes> {
   page(query: CardQuery) {
     const filter = (['order', 'email', 'last4'] as const).find((name) => query[name] !== undefined)
     if (filter === undefined)
-      return this.#page<StoredCard>(cardPageSql[query.isGuessable ? 'guessable' : 'any'], query)
+      return toPage<StoredCard>(
+        this.#read(cardPageSql[query.isGuessable ? 'guessable' : 'any'], query),
+        query,
+      )
     const value = query[filter]!
-    return filter === 'last4' && query.findsShortCodes
-      ? this.#page<StoredCard>(cardPageSql.endings, query, value, value.slice(-3), value.slice(-2))
-      : this.#page<StoredCard>(cardPageSql[filter], query, value)
+    // Of a short code, only the last two or three characters are stored.
+    const values =
+      filter === 'last4' && query.findsShortCodes ? [value, value.slice(-3), value.slice(-2)] : [value]
+    const rows = [...new Set(values)].flatMap((one) => this.#read(cardPageSql[filter], query, one))
+    return toPage<StoredCard>(
+      rows.sort((one, other) => other.number - one.number),
+      query,
+    )
   }
 
   /** Returns a page of movements, newest first. */
@@ -106,14 +120,17 @@ export class GiftCardTable extends PublishingTable<typeof giftCardEventTypes> {
       query.card === undefined
         ? `${movementsBefore} ORDER BY number DESC LIMIT ?`
         : `${movementsBefore} AND card = ? ORDER BY number DESC LIMIT ?`
-    return this.#page<Movement>(sql, query, ...(query.card === undefined ? [] : [query.card]))
+    return toPage<Movement>(this.#read(sql, query, ...(query.card === undefined ? [] : [query.card])), query)
   }
 
-  #page<Item>(sql: string, { limit, cursor }: MovementQuery, ...filters: string[]) {
-    const values = [Number(cursor ?? Number.MAX_SAFE_INTEGER), ...filters]
-    const rows = this.connection.all<{ number: number; json: string }>(sql, ...values, limit + 1)
-    const items = rows.slice(0, limit).map(({ json }) => JSON.parse(json) as Item)
-    return { items, next: rows.length > limit ? String(rows[limit - 1]!.number) : null }
+  /** Returns the rows of a page, and one more if there is a next page. */
+  #read(sql: string, { limit, cursor }: MovementQuery, ...filters: string[]): NumberedRow[] {
+    return this.connection.all<NumberedRow>(
+      sql,
+      Number(cursor ?? Number.MAX_SAFE_INTEGER),
+      ...filters,
+      limit + 1,
+    )
   }
 
   hasImportedAfter(number: number): boolean {

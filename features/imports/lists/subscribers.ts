@@ -7,8 +7,11 @@
 import type { Run } from '#features/imports/run.ts'
 import type { ColumnChoice } from '#features/imports/schemas.ts'
 import { erasedWarning } from '#features/imports/warnings.ts'
-import type { ImportOutcome } from '#features/subscribers/node/commands.ts'
-import { subscribersPerPageMax, type ImportedAddress } from '#features/subscribers/node/subscriber.ts'
+import {
+  subscribersPerPageMax,
+  type ImportedAddress,
+  type ImportOutcome,
+} from '#features/subscribers/node/subscriber.ts'
 import { subscribersOf } from '#features/subscribers/service.ts'
 import { actingAs } from '#http/core/auth/actor.ts'
 import { hasPermission } from '#http/core/auth/roles.ts'

@@ -1,11 +1,13 @@
 import { z } from 'zod'
 import { formatInstant } from '#node/core/log/outcome.ts'
 import { command, failed, succeeded } from '#node/core/module.ts'
-import { hashAddress } from '#node/shop/accounts/erased-addresses-table.ts'
+import { hashAddress } from '#node/shop/accounts/address-hash.ts'
 import { describeBatch, named } from '#util/audit.ts'
 import { hourMs } from '#util/durations.ts'
 import { requestLocaleSchema, text } from '#util/id-schemas.ts'
 import {
+  importOutcomeSchema,
+  type ImportOutcome,
   consentSchema,
   importedDetailsSchema,
   isOpen,
@@ -130,13 +132,6 @@ export const unsubscribe = command('subscriber.unsubscribe', {
   audit: (_rows, { id }) => named('subscriber.unsubscribed', id),
 })
 
-const outcomeSchema = z.enum(['subscribed', 'unsubscribed', 'unchanged', 'left', 'erased'])
-/**
- * The outcome of importing an address. `left` means that the address was not subscribed, because it had
- * unsubscribed earlier. `erased` means that the address was skipped, because its owner's data was erased.
- */
-export type ImportOutcome = z.infer<typeof outcomeSchema>
-
 /**
  * Imports a batch of addresses. It can unsubscribe any address, but never subscribes an address that has
  * unsubscribed, and never adds or subscribes one that was erased.
@@ -155,7 +150,7 @@ export const importSubscribers = command('subscribers.import', {
       )
       .max(subscribersPerPageMax),
   }),
-  result: z.array(outcomeSchema),
+  result: z.array(importOutcomeSchema),
   apply(rows: SubscriberRows, { wording, addresses }, { atMs }) {
     const { subscribers, erasedAddresses } = rows
     const at = formatInstant(atMs)

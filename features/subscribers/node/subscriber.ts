@@ -119,3 +119,11 @@ export const subscriberEventTypes = [
   'subscriber.unsubscribed',
   'subscriber.deleted',
 ] as const
+
+/**
+ * The outcome of importing an address. `left` means that the address was not subscribed, because it had
+ * unsubscribed earlier. `erased` means that the address was skipped, because its owner's data was erased.
+ */
+export const importOutcomeSchema = z.enum(['subscribed', 'unsubscribed', 'unchanged', 'left', 'erased'])
+/** The outcome of importing an address. */
+export type ImportOutcome = z.infer<typeof importOutcomeSchema>

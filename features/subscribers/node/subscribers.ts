@@ -17,7 +17,6 @@ import {
   importSubscribers,
   requestSubscription,
   unsubscribe,
-  type ImportOutcome,
 } from './commands.ts'
 import {
   isOpen,
@@ -30,6 +29,7 @@ import {
   type LinkKind,
   type Subscriber,
   type SubscriberPage,
+  type ImportOutcome,
 } from './subscriber.ts'
 import type { SubscriberRows } from './subscribers-table.ts'
 

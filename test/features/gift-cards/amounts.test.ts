@@ -120,6 +120,18 @@ describe('what is due', () => {
     expect(cancelled).toMatch(new RegExp(`enter its code .* We’ve refunded: ${cardName} €20.00`))
   })
 
+  test('the share of a closed card is not promised, because staff may keep it', async () => {
+    const { app, card, read, staff, transfer } = await buy(2_000, 'bank-transfer')
+    await transfer(10_000)
+    await callAdmin(app, `gift-cards/${card.id}/close`, undefined, 'POST')
+    await staff('cancel', {})
+    const undecided = '€20.00 was paid with a gift card that has been closed'
+    const [page, mail] = [await read(), await readLastMail(app)]
+    expect(page).toContain(undecided)
+    expect(mail).toMatch(new RegExp(`You will receive a refund of €100.00.*${undecided}`))
+    expect(page + mail).not.toContain('Store credit')
+  })
+
   test('a pending order that no node can price still adds up', async () => {
     const { app, id, read } = await buy(0, 'bank-transfer')
     const { quote: _quote, history, ...placed } = (await app.node.orders.get(id)).order

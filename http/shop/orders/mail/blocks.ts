@@ -16,7 +16,7 @@ import { listOrderFields } from '#http/shop/orders/metadata.ts'
 import { isLinkable, getOrderLinks } from '#http/shop/orders/order-links.ts'
 import { nameTenders } from '#http/shop/orders/payment/brands.ts'
 import { findWayToPay, findPaymentUrl } from '#http/shop/orders/payment/provider.ts'
-import type { Refund } from '#http/shop/orders/payment/refund-parts.ts'
+import type { DueRefund } from '#http/shop/orders/payment/refund-parts.ts'
 import { createTransferQr, listTransferFacts } from '#http/shop/orders/payment/transfer.ts'
 import {
   describeLine,
@@ -36,7 +36,7 @@ import { getAmountToCollect } from '#node/shop/orders/shipments/cash-on-delivery
  * has changed since. An e-mail can be sent long after its event, so only `getCurrentState` says what is to be
  * paid. `dueRefund` divides the refund that was due at the event, unless money has moved since.
  */
-export type MailedOrder = OrderRecord & { readonly now?: OrderRecord; readonly dueRefund?: Refund }
+export type MailedOrder = OrderRecord & { readonly now?: OrderRecord; readonly dueRefund?: DueRefund }
 
 /** Returns the state of an order that decides whether an e-mail asks for money. */
 export function getCurrentState(order: MailedOrder): OrderRecord {

@@ -4,7 +4,7 @@ import type { AppContext } from '#http/core/context.ts'
 import type { I18n } from '#http/core/ui/i18n/messages.ts'
 import { paragraph, table, type Block } from '#http/core/ui/mail/content.ts'
 import { listOrderFields } from '#http/shop/orders/metadata.ts'
-import { listRefundRows } from '#http/shop/orders/payment/refund-parts.ts'
+import { describeUndecided, listRefundRows } from '#http/shop/orders/payment/refund-parts.ts'
 import { formatCredited } from '#http/shop/orders/storefront/components.ts'
 import { listEvents, getLatest } from '#node/shop/orders/ledger/events.ts'
 import { hasLostOffset } from '#node/shop/orders/ledger/exchanges.ts'
@@ -13,9 +13,25 @@ import { getLedger, getExpectedLedger } from '#node/shop/orders/ledger/ledger.ts
 import type { OrderRecord } from '#node/shop/orders/order.ts'
 import { nextSteps, orderSummary, type MailedOrder } from './blocks.ts'
 
-/** Lists where the parts of an order's due refund go. */
-function refundParts(i18n: I18n, order: MailedOrder): Block[] {
-  return order.dueRefund ? table('amounts', listRefundRows(i18n, order, order.dueRefund)) : []
+/**
+ * Promises an order's due refund, and lists where its parts go. `promise` gets the formatted amount, which
+ * leaves out the share of closed gift cards.
+ */
+function promiseRefund(
+  i18n: I18n,
+  order: MailedOrder,
+  owed: number,
+  promise: (amount: string) => string,
+): Block[] {
+  const { dueRefund, currency } = order
+  const amount = owed - (dueRefund?.undecided ?? 0)
+  const promised = amount > 0 ? paragraph(promise(i18n.money(amount, currency))) : []
+  if (dueRefund === undefined) return promised
+  return [
+    ...promised,
+    ...table('amounts', listRefundRows(i18n, order, dueRefund)),
+    ...paragraph(describeUndecided(i18n, order, dueRefund)),
+  ]
 }
 
 /**
@@ -25,8 +41,7 @@ function refundParts(i18n: I18n, order: MailedOrder): Block[] {
 export function refundDue(i18n: I18n, order: MailedOrder): Block[] {
   const { balance } = getLedger(order)
   if (balance >= 0 || hasHold(order, 'disputed')) return []
-  const amount = i18n.money(-balance, order.currency)
-  return [...paragraph(i18n.t('mail.refundDue', { amount })), ...refundParts(i18n, order)]
+  return promiseRefund(i18n, order, -balance, (amount) => i18n.t('mail.refundDue', { amount }))
 }
 
 /**
@@ -61,7 +76,9 @@ export function earlierBalances(i18n: I18n, earlier: readonly MailedOrder[]): Bl
     if (balance === 0 || hasHold(order, 'disputed')) return []
     const values = { number: order.number!, amount: i18n.money(Math.abs(balance), order.currency) }
     if (balance > 0) return paragraph(i18n.t('mail.due.text', values))
-    return [...paragraph(i18n.t('mail.refundDueFor', values)), ...refundParts(i18n, order)]
+    return promiseRefund(i18n, order, -balance, (amount) =>
+      i18n.t('mail.refundDueFor', { ...values, amount }),
+    )
   })
 }
 

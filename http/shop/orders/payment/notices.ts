@@ -24,7 +24,7 @@ import { getAmountToCollect, getUncollectable } from '#node/shop/orders/shipment
 import { namePayButton } from './brands.ts'
 import { listOtherMethods } from './choice.ts'
 import { type HowToPay, createPaymentPath, findPaymentUrl, findWayToPay, listWaysToPay } from './provider.ts'
-import { listRefundRows, loadDueRefund } from './refund-parts.ts'
+import { describeUndecided, listRefundRows, loadDueRefund } from './refund-parts.ts'
 import { createTransferQr, listTransferFacts } from './transfer.ts'
 
 /** Renders "Pay now" if the order is payable. */
@@ -118,9 +118,13 @@ function actionNotice(shop: AppContext, order: OrderRecord): Html | '' {
 async function refundNotice(shop: AppContext, order: OrderRecord) {
   const { i18n } = shop
   const refund = await bestEffort(loadDueRefund(shop, order))
-  const rows = refund === null ? [] : listRefundRows(i18n, order, refund)
-  if (rows.length === 0) return await quietNotice(i18n.t('pay.back'))
-  return await html`<div class="notice">${i18n.t('pay.back')} ${factList('totals', rows.map(toFact))}</div>`
+  if (refund === null) return await quietNotice(i18n.t('pay.back'))
+  const text = [refund.amount > 0 && i18n.t('pay.back'), describeUndecided(i18n, order, refund)]
+    .filter(Boolean)
+    .join(' ')
+  const rows = listRefundRows(i18n, order, refund)
+  if (rows.length === 0) return await quietNotice(text)
+  return await html`<div class="notice">${text} ${factList('totals', rows.map(toFact))}</div>`
 }
 
 /** Renders that an order awaits an online payment, with its amount and the `buttons` that lead to it. */

@@ -148,6 +148,15 @@ test.for([
   },
 )
 
+test('the API does not confirm that it has revoked a key whose name differs in case', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  await send(app, clerk, 'PUT', '/api/admin/keys/books', { role: 'reader' })
+  const { status, json } = await send(app, clerk, 'DELETE', '/api/admin/keys/Books')
+  expect(status).toBe(404)
+  expect(json['detail']).toContain('one named books')
+})
+
 test('a staff member is removed only once in the admin, and any number of times in the API', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)

@@ -8,7 +8,8 @@ import { commitProblems, writeProblems } from '#http/core/routes/problems.ts'
 import { keyHeader, pathField, readOnlyField, requestObject } from '#http/core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '#http/core/routes/response-schemas.ts'
 import type { ApiKey } from '#node/shop/staff/api-key.ts'
-import { requireFound, ignoreNotFound } from '#util/errors.ts'
+import { notFound, requireFound, rethrowUnless } from '#util/errors.ts'
+import { withValues } from '#util/message.ts'
 import { isOrphaned, parseNewName, putKey } from './actions.ts'
 
 const role = z
@@ -73,6 +74,23 @@ function keyName(context: Context): string {
   return requireFound(parseStaffName(context.req.param('name')), 'there is no such API key')
 }
 
+/**
+ * Revokes a key. It succeeds if there is no such key, so that a retry does.
+ * @throws `not-found` if a key's name differs only in case, because that key was meant and would keep working
+ */
+async function revokeKey({ apiKeys }: AppContext, name: string): Promise<void> {
+  try {
+    await apiKeys.revoke(name)
+  } catch (error) {
+    rethrowUnless(error, 'not-found')
+    const meant = apiKeys.list().find((key) => key.name.toLowerCase() === name.toLowerCase())
+    if (meant !== undefined && meant.name !== name)
+      throw notFound(
+        withValues('there is no such API key, but there is one named {name}', { name: meant.name }),
+      )
+  }
+}
+
 /** The endpoints that list, create, update and revoke API keys. */
 export const keyRoutes = [
   administrator('system').get('/api/admin/keys', {
@@ -112,7 +130,7 @@ export const keyRoutes = [
       'Revoke an API key, and the keys and invitations that it made: ' +
       'at once on this node, and within a second on all connected nodes',
     response: 'Revoked, or did not exist',
-    problems: commitProblems,
-    handler: ({ shop: { apiKeys }, context }) => apiKeys.revoke(keyName(context)).catch(ignoreNotFound),
+    problems: ['not-found', ...commitProblems],
+    handler: ({ shop, context }) => revokeKey(shop, keyName(context)),
   }),
 ]

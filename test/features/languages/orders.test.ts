@@ -122,7 +122,7 @@ describe('the language of a new order', () => {
     const { json } = await post('', { contact, locale: 'fr' })
     const id = String(json['id']) as OrderId
     expect(json['locale']).toBe('fr')
-    expect((await post('', { contact, locale: 'de' })).json).toMatchObject({ id, locale: 'fr' })
+    expect((await post('', { contact, locale: 'de' })).status, 'the same key with another language').toBe(422)
     await pay(app, id)
     await app.node.orders.change(id, { to: 'shipped' })
     const exchange = await post(`/${id}/exchanges`, { returns: [{ line: 0, quantity: 1 }] })

@@ -63,7 +63,9 @@ export function isRetryOf(
   if (change.to === 'voided') return change.entry === entry.voids
   // A provider's payment or refund follows other rules, so only its amount can be compared.
   const isAtProvider = entry.by === 'system' || entry.status === 'refund-requested'
-  if (!namesGoods(change) && (isAtProvider || !plannedChanges.has(change.to)))
+  // A reference names a transaction, so a change that states only the same money has nothing more to book.
+  const isOnlyMoney = change.to !== 'credited' && change.amount !== undefined
+  if (!namesGoods(change) && (isAtProvider || isOnlyMoney || !plannedChanges.has(change.to)))
     return change.amount === undefined || change.amount === entry.amount
   const plan = planTransition({ ...change, ignoreHolds: true }, getOrderAtRevision(order, index))
   return !('problem' in plan) && isSamePlan(plan, entry)

@@ -26,7 +26,7 @@ import { emailField } from '#http/core/routes/request-schemas.ts'
 import { msg } from '#http/core/ui/i18n/admin.ts'
 import type { SoukError } from '#util/errors.ts'
 import { isMessage, nested, withValues, type Message } from '#util/message.ts'
-import { readStatus, type Now, type StatusField } from './status.ts'
+import { isEndedWord, readStatus, type Now, type StatusField } from './status.ts'
 import { findWholeCodes, toPlainCode } from './whole-codes.ts'
 
 /** The size limit of a file. */
@@ -65,7 +65,22 @@ export const cardFields = {
   },
   disabled: {
     label: msg('Disabled'),
-    titles: ['Disabled', 'Disabled at', 'Deactivated', 'Deactivated at', 'Inactive', 'Blocked', 'Gesperrt'],
+    titles: [
+      'Disabled',
+      'Disabled at',
+      'Deactivated',
+      'Deactivated at',
+      'Inactive',
+      'Blocked',
+      'Void',
+      'Voided',
+      'Canceled',
+      'Cancelled',
+      'Closed',
+      'Revoked',
+      'Gesperrt',
+      'Storniert',
+    ],
   },
   expired: {
     label: msg('Expired'),
@@ -191,6 +206,7 @@ class CardReader {
     if (read.amount === 0) return null
     if (statuses.includes('spent'))
       throw row.toError('the card is marked as spent, but has a balance; write active or disabled')
+    this.#checkIgnoredStatus(row)
     if (stated.length === 0) this.#checkIgnoredCurrency(row, currency)
     else if (fitting.length !== 1)
       throw row.toError(
@@ -199,6 +215,14 @@ class CardReader {
         }),
       )
     return { amount: read.amount, currency }
+  }
+
+  /** @throws LineError if the file has no column of a status, but one that is not read says that a card has ended */
+  #checkIgnoredStatus(row: Row): void {
+    const column = row.cells.findIndex((cell, at) => !this.#table.header.isKept(at) && isEndedWord(cell))
+    if (column < 0 || this.#statusColumns.some(([field]) => field !== 'expired')) return
+    const values = { column: column + 1, word: row.textOrEmpty(column) }
+    throw row.toError(withValues('column {column} says {word}; choose it as Active, or delete it', values))
   }
 
   /** @throws LineError if a column that is not read has the code of another currency than `assumed` */
@@ -230,6 +254,27 @@ function checkRepeats(cards: readonly FileCard[]): void {
 }
 
 /**
+ * Finds a total under any label, such as `Balance 31-12-2026`: its balance is the sum of the lines above, and no
+ * code above has its length.
+ * @throws LineError
+ */
+function checkTotals(cards: readonly FileCard[]): void {
+  const lengths = new Set<number | undefined>()
+  let sum = 0
+  let count = 0
+  for (const { line, balance, code } of cards) {
+    if (count >= 2 && balance?.amount === sum && code !== undefined && !lengths.has(code.length))
+      throw new LineError(
+        line,
+        'the line looks like the total of those above; delete it, or move it to the top',
+      )
+    lengths.add(code?.length)
+    sum += balance?.amount ?? 0
+    count += Number(balance !== null)
+  }
+}
+
+/**
  * Returns a file's cards, and the columns that it ignores.
  * @throws `invalid-request` for the first line that is wrong
  */
@@ -243,6 +288,7 @@ export async function readCardFile(
   try {
     const cards = reader.read(rows)
     checkRepeats(cards)
+    checkTotals(cards)
     return { cards, ignored: listIgnored(table.header, rows) }
   } catch (error) {
     throw error instanceof LineError ? refuseLine(error.line, error.reason) : error

@@ -26,6 +26,11 @@ const endedWords = toWords(
 /** These words may also mean "in part". So they agree only with a balance of 0. */
 const spentWords = toWords('used redeemed spent empty depleted eingelöst verbraucht utilisé')
 
+/** Returns whether a text is a status that ends a card, such as `disabled`. */
+export function isEndedWord(text: string): boolean {
+  return endedWords.has(normalizeTitle(text))
+}
+
 /** A card is good through the whole of its last day, unless the file gives an exact instant. */
 function isPast(date: FileDate, { instant, timeZone }: Now): boolean {
   return date.offset === null ? date.day < toDay(instant, timeZone) : toInstant(date, timeZone) < instant

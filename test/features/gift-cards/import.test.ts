@@ -81,6 +81,22 @@ test('open cards keep their codes or get new ones by e-mail, and a repeated impo
   expect((await callAdmin(app, 'gift-cards')).json['items']).toHaveLength(2)
 })
 
+test('a total under any label is refused, but a card may happen to be worth the sum of the others', async () => {
+  const { preview } = await start()
+  const file = (code: string) => `Code,Balance\n${first},10\n${second},15\n${code},25`
+  for (const label of ['Balance 31-12-2026', 'SUBTOTAL1'])
+    expect(await preview(file(label))).toMatch(/line 4: the line looks like .*total/)
+  expect(await preview(file('K8RD-2VXM-5TQH-9BNW'))).toBe('1000 EUR, 1500 EUR, 2500 EUR')
+})
+
+test('a status under an unknown title brings no card back to life', async () => {
+  const { preview } = await start()
+  const file = `Code,Balance,State\n${first},10,cancelled\n${second},15,active`
+  expect(await preview(file)).toContain('column 3 says cancelled; choose it as Active')
+  expect(await preview(file, 'columns=active=3')).toBe('skipped, 1500 EUR')
+  expect(await preview(`Code,Balance,Voided\n${first},10,yes\n${second},15,no`)).toBe('skipped, 1500 EUR')
+})
+
 test('a wrong line stops the whole import, and the error quotes no code', async () => {
   const { app, load } = await start()
   for (const [line, reason] of [

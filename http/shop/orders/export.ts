@@ -89,7 +89,7 @@ function findSteps(order: OrderRecord, step: 'paid' | 'refunded') {
 /** Returns the comma-separated references, such as payment ids, of an order's payments or refunds. */
 function joinReferences(order: OrderRecord, step: 'paid' | 'refunded'): string {
   return findSteps(order, step)
-    .map((step) => step.reference)
+    .flatMap((step) => step.reference ?? [])
     .join(', ')
 }
 

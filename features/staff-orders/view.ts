@@ -291,13 +291,15 @@ function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
 }
 
 /** Renders the choice of a payment method, even if there is only one, so that staff see how the order is paid. */
-function paymentHtml({ shop, form, currency: { code: currency } }: DraftPage): Html {
+function paymentHtml({ shop, form, message, currency: { code: currency } }: DraftPage): Html {
   const methods = shop.node.payments.listMethods({ currency })
   if (methods.length === 0)
     return finePrint(t('No payment method takes {currency}, so tell the customer how to pay.', { currency }))
   const offered = methods.map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])
   const choices: Choice[] = form.errors?.['paymentMethod'] ? [['', ''], ...offered] : offered
-  return field(form, { name: 'paymentMethod', label: t('Payment method'), choices })
+  // Until staff confirm, only the summary asks for the choice. It is refreshed when they choose, unlike this field.
+  const state = message === null ? { ...form, errors: {} } : form
+  return field(state, { name: 'paymentMethod', label: t('Payment method'), choices })
 }
 
 function termsHtml(page: DraftPage): Html {

@@ -46,6 +46,10 @@ export const cardSharesResponse = z
       amount: moneyResponse,
       isStoreCredit: z.literal(true).optional(),
       replaces: z.string().optional().describe('The closed card whose share this store credit is'),
+      isKept: z
+        .literal(true)
+        .optional()
+        .describe('The card was closed, so nobody got this share of a refund'),
     }),
   )
   .optional()

@@ -158,6 +158,8 @@ export const cardShareSchema = z.object({
   isStoreCredit: z.literal(true).optional(),
   /** The closed card whose share this store credit is. */
   replaces: orderIdSchema.optional(),
+  /** Set if the card was closed, so that nobody got this share of a refund. */
+  isKept: z.literal(true).optional(),
 })
 /** What one gift card gives of a payment, or gets of a refund. */
 export type CardShare = z.infer<typeof cardShareSchema>

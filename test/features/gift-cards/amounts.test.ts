@@ -120,7 +120,7 @@ describe('what is due', () => {
     expect(cancelled).toMatch(new RegExp(`enter its code .* We’ve refunded: ${cardName} €20.00`))
   })
 
-  test('the share of a closed card is not promised, because staff may keep it', async () => {
+  test('the share of a closed card is neither promised, nor reported as paid out once staff keep it', async () => {
     const { app, card, read, staff, transfer } = await buy(2_000, 'bank-transfer')
     await transfer(10_000)
     await callAdmin(app, `gift-cards/${card.id}/close`, undefined, 'POST')
@@ -130,6 +130,9 @@ describe('what is due', () => {
     expect(page).toContain(undecided)
     expect(mail).toMatch(new RegExp(`You will receive a refund of €100.00.*${undecided}`))
     expect(page + mail).not.toContain('Store credit')
+    await staff('refunds', { reference: 'back', keepsClosedShares: true })
+    expect(await read()).toMatch(/Closed gift card …\w+ \(not paid out\):? €20.00/)
+    expect(await readLastMail(app)).toContain('We’ve refunded €100.00 for order')
   })
 
   test('a pending order that no node can price still adds up', async () => {

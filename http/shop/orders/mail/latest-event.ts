@@ -178,7 +178,10 @@ const refunded: Report<'refunded'> = (shop, order, number, event) => {
       ? []
       : { title: lines[line]!.title, quantity, metadata: order.lineMetadata?.[line] ?? undefined },
   )
-  const sum = i18n.money(before.refunded + amount, currency)
+  // Nobody gets the share of a closed card that staff keep, so the email does not count it as refunded.
+  const kept = sumCards({ giftCards: event.giftCards?.filter(({ isKept }) => isKept) })
+  if (kept > 0 && kept === amount) return null
+  const sum = i18n.money(before.refunded + amount - kept, currency)
   const toCards = sumCards(event)
   const remarks = [
     toCards > 0 && toCards < amount
@@ -188,7 +191,7 @@ const refunded: Report<'refunded'> = (shop, order, number, event) => {
     credit?.fee ? i18n.labeled(i18n.t('sheet.fee'), i18n.money(credit.fee, currency)) : '',
     before.refunded > 0 ? i18n.t('mail.refunded.sum', { amount: sum }) : '',
   ]
-  const values = { number, amount: i18n.money(amount, currency) }
+  const values = { number, amount: i18n.money(amount - kept, currency) }
   return {
     ...opening(i18n, 'refunded', values),
     ...(toCards > 0 && { intro: i18n.t('mail.refunded.toCards', values) }),

@@ -14,8 +14,10 @@ export function listCardRows(
   { currency }: OrderRecord,
   shares: readonly CardShare[] = [],
 ) {
-  return shares.map(({ last4 = '', amount, isStoreCredit }) => ({
-    label: i18n.t(isStoreCredit ? 'giftCard.storeCredit' : 'giftCard.named', { last4 }),
+  return shares.map(({ last4 = '', amount, isStoreCredit, isKept }) => ({
+    label: i18n.t(isStoreCredit ? 'giftCard.storeCredit' : isKept ? 'giftCard.kept' : 'giftCard.named', {
+      last4,
+    }),
     value: i18n.money(amount, currency),
   }))
 }

@@ -4,6 +4,15 @@ import type { OrderRecord } from '#node/shop/orders/order.ts'
 import type { OrderRows } from '#node/shop/orders/orders-table.ts'
 import type { OrderChange, Plan, Rejection } from './order-change.ts'
 
+/** Refuses to keep the shares of closed cards until every node can store that they were kept. */
+export function checkKeeping(tables: OrderRows, { keepsClosedShares }: OrderChange): Rejection | null {
+  if (!keepsClosedShares || tables.supports({ level: 5 })) return null
+  return {
+    problem: 'a closed card’s share can be kept once the upgrade is finalized',
+    path: 'keepsClosedShares',
+  }
+}
+
 /**
  * Completes a planned change with the rules of gift cards. A refund gets the cards' shares, and the purchase
  * of cards is credited only as far as they are unspent.
@@ -11,10 +20,13 @@ import type { OrderChange, Plan, Rejection } from './order-change.ts'
 export function withCards(
   tables: OrderRows,
   order: OrderRecord,
-  { to, isStoreCredit, keepsClosedShares }: OrderChange,
+  change: OrderChange,
   plan: Plan | Rejection,
 ): Plan | Rejection {
+  const { to, isStoreCredit, keepsClosedShares } = change
   if ('problem' in plan) return plan
+  const refusal = checkKeeping(tables, change)
+  if (refusal !== null) return refusal
   const hooks = tables.orders.giftCards
   // Store credit for a disputed payment could pay the customer twice, and store credit for a gift card would
   // escape a later chargeback of that card's purchase.

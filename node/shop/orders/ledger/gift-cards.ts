@@ -46,6 +46,8 @@ export function keepClosedShares(order: HasHistory, shares: readonly CardShare[]
   const paid = listEventsOf(order, 'paid').flatMap(({ giftCards = [] }) => giftCards)
   return shares.map((share) => {
     const { replaces: id, amount } = share
-    return id === undefined ? share : { id, last4: paid.find((one) => one.id === id)?.last4, amount }
+    return id === undefined
+      ? share
+      : { id, last4: paid.find((one) => one.id === id)?.last4, amount, isKept: true }
   })
 }
